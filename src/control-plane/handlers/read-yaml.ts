@@ -1,5 +1,5 @@
 /** YAML as plain data, read in parts: a megabyte of it takes most of a second. */
-import { Composer, type Document, isMap, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml'
+import type { Document, LineCounter } from 'yaml'
 import { MAX_DEPTH } from '../schema/json.ts'
 import { inTurns } from '../turns.ts'
 
@@ -8,31 +8,34 @@ const PART = 2000
 /** Tokens that are open at one place: a level takes two at most. */
 const MAX_OPEN = 3 * MAX_DEPTH
 
+type Yaml = typeof import('yaml')
+
 /** @throws Error that says what is wrong, and where */
-export function readYaml(text: string): Promise<unknown> {
-  return inTurns(steps(text))
+export async function readYaml(text: string): Promise<unknown> {
+  // Members start from one bundled file, where a static import would load the library at every start.
+  return await inTurns(steps(await import('yaml'), text))
 }
 
-function* steps(text: string): Generator<void, unknown> {
-  const lines = new LineCounter()
-  const document = yield* compose(text, lines)
+function* steps(yaml: Yaml, text: string): Generator<void, unknown> {
+  const lines = new yaml.LineCounter()
+  const document = yield* compose(yaml, text, lines)
   yield
   const [error] = document.errors
   if (error !== undefined) throw new Error(at(error.message, error.pos[0], lines))
-  refuseDuplicates(document, lines)
+  refuseDuplicates(yaml, document, lines)
   yield
   // Aliases can multiply a small text into gigabytes.
   return document.toJS({ maxAliasCount: 100 })
 }
 
-function* compose(text: string, lines: LineCounter): Generator<void, Document.Parsed> {
+function* compose(yaml: Yaml, text: string, lines: LineCounter): Generator<void, Document.Parsed> {
   lines.addNewLine(0)
-  const parser = new Parser(lines.addNewLine)
+  const parser = new yaml.Parser(lines.addNewLine)
   // The library would compare each key with all others.
-  const composer = new Composer({ version: '1.2', merge: true, uniqueKeys: false })
+  const composer = new yaml.Composer({ version: '1.2', merge: true, uniqueKeys: false })
   const documents: Document.Parsed[] = []
   let read = 0
-  for (const lexeme of new Lexer().lex(text)) {
+  for (const lexeme of new yaml.Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) documents.push(...composer.next(token))
     read += 1
     if (read % PART === 0) yield
@@ -46,21 +49,18 @@ function* compose(text: string, lines: LineCounter): Generator<void, Document.Pa
   return first
 }
 
-function refuseDuplicates(document: Document.Parsed, lines: LineCounter): void {
+function refuseDuplicates({ visit, isScalar, isNode }: Yaml, document: Document.Parsed, lines: LineCounter): void {
   visit(document, {
     Map(_key, map) {
       const names = new Set<unknown>()
       for (const { key } of map.items) {
         const name = isScalar(key) ? key.value : key
-        if (names.has(name)) throw new Error(at(`key "${name}" already set in map`, startOf(key), lines))
+        const start = (isNode(key) && key.range?.[0]) || 0
+        if (names.has(name)) throw new Error(at(`key "${name}" already set in map`, start, lines))
         names.add(name)
       }
     },
   })
-}
-
-function startOf(node: unknown): number {
-  return (isScalar(node) || isMap(node)) && node.range ? node.range[0] : 0
 }
 
 function at(message: string, offset: number, lines: LineCounter): string {
