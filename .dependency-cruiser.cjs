@@ -82,13 +82,13 @@ module.exports = {
     ]),
     only(
       'cli',
-      'the CLI knows only the HTTP API, through src/client/; `up` and `operator` go through src/up/ and src/operator.ts.',
+      'the CLI knows only the HTTP API, through src/client/; `up` and `operator` go through src/up/ and src/operator/.',
       '^src/cli/',
       [
         '^src/api/duration\\.ts$',
         '^src/client/',
         '^src/up/',
-        '^src/operator\\.ts$',
+        '^src/operator/operator\\.ts$',
         '^src/config\\.ts$',
         '^src/main\\.ts$',
         '^src/version\\.ts$',

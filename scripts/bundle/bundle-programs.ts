@@ -14,7 +14,7 @@ import {
   manifestFile,
   PROGRAMS,
   type Program,
-} from '../../src/backends/embedded/program-bundle.ts'
+} from '../../src/backends/embedded/processes/program-bundle.ts'
 
 /** Kept for the stack traces of members that still run an older one. */
 const KEPT_FILES = 16
@@ -49,7 +49,7 @@ export async function bundlePrograms(root: string, folder: string): Promise<void
 
 async function bundle(root: string, folder: string, program: Program): Promise<Bundle> {
   const { rolldown } = await import('rolldown')
-  const entry = join(root, 'src', 'backends', 'embedded', `${program}.ts`)
+  const entry = join(root, 'src', 'backends', 'embedded', 'programs', `${program}.ts`)
   const build = await rolldown({
     input: entry,
     platform: 'node',

@@ -1,6 +1,6 @@
 /** Run at set-up and before each `npm start`: makes the bundles of the members' programs when they are not current. */
 import { join } from 'node:path'
-import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/program-bundle.ts'
+import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/processes/program-bundle.ts'
 
 const root = join(import.meta.dirname, '..', '..')
 const folder = bundleFolder(root)

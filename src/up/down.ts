@@ -1,6 +1,6 @@
 /** `kobe down`: stops a running `kobe up`, and whatever a crashed one has left. */
 import { existsSync, rmSync } from 'node:fs'
-import { isAlive, signalProcess } from '../backends/embedded/process-identity.ts'
+import { isAlive, signalProcess } from '../backends/embedded/processes/process-identity.ts'
 import type { Output } from '../cli/output.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'

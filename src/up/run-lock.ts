@@ -1,6 +1,6 @@
 /** At most one `kobe up` runs on a state folder. The lock names a process by PID and start time, so a dead one never blocks. */
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
-import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/process-identity.ts'
+import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/processes/process-identity.ts'
 import { ConfigError } from '../config.ts'
 
 export interface RunLock {

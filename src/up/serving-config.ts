@@ -1,7 +1,7 @@
 /** What an administrator may change of how the operator serves, from the environment. */
 import { join, resolve } from 'node:path'
 import { ConfigError, type Variables } from '../config.ts'
-import type { OperatorOptions } from '../operator.ts'
+import type { OperatorOptions } from '../operator/operator.ts'
 
 /**
  * - `KOBE_DIAGNOSTICS_DIR`: where diagnostics of leases are kept; default `diagnostics` in the state folder.

@@ -20,7 +20,7 @@ import {
   type NodeDepsOptions,
   runNodeControllers,
   startNodeCaches,
-} from '../../src/operator-nodes.ts'
+} from '../../src/operator/nodes.ts'
 import { startSimulatedCloud } from '../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { startSimulatedWorld, type Timings } from '../../src/simulated-world/world.ts'

@@ -16,11 +16,11 @@ import {
 } from '../backend.ts'
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
 import { gitVersion } from './git-version.ts'
-import { createHealthProbe, type HealthProbe } from './health-probe.ts'
 import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
-import type { Isolation, Storage } from './member-record.ts'
+import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
+import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
 import { memberNodeFlags } from './node-flags.ts'
-import { type StopReport, stopAllMembers } from './stop-all.ts'
+import type { Isolation, Storage } from './records/member-record.ts'
 
 export interface EmbeddedBackendOptions {
   /** Members are in `<stateDir>/members/<instance>/`, the process of the shared ones in `<stateDir>/shared/`. */

@@ -4,10 +4,10 @@ import type { TokenRecord } from '../../control-plane/options.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
-import { createHealthProbe } from './health-probe.ts'
 import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
-import type { Storage } from './member-record.ts'
+import { createHealthProbe } from './lifecycle/health-probe.ts'
 import { memberNodeFlags } from './node-flags.ts'
+import type { Storage } from './records/member-record.ts'
 
 export interface StartHostOptions {
   /** Its own folder: keys, data and log. */

@@ -10,10 +10,8 @@ import { join, resolve } from 'node:path'
 import type { Pki, TokenRecord } from '../../control-plane/options.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import { systemErrorCode } from './atomic-file.ts'
-import { createDetachedProcesses, type DetachedProcessOptions } from './detached-process.ts'
-import { createKeyedQueue } from './keyed-queue.ts'
-import { type LaunchState, memberUrl, type RemovalState } from './launch-state.ts'
+import { createKeyedQueue } from './lifecycle/keyed-queue.ts'
+import { type LaunchState, memberUrl, type RemovalState } from './lifecycle/launch-state.ts'
 import {
   createMemberControl,
   ensureMember,
@@ -21,15 +19,17 @@ import {
   inspectMember,
   type MemberControl,
   peekMember,
-} from './member-control.ts'
-import { openMemberFolder } from './member-folder.ts'
-import { CorruptRecordError, type Isolation, type MemberRecord, type Storage } from './member-record.ts'
-import { createRemovals, type Removals } from './member-removal.ts'
-import { createProcessRunner } from './process-runner.ts'
-import { createSharedRunner } from './shared-host.ts'
-import { createWakeups } from './wakeups.ts'
+} from './lifecycle/member-control.ts'
+import { createRemovals, type Removals } from './lifecycle/member-removal.ts'
+import { createWakeups } from './lifecycle/wakeups.ts'
+import { createDetachedProcesses, type DetachedProcessOptions } from './processes/detached-process.ts'
+import { createProcessRunner } from './processes/process-runner.ts'
+import { systemErrorCode } from './records/atomic-file.ts'
+import { openMemberFolder } from './records/member-folder.ts'
+import { CorruptRecordError, type Isolation, type MemberRecord, type Storage } from './records/member-record.ts'
+import { createSharedRunner } from './shared/shared-host.ts'
 
-export type { LaunchState, RemovalState } from './launch-state.ts'
+export type { LaunchState, RemovalState } from './lifecycle/launch-state.ts'
 
 export interface LaunchSpec {
   /** Name of its folder; letters, digits, `-` and `.`. */

@@ -7,7 +7,7 @@ import type { ManagedClusterStatus, OperationHolder } from '../../api/v1alpha1/m
 import type { NodeOperationStatus, NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { silentLog } from '../../kube/log.ts'
-import { createNodeCaches, startNodeCaches } from '../../operator-nodes.ts'
+import { createNodeCaches, startNodeCaches } from '../../operator/nodes.ts'
 import { createNodeMeter } from './meter.ts'
 
 const namespace = 'kobe-system'

@@ -10,7 +10,7 @@ import {
   type StartHostOptions,
   startHost,
 } from '../../../src/backends/embedded/host-process.ts'
-import { identify } from '../../../src/backends/embedded/process-identity.ts'
+import { identify } from '../../../src/backends/embedded/processes/process-identity.ts'
 import { compileCacheDir } from '../../contract/compile-cache.ts'
 import { requestWithKubeconfig } from '../../contract/server-harness.ts'
 import { untilTrue } from '../../contract/until.ts'

@@ -10,8 +10,12 @@ import {
   type LauncherOptions,
   type LaunchSpec,
 } from '../../../src/backends/embedded/launcher.ts'
-import type { MemberRecord } from '../../../src/backends/embedded/member-record.ts'
-import { isAlive, type ProcessIdentity, signalProcess } from '../../../src/backends/embedded/process-identity.ts'
+import {
+  isAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from '../../../src/backends/embedded/processes/process-identity.ts'
+import type { MemberRecord } from '../../../src/backends/embedded/records/member-record.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { compileCacheDir } from '../../contract/compile-cache.ts'

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { bundlePrograms } from '../../../scripts/bundle/bundle-programs.ts'
 import { type HostHandle, startHost } from '../../../src/backends/embedded/host-process.ts'
-import { findByArgument } from '../../../src/backends/embedded/process-identity.ts'
-import { currentBundle } from '../../../src/backends/embedded/program-bundle.ts'
-import { sourceStack } from '../../../src/backends/embedded/source-stack.ts'
+import { findByArgument } from '../../../src/backends/embedded/processes/process-identity.ts'
+import { currentBundle } from '../../../src/backends/embedded/processes/program-bundle.ts'
+import { sourceStack } from '../../../src/backends/embedded/programs/source-stack.ts'
 import { requestWithKubeconfig } from '../../contract/server-harness.ts'
 
 const root = join(import.meta.dirname, '../../..')
@@ -73,5 +73,5 @@ test('its stack traces are told in terms of the sources', async () => {
   const lines = (await readFile(path, 'utf8')).split('\n')
   const line = lines.findIndex((text) => text.includes('async function startMemberServer(')) + 1
   const stack = sourceStack(`    at startMemberServer (file://${path}:${line}:1)`, path)
-  expect(stack).toContain(join(root, 'src/backends/embedded/member-server.ts'))
+  expect(stack).toContain(join(root, 'src/backends/embedded/programs/member-server.ts'))
 })

@@ -8,7 +8,11 @@ import {
   type LauncherOptions,
   type LaunchSpec,
 } from '../../../src/backends/embedded/launcher.ts'
-import { isAlive, type ProcessIdentity, signalProcess } from '../../../src/backends/embedded/process-identity.ts'
+import {
+  isAlive,
+  type ProcessIdentity,
+  signalProcess,
+} from '../../../src/backends/embedded/processes/process-identity.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { compileCacheDir } from '../../contract/compile-cache.ts'

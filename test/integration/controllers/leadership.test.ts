@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { LEASES } from '../../../src/api/core-resources.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
-import { type RunningOperator, startOperator } from '../../../src/operator.ts'
+import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
 import { createFaultyClient, type FaultyClient } from '../../support/faulty-client.ts'
 import {
   createOperatorWorld,

@@ -8,7 +8,7 @@ import { CONFIG_MAPS, SECRETS } from '../../../src/api/core-resources.ts'
 import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { silentLog } from '../../../src/kube/log.ts'
-import { type DiagnosticsDirectory, openDiagnostics } from '../../../src/operator-diagnostics.ts'
+import { type DiagnosticsDirectory, openDiagnostics } from '../../../src/operator/diagnostics.ts'
 import {
   CLUSTER_LEASES,
   createOperatorWorld,

@@ -8,7 +8,7 @@ import { noMetrics } from '../../../src/controllers/engine/controller-metrics.ts
 import { systemClock } from '../../../src/kube/clock.ts'
 import { createEventRecorder } from '../../../src/kube/event-recorder.ts'
 import { silentLog } from '../../../src/kube/log.ts'
-import { createNodeCaches, createNodeDeps } from '../../../src/operator-nodes.ts'
+import { createNodeCaches, createNodeDeps } from '../../../src/operator/nodes.ts'
 import { type CuttingProxy, startCuttingProxy } from '../../support/cutting-proxy.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'

@@ -1,0 +1,47 @@
+/** Members in the state folder that no ClusterInstance stands for: their object went while nobody was there to see it. */
+import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
+import type { KubeClient } from '../../../kube/client.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import type { Log } from '../../../kube/log.ts'
+import type { EmbeddedBackend } from '../embedded-backend.ts'
+
+export interface OrphanSweep {
+  readonly backend: Pick<EmbeddedBackend, 'members' | 'destroyMember'>
+  readonly client: KubeClient
+  /** Where the instances are. */
+  readonly namespace: string
+  readonly log: Log
+}
+
+/**
+ * Begins to destroy them; the launcher goes on by itself. Answers their names.
+ * IMPORTANT: members are listed before instances are. An instance exists before its member is made, so a member that is in the
+ * first list and not in the second was not made in between.
+ */
+export async function destroyOrphans({ backend, client, namespace, log }: OrphanSweep): Promise<readonly string[]> {
+  const members = await backend.members()
+  if (members.length === 0) return []
+  const { items } = await client.list(CLUSTER_INSTANCES)
+  const known = new Set(items.map(({ metadata }) => metadata.uid))
+  const orphans: string[] = []
+  for (const orphan of members.filter(({ uid }) => !known.has(uid))) {
+    if (await isUnreadable(client, { name: orphan.name, namespace })) {
+      log.error({ member: orphan.name }, 'keeping a member whose ClusterInstance cannot be read')
+      continue
+    }
+    log.warn({ member: orphan.name, uid: orphan.uid }, 'destroying a member that no ClusterInstance stands for')
+    await backend.destroyMember(orphan)
+    orphans.push(orphan.name)
+  }
+  return orphans
+}
+
+/** It is in no list when the storage has damaged it; but then somebody may be using its cluster. */
+async function isUnreadable(client: KubeClient, ref: { name: string; namespace: string }): Promise<boolean> {
+  try {
+    await client.get(CLUSTER_INSTANCES, ref)
+    return false
+  } catch (error) {
+    return !isKubeError(error, 'NotFound')
+  }
+}
