@@ -4,7 +4,7 @@ const only = (name, comment, from, allowed) => ({
   comment,
   severity: 'error',
   from: { path: from, pathNot: '\\.test\\.ts$' },
-  to: { path: '^src/', pathNot: [from, ...allowed] },
+  to: { path: '^src/', pathNot: [from, '^src/base/', ...allowed] },
 })
 
 module.exports = {
@@ -14,8 +14,9 @@ module.exports = {
       severity: 'error',
       comment: 'Split the shared part out.',
       from: {},
-      to: { circular: true, viaOnly: { dependencyTypesNot: ['type-only'] } },
+      to: { circular: true },
     },
+    only('base-imports-nothing', 'base/ holds pure helpers that every layer may use.', '^src/base/', []),
     only('api-imports-nothing', 'api/ holds schemas and constants only.', '^src/api/', []),
     only('core-is-pure', 'core/ may see api/ only: gather what it needs in observe.ts and pass it in.', '^src/core/', [
       '^src/api/',
@@ -24,7 +25,7 @@ module.exports = {
       name: 'core-no-node',
       comment: 'core/ has no I/O: no node built-ins and no packages that do I/O.',
       severity: 'error',
-      from: { path: '^src/core/', pathNot: '\\.test\\.ts$' },
+      from: { path: '^src/(core|base)/', pathNot: '\\.test\\.ts$' },
       to: { dependencyTypes: ['core', 'npm'] },
     },
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [

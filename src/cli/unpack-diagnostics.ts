@@ -4,6 +4,7 @@
  */
 import { closeSync, lstatSync, openSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { isRecord } from '../base/is-record.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import { makeFolder } from '../client/make-folder.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -26,7 +27,7 @@ export function bundleFiles(bundle: Readonly<Record<string, unknown>>): readonly
   const { resources, logs } = bundle
   const files = [
     { path: 'bundle.json', content: jsonText(bundle) },
-    ...Object.entries(isObject(resources) ? resources : {}).map(([name, items]) => ({
+    ...Object.entries(isRecord(resources) ? resources : {}).map(([name, items]) => ({
       path: `resources/${plainName(name)}.json`,
       content: jsonText(items),
     })),
@@ -36,13 +37,10 @@ export function bundleFiles(bundle: Readonly<Record<string, unknown>>): readonly
 }
 
 function logFile(log: unknown): BundleFile[] {
-  const { namespace, pod, container, text } = (isObject(log) ? log : {}) as Log
+  const { namespace, pod, container, text } = (isRecord(log) ? log : {}) as Log
   if (typeof text !== 'string') return []
   return [{ path: `logs/${[namespace, pod, container].map(plainName).join('_')}.log`, content: text }]
 }
-
-const isObject = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value)
 
 const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`
 

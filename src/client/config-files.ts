@@ -5,6 +5,7 @@
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { isRecord } from '../base/is-record.ts'
 import { KobeError } from './errors.ts'
 
 export const LOCAL_CONFIG = '.kobe.toml'
@@ -77,10 +78,6 @@ function checked(path: string, name: string, target: unknown): TargetConfig {
   throw new KobeError('config', `target ${name} in ${path} has no endpoint`, {
     fix: `\`kobe config set ${name} --endpoint <url>\` writes one`,
   })
-}
-
-export function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function readText(path: string): string {

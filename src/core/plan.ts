@@ -23,8 +23,3 @@ export interface Plan<Action, Status> {
   /** When to look again without an event; absent when only an event can change anything. Milliseconds. */
   readonly requeueAfterMs?: number
 }
-
-/** Closes a switch over a union: a new member that is not handled is a type error. */
-export function assertNever(value: never): never {
-  throw new Error(`unhandled case: ${JSON.stringify(value)}`)
-}

@@ -1,8 +1,4 @@
-/** The earliest of several moments or waits, undefined when there is none. */
-export function earliest(...moments: readonly (number | undefined)[]): number | undefined {
-  const known = moments.filter((moment) => moment !== undefined)
-  return known.length === 0 ? undefined : Math.min(...known)
-}
+import { earliest } from '../base/earliest.ts'
 
 /** When to look again: the earliest of several moments that lie ahead. */
 export function requeueAt(now: number, moments: readonly (number | undefined)[]): number | undefined {

@@ -259,6 +259,10 @@ export class ApiError extends Error {
   }
 }
 
+/** The answer to a refusal that the core has decided. */
+export const toApiError = ({ reason, ...details }: ApiErrorDetails & { readonly reason: ApiErrorReason }): ApiError =>
+  new ApiError(reason, details)
+
 export interface ErrorBody {
   error: string
   detail?: string

@@ -1,4 +1,6 @@
 /** Answers and connection failures as `KubeError`. Texts carry what the server said, never what we sent. */
+
+import { isRecord } from '../base/is-record.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from './errors.ts'
 
 /** An `ERROR` event inside a watch: the server gave up on it, so its position is not to be trusted. */
@@ -44,10 +46,6 @@ interface Status {
   reason?: string
   message?: string
   details?: { causes?: { reason?: string; message?: string; field?: string }[]; retryAfterSeconds?: number }
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
 }
 
 function asStatus(body: unknown): Status {

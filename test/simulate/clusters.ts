@@ -1,7 +1,7 @@
 /** The clusters of the simulated world: they boot and go in a given time, or fail, and outlive the operator. */
 
+import { earliest } from '../../src/base/earliest.ts'
 import type { DestroyEvidence, MemberEvidence, ProbeEvidence } from '../../src/core/instance/observed.ts'
-import { earliest } from '../../src/core/requeue.ts'
 
 export interface ClusterBehaviour {
   readonly bootMs: number

@@ -2,6 +2,7 @@
 
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
+import { assertNever } from '../../src/base/assert-never.ts'
 import type { InstanceAction } from '../../src/core/instance/action.ts'
 import { holderOf } from '../../src/core/instance/holder.ts'
 import { instanceStatusChanged } from '../../src/core/instance/instance-status.ts'
@@ -9,7 +10,6 @@ import { leaseHolds } from '../../src/core/instance/lease-holds.ts'
 import type { Evidence, LeaseOfInstance, PoolOfInstance } from '../../src/core/instance/observed.ts'
 import { planInstance } from '../../src/core/instance/plan-instance.ts'
 import { foldProbe } from '../../src/core/instance/probe-schedule.ts'
-import { assertNever } from '../../src/core/plan.ts'
 import { cached, type World } from './world.ts'
 
 /** Answers when to look again. */

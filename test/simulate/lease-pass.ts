@@ -2,6 +2,7 @@
 
 import type { ClusterLease, LeaseStatus } from '../../src/api/v1alpha1/cluster-lease.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
+import { assertNever } from '../../src/base/assert-never.ts'
 import { ownerOf } from '../../src/core/access/owner.ts'
 import { takenBy } from '../../src/core/instance/holder.ts'
 import { leasedStatus } from '../../src/core/instance/instance-status.ts'
@@ -10,7 +11,7 @@ import { instanceCarries, isFree } from '../../src/core/lease/candidates.ts'
 import { leaseStatusChanged } from '../../src/core/lease/lease-status.ts'
 import type { BoundInstance } from '../../src/core/lease/observed.ts'
 import { planLease } from '../../src/core/lease/plan-lease.ts'
-import { assertNever, type Plan } from '../../src/core/plan.ts'
+import type { Plan } from '../../src/core/plan.ts'
 import { cached, type World } from './world.ts'
 
 /** Answers when to look again. */

@@ -2,8 +2,8 @@
 
 import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
+import { assertNever } from '../../src/base/assert-never.ts'
 import { createdStatus, recyclingStatus } from '../../src/core/instance/instance-status.ts'
-import { assertNever } from '../../src/core/plan.ts'
 import type { PoolAction } from '../../src/core/pool/action.ts'
 import { planPool } from '../../src/core/pool/plan-pool.ts'
 import { renderInstance } from '../../src/core/pool/render-instance.ts'

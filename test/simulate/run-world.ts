@@ -1,9 +1,9 @@
 /** Runs the world: passes in the order of the controllers, time that goes on, and what people do to the objects. */
 
 import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
+import { earliest } from '../../src/base/earliest.ts'
 import type { Evidence } from '../../src/core/instance/observed.ts'
 import { leaseStatusOf, releasedStatus } from '../../src/core/lease/lease-status.ts'
-import { earliest } from '../../src/core/requeue.ts'
 import { instancePass } from './instance-pass.ts'
 import { leasePass } from './lease-pass.ts'
 import { poolPass } from './pool-pass.ts'

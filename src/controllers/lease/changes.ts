@@ -4,10 +4,11 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { isFree } from '../../core/lease/candidates.ts'
+import { phaseOf } from '../../core/lease/lease-state.ts'
 import { isQueued } from '../../core/lease/queue.ts'
 import type { Change } from '../../kube/informer.ts'
 
-export const isPending = ({ status }: ClusterLease): boolean => (status?.phase ?? 'Pending') === 'Pending'
+export const isPending = (lease: ClusterLease): boolean => phaseOf(lease) === 'Pending'
 
 /** Whether the reason why leases wait may be another one now; the counts of a pool change all the time. */
 export function poolMatters(now: ClusterPool, before: ClusterPool | undefined): boolean {

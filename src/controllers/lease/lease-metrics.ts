@@ -2,6 +2,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { phaseOf } from '../../core/lease/lease-state.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
 const secondsSince = (text: string | undefined, now: number): number => {
@@ -23,8 +24,6 @@ export function observeLeaseMetrics(
   if (is === LeasePhase.Released) ended(metrics, before, 'released', now)
   if (is === LeasePhase.Expired) ended(metrics, before, 'expired', now)
 }
-
-const phaseOf = ({ status }: ClusterLease): string => status?.phase ?? LeasePhase.Pending
 
 function bound(metrics: OperatorMetrics, { metadata, spec }: ClusterLease, now: number): void {
   const profile = spec.poolRef

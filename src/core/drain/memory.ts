@@ -1,5 +1,6 @@
 /** What a drain remembers of its requests, and when it asks again. One counter per pod, whatever the answer was [C]. */
-import { assertNever } from '../plan.ts'
+
+import { assertNever } from '../../base/assert-never.ts'
 import { budgetsOf } from './budgets.ts'
 import type {
   Answer,

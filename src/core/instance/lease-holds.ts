@@ -3,6 +3,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { phaseOf } from '../lease/lease-state.ts'
 import type { Cause } from './instance-status.ts'
 
 /** Pending counts: the binding is half done and will be finished. */
@@ -12,7 +13,7 @@ export const leaseHolds = (instance: ClusterInstance, lease: ClusterLease): bool
 /** Why the lease has no right to the instance any more; undefined while it has. */
 export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause | undefined {
   const name = lease.metadata.name ?? ''
-  const phase = lease.status?.phase ?? LeasePhase.Pending
+  const phase = phaseOf(lease)
   if (lease.metadata.uid !== instance.status?.leaseRef?.uid) {
     return { reason: Reason.LeaseVanished, message: `lease ${name} was replaced by another of the same name` }
   }

@@ -6,12 +6,13 @@
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { ownerOf } from '../access/owner.ts'
+import { phaseOf } from './lease-state.ts'
 
 /** Waits for a member and has not chosen one. */
-export const isQueued = ({ metadata, status }: ClusterLease): boolean =>
-  (status?.phase ?? LeasePhase.Pending) === LeasePhase.Pending &&
-  status?.binding === undefined &&
-  metadata.deletionTimestamp === undefined
+export const isQueued = (lease: ClusterLease): boolean =>
+  phaseOf(lease) === LeasePhase.Pending &&
+  lease.status?.binding === undefined &&
+  lease.metadata.deletionTimestamp === undefined
 
 interface Waiting {
   readonly lease: ClusterLease

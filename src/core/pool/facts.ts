@@ -5,6 +5,7 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import { heldBy } from '../instance/holder.ts'
 import { chosenBy } from '../lease/candidates.ts'
+import { phaseOf } from '../lease/lease-state.ts'
 import type { Note } from '../plan.ts'
 import type { PoolAction, PoolRecycleReason } from './action.ts'
 import { accountFailures, type FailureAccount } from './failures.ts'
@@ -62,7 +63,7 @@ function asHeld(member: Member, { status }: ClusterInstance, held: ReadonlySet<s
 }
 
 const isWaiting = (lease: ClusterLease): boolean =>
-  (lease.status?.phase ?? 'Pending') === 'Pending' && lease.metadata.deletionTimestamp === undefined
+  phaseOf(lease) === 'Pending' && lease.metadata.deletionTimestamp === undefined
 
 function byBucket(members: readonly Member[]): Record<Bucket, Member[]> {
   const by: Record<Bucket, Member[]> = {

@@ -10,7 +10,7 @@ import { inBackoff } from './rules/rule-2-backoff.ts'
 /** So many creation failures in a row, with nothing usable, and the pool is Failing. */
 export const FAILING_AFTER = 3
 
-export function phaseOf(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
+export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, failures } = facts
   const usable = by.ready.length + by.leased.length
   if (by.quarantined.length > 0) return PoolPhase.Quarantined

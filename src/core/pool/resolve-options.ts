@@ -40,13 +40,16 @@ export function resolvePoolOptions(spec: ClusterPool['spec'], maxConcurrentCreat
   return { ...resolved, maxConcurrentCreates: Math.max(1, spec.maxConcurrentCreates ?? maxConcurrentCreates) }
 }
 
+export const poolCeiling = (spec: ClusterPool['spec']): number =>
+  spec.scaling?.maxClusters ?? spec.size + FIXED_POOL_HEADROOM
+
 function resolveFrom(spec: ClusterPool['spec']): Omit<PoolOptions, 'maxConcurrentCreates'> {
   const { scaling, upgradePolicy } = spec
   const warm = scaling?.minReady ?? spec.size
   return {
     scales: scaling !== undefined,
     warm,
-    ceiling: scaling?.maxClusters ?? spec.size + FIXED_POOL_HEADROOM,
+    ceiling: poolCeiling(spec),
     floor: upgradePolicy?.minReadyDuringUpgrade ?? warm,
     maxRecycling: upgradePolicy?.maxRecycling ?? 1,
     maxSurge: warm === 0 ? 0 : (upgradePolicy?.maxSurge ?? 1),

@@ -4,7 +4,7 @@ import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { field } from '../optional-field.ts'
 import { poolConditions } from './conditions.ts'
 import type { Draft, PoolFacts } from './facts.ts'
-import { phaseOf } from './phase.ts'
+import { poolPhase } from './phase.ts'
 import { type Target, targetOf } from './target.ts'
 import { driftedCount, upgradeOf } from './upgrade.ts'
 
@@ -13,7 +13,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft): PoolStatus {
   const { pool, specHash } = observed
   const before = pool.status
   const upgrade = upgradeOf(facts, draft)
-  const phase = phaseOf(facts, draft, upgrade !== undefined)
+  const phase = poolPhase(facts, draft, upgrade !== undefined)
   const target = targetOf(facts, draft)
   return {
     ...field('observedGeneration', pool.metadata.generation),

@@ -4,11 +4,11 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { isActive, phaseOf, usableUntil } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { bearerOf } from '../auth/bearer.ts'
 import type { ConnectTokens } from '../leases/connect-token.ts'
 import type { LeaseAccess } from '../leases/lease-access.ts'
-import { isActive, phaseOf, usableUntil } from '../leases/lease-state.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
 import { ConnectError } from './status-body.ts'
 

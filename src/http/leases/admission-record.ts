@@ -13,17 +13,9 @@
 import { createHash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import type { AdmissionEntry } from '../../core/lease/admission/decide.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-
-export interface AdmissionEntry {
-  readonly id: string
-  /** Name of the lease to be created. */
-  readonly lease: string
-  readonly alias?: string
-  /** Epoch milliseconds. */
-  readonly at: number
-}
 
 /** `object` absent: there is no record yet. */
 export interface AdmissionRecord {

@@ -7,16 +7,18 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { ownerKey, ownerOf } from '../../core/access/owner.ts'
+import type { AdmissionEntry } from '../../core/lease/admission/decide.ts'
+import { type Candidate, type Decision, decide } from '../../core/lease/admission/decide.ts'
+import { checkPool } from '../../core/lease/admission/preflight.ts'
+import type { LeaseRequest } from '../../core/lease/admission/request.ts'
+import { isRefusal } from '../../core/lease/admission/request.ts'
+import { requesterHash } from '../../core/lease/admission/requester-hash.ts'
 import type { HttpDeps } from '../deps.ts'
-import { ApiError } from '../errors.ts'
-import { type Candidate, type Decision, decide } from './admission-decision.ts'
+import { ApiError, toApiError } from '../errors.ts'
 import { type AdmissionLine, createAdmissionLine, type Reading } from './admission-line.ts'
-import { type AdmissionEntry, type AdmissionRecords, createAdmissionRecords } from './admission-record.ts'
+import { type AdmissionRecords, createAdmissionRecords } from './admission-record.ts'
 import { createLeaseWriter, type LeaseWriter } from './create-lease.ts'
-import type { LeaseRequest } from './lease-request.ts'
 import type { LeaseStore } from './lease-store.ts'
-import { checkPool } from './preflight.ts'
-import { requesterHash } from './requester-hash.ts'
 
 export interface Admitted {
   readonly lease: ClusterLease
@@ -186,7 +188,7 @@ async function leasesOf(deps: Deps, key: string, batch: readonly Waiting[]) {
 async function outcomeOf(round: Round, candidate: Candidate, decision: Decision): Promise<Admitted> {
   switch (decision.kind) {
     case 'refused':
-      throw decision.error
+      throw toApiError(decision.refusal)
     case 'existing':
       return { lease: decision.lease, created: false }
     case 'sameAs': {
@@ -208,7 +210,7 @@ async function takeOver(
   entry: AdmissionEntry,
 ): Promise<Admitted> {
   const pool = check()
-  if (pool instanceof ApiError) throw pool
+  if (isRefusal(pool)) throw toApiError(pool)
   return await create(round, request, { entry, pool })
 }
 

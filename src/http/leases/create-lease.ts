@@ -1,14 +1,14 @@
 /** Creates the ClusterLease of an admitted request. The API server's AlreadyExists is the arbiter of idempotency. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { compareReplay } from '../../core/lease/admission/decide.ts'
+import { type NewLease, newLease } from '../../core/lease/admission/new-lease.ts'
+import type { LeaseRequest } from '../../core/lease/admission/request.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
-import { ApiError } from '../errors.ts'
-import { compareReplay } from './admission-decision.ts'
+import { ApiError, toApiError } from '../errors.ts'
 import { CREATE_TIMEOUT_MS } from './admission-record.ts'
-import type { LeaseRequest } from './lease-request.ts'
 import type { LeaseStore } from './lease-store.ts'
-import { type NewLease, newLease } from './new-lease.ts'
 
 /** `certain`: it is known whether the API server has the lease. After a lost answer it is not. */
 export type CreateOutcome =
@@ -63,13 +63,13 @@ async function existing(store: LeaseStore, { name, request }: NewLease): Promise
     return { kind: 'failed', certain: true, error: new ApiError('admission_busy', { retryAfterSeconds: 1 }) }
   }
   const decision = compareReplay(request, lease)
-  if (decision.kind === 'refused') return { kind: 'failed', certain: true, error: decision.error }
+  if (decision.kind === 'refused') return { kind: 'failed', certain: true, error: toApiError(decision.refusal) }
   return { kind: 'there', lease, created: false, certain: true }
 }
 
 function sameRequest(request: LeaseRequest, lease: ClusterLease): ClusterLease {
   const decision = compareReplay(request, lease)
-  if (decision.kind === 'refused') throw decision.error
+  if (decision.kind === 'refused') throw toApiError(decision.refusal)
   return lease
 }
 

@@ -1,27 +1,13 @@
 /** POST /v1/leases from body to decision-ready request: the checks that need nothing but the request and the policy, in order. */
 import { createHash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
-import type { CleanupMode } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayUsePool } from '../../core/access/rule.ts'
+import type { LeaseRequest } from '../../core/lease/admission/request.ts'
 import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
 import type { CreateLeaseBody } from '../schemas/lease.ts'
-
-export interface LeaseRequest {
-  readonly principal: Principal
-  readonly pool: string
-  /** What was asked for; absent: the TTL of the pool. */
-  readonly ttlMs?: number
-  readonly alias?: string
-  readonly metadata?: Readonly<Record<string, unknown>>
-  readonly cleanupMode: CleanupMode
-  readonly allowStale: boolean
-  readonly idleTimeout?: string
-  readonly diagnostics?: boolean
-  readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
-}
 
 export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const LONGEST_KEY = 255

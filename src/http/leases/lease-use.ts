@@ -8,11 +8,11 @@
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { recordPauseMs, type SignStoredBy, usedStatus } from '../../core/lease/idle.ts'
+import { isOver } from '../../core/lease/lease-state.ts'
 import { backoffMs, type Random } from '../../kube/backoff.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { ApiError } from '../errors.ts'
-import { isOver } from './lease-state.ts'
 import type { LeaseStore } from './lease-store.ts'
 import type { LeaseWrites } from './lease-writes.ts'
 

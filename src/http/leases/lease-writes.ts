@@ -7,13 +7,13 @@ import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
+import { isOver } from '../../core/lease/lease-state.ts'
 import { releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { ApiError } from '../errors.ts'
 import { decideExtension } from './extension.ts'
-import { isOver } from './lease-state.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {

@@ -5,14 +5,9 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { PoolTimes } from '../../core/lease/estimate.ts'
 import type { Caches } from '../deps.ts'
 import { isSameNamespace } from '../namespace.ts'
-
-/** Milliseconds, oldest first. */
-export interface PoolTimes {
-  readonly creations: readonly number[]
-  readonly holds: readonly number[]
-}
 
 export interface WaitTimes {
   of(pool: string): PoolTimes

@@ -1,9 +1,9 @@
 /** `/v1/leases/{id}/events`: the lease after each of its changes, as server-sent events. */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { isOver } from '../../core/lease/lease-state.ts'
 import type { HttpContext } from '../context.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../event-stream.ts'
-import { isOver } from '../leases/lease-state.ts'
 import { ownLease } from '../leases/own-lease.ts'
 import { BEARER, errorResponses } from '../openapi.ts'
 import { leaseAnswer } from '../views/lease-answer.ts'

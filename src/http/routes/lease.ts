@@ -1,11 +1,11 @@
 /** `/v1/leases/{id}`: look, wait, extend, give a sign of life, give back. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { retryAfterSeconds } from '../../core/lease/estimate.ts'
+import { phaseOf } from '../../core/lease/lease-state.ts'
 import { field } from '../../core/optional-field.ts'
 import type { HttpContext } from '../context.ts'
-import { retryAfterSeconds } from '../leases/estimate.ts'
 import { durationField } from '../leases/lease-request.ts'
-import { phaseOf } from '../leases/lease-state.ts'
 import { ownLease, ownLeaseNow } from '../leases/own-lease.ts'
 import { BEARER, errorResponses } from '../openapi.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../schemas/lease.ts'

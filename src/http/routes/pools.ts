@@ -7,13 +7,13 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayUsePool } from '../../core/access/rule.ts'
+import { poolNotFound } from '../../core/lease/admission/preflight.ts'
+import { byAge, isActive } from '../../core/lease/lease-state.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import type { HttpContext } from '../context.ts'
-import { ApiError } from '../errors.ts'
+import { ApiError, toApiError } from '../errors.ts'
 import { findPool } from '../leases/find-pool.ts'
 import { DNS_LABEL } from '../leases/lease-request.ts'
-import { byAge, isActive } from '../leases/lease-state.ts'
-import { poolNotFound } from '../leases/preflight.ts'
 import { isSameNamespace } from '../namespace.ts'
 import { BEARER, errorResponses } from '../openapi.ts'
 import { LeaseSummary } from '../schemas/lease.ts'
@@ -153,7 +153,7 @@ async function usablePool(
     })
   }
   const pool = DNS_LABEL.test(name) ? await findPool(deps, name) : undefined
-  if (pool === undefined) throw poolNotFound(name, 'name')
+  if (pool === undefined) throw toApiError(poolNotFound(name, 'name'))
   return pool
 }
 

@@ -1,8 +1,8 @@
 /** The answer to "how is my lease?": the lease, and its kubeconfig once there is a cluster behind it. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { usableUntil } from '../../core/lease/lease-state.ts'
 import type { HttpContext } from '../context.ts'
 import { renderLeaseKubeconfig } from '../leases/lease-kubeconfig.ts'
-import { usableUntil } from '../leases/lease-state.ts'
 import type { LeaseDetail } from '../schemas/lease.ts'
 import { leaseDetail } from './lease-view.ts'
 import { waitingView } from './waiting.ts'

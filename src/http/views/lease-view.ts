@@ -1,9 +1,9 @@
 /** ClusterLease to wire: snake_case, absent rather than null, never two spellings of one field. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
+import { phaseOf } from '../../core/lease/lease-state.ts'
 import { field } from '../../core/optional-field.ts'
 import type { HttpDeps } from '../deps.ts'
-import { phaseOf } from '../leases/lease-state.ts'
 import type { LeaseDetail, LeaseSummary } from '../schemas/lease.ts'
 
 export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waitingOf(lease)): LeaseSummary {

@@ -1,8 +1,9 @@
 /** The plan of a pool as the operator would make it now, in words. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { assertNever } from '../../base/assert-never.ts'
 import { field } from '../../core/optional-field.ts'
-import { assertNever, type Plan } from '../../core/plan.ts'
+import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'

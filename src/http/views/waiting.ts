@@ -1,9 +1,9 @@
 /** What a waiting lease tells its requester: why, how long it may take, and what that is based on. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { estimateWait } from '../../core/lease/estimate.ts'
+import { phaseOf } from '../../core/lease/lease-state.ts'
 import { field } from '../../core/optional-field.ts'
 import type { HttpContext } from '../context.ts'
-import { estimateWait } from '../leases/estimate.ts'
-import { phaseOf } from '../leases/lease-state.ts'
 import { type WaitingView, waitingOf } from './lease-view.ts'
 
 export function waitingView(

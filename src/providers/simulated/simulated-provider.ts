@@ -50,7 +50,7 @@ function createTurns(): <T>(key: string, call: () => Promise<T>) => Promise<T> {
   }
 }
 
-function refOf({ namespace, config }: ClusterTarget): ObjectRef {
+function cloudConfigMap({ namespace, config }: ClusterTarget): ObjectRef {
   const simulated = config['simulated']
   const named = typeof simulated === 'object' && simulated !== null && 'configMap' in simulated
   return { namespace, name: named ? String(simulated.configMap) : DEFAULT_NAME }
@@ -70,7 +70,7 @@ function factsOf(configMap: ConfigMap): CloudFacts {
 }
 
 async function asProviderErrors<T>(cluster: ClusterTarget, call: (ref: ObjectRef) => Promise<T>): Promise<T> {
-  const ref = refOf(cluster)
+  const ref = cloudConfigMap(cluster)
   try {
     return await call(ref)
   } catch (cause) {

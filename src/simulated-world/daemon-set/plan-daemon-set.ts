@@ -5,7 +5,9 @@
  *   2. pods on nodes that should have none, and surplus ones, go
  *   3. pods of another template go, those that are not available first, up to `maxUnavailable` at a time
  */
-import { type Action, earliest, type Plan } from '../engine/plan.ts'
+
+import { earliest } from '../../base/earliest.ts'
+import type { Action, Plan } from '../engine/plan.ts'
 import { type ControllerRevision, DAEMON_SETS, type DaemonSet, type Node, PODS, type Pod } from '../kinds.ts'
 import { resolveIntOrPercent } from '../objects/numbers.ts'
 import { availableInMs, isFinished, isReady, isTerminating } from '../objects/pods.ts'

@@ -3,9 +3,11 @@
  * namespace is going, is done.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { assertNever } from '../../base/assert-never.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Expectations } from '../../kube/expectations.ts'
 import { fencedPatch, fencedStatusPatch, fenceOf } from '../../kube/fenced-patch.ts'
+import { refOf } from '../../kube/request-path.ts'
 import { cacheOf } from './caches.ts'
 import type { Random, WorldDeps } from './deps.ts'
 import type { Action, BindPod, CreateObject, DeleteObject, PatchObject, PatchStatus, ReplaceObject } from './plan.ts'
@@ -39,12 +41,8 @@ function executeAction(execution: Execution, action: Action): Promise<void> {
     case 'Bind':
       return bindOne(execution, action)
     default:
-      return unknownAction(action)
+      return assertNever(action)
   }
-}
-
-function unknownAction(action: never): never {
-  throw new TypeError(`unknown action ${JSON.stringify(action)}`)
 }
 
 async function createOne({ deps, expectations, key, fieldManager }: Execution, action: CreateObject): Promise<void> {
@@ -155,8 +153,4 @@ async function ignoringGone(write: () => Promise<unknown>): Promise<void> {
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
   }
-}
-
-function refOf({ metadata: { namespace, name = '' } }: KubeObject): { name: string; namespace?: string } {
-  return namespace === undefined ? { name } : { name, namespace }
 }

@@ -68,9 +68,3 @@ export interface Plan {
 }
 
 export const NOTHING: Plan = { actions: [], notes: [] }
-
-/** The earlier of two moments to look again, in milliseconds from now. */
-export function earliest(...waits: ReadonlyArray<number | undefined>): number | undefined {
-  const given = waits.filter((wait) => wait !== undefined)
-  return given.length === 0 ? undefined : Math.max(0, Math.min(...given))
-}

@@ -3,6 +3,7 @@
  * A pass waits until the caches show what the pass before has created and deleted.
  */
 import type { KubeObject } from '../../api/resource.ts'
+import { earliest } from '../../base/earliest.ts'
 import { type Controller, createController, type ReconcileResult } from '../../controllers/engine/controller.ts'
 import { enqueueOnChange, type KeysOf } from '../../controllers/engine/sources.ts'
 import { withSources } from '../../controllers/engine/with-sources.ts'
@@ -12,7 +13,7 @@ import { objectKey, splitKey } from '../../kube/object-key.ts'
 import type { Cache } from './cache.ts'
 import type { WorldDeps } from './deps.ts'
 import { executeActions } from './execute.ts'
-import { earliest, type Plan } from './plan.ts'
+import type { Plan } from './plan.ts'
 
 /** Subscribes a controller to whatever wakes it; answers how to end that. */
 export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) => () => void

@@ -8,8 +8,9 @@
  * While it runs it renews its Lease, keeps its status, and keeps a mirror pod for each static pod.
  */
 
+import { earliest } from '../../base/earliest.ts'
 import { annotationOf, durationMs, NODE_ANNOTATIONS } from '../annotations.ts'
-import { type Action, earliest, type Note, type Plan } from '../engine/plan.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
 import { type CoordinationLease, LEASES, NODES, type Node, PODS, type Pod } from '../kinds.ts'
 import { conditionOf, isTerminating } from '../objects/pods.ts'

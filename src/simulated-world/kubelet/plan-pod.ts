@@ -11,7 +11,9 @@
  *   backoff     -> started again, the first time at once, then with doubling waits
  */
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
-import { type Action, earliest, type Note, type Plan } from '../engine/plan.ts'
+import { assertNever } from '../../base/assert-never.ts'
+import { earliest } from '../../base/earliest.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
 import { type ContainerState, PODS, type Pod } from '../kinds.ts'
 import { isFinished, isReady } from '../objects/pods.ts'
@@ -55,12 +57,8 @@ export function planPod(observed: ObservedPod, now: number): Plan {
     case 'backoff':
       return after(situation, backoffMs(situation), () => start(situation, restarts(pod) + 1))
     default:
-      return unknownStage(stage)
+      return assertNever(stage)
   }
-}
-
-function unknownStage(stage: never): never {
-  throw new TypeError(`unknown stage ${JSON.stringify(stage)}`)
 }
 
 function after({ since, now }: Situation, delayMs: number, act: () => Plan): Plan {

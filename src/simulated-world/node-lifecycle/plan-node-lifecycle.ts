@@ -9,7 +9,8 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
-import { type Action, earliest, type Note, type Plan } from '../engine/plan.ts'
+import { earliest } from '../../base/earliest.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
 import { type Condition, NODES, type Node, PODS, type Pod, type Taint } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { conditionOf, isFinished, isReady, isTerminating } from '../objects/pods.ts'

@@ -3,7 +3,7 @@
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import { apiVersionOf, type ResourceType } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import { earliest } from '../engine/plan.ts'
+import { earliest } from '../../base/earliest.ts'
 import type { Condition, Pod, PodTemplate } from '../kinds.ts'
 
 export function isTerminating({ metadata }: KubeObject): boolean {

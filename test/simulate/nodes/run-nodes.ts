@@ -3,10 +3,10 @@
  * what it would do at which moment. Nothing waits, so a day of rollouts is over in a moment, and the same world gives the same run.
  */
 
+import { earliest } from '../../../src/base/earliest.ts'
 import { planManagedCluster } from '../../../src/core/nodes/cluster/plan-managed-cluster.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
 import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
-import { earliest } from '../../../src/core/requeue.ts'
 import { sameStatus } from '../../../src/core/status-equality.ts'
 import { carryOut, writeOperation } from './effects.ts'
 import { observeCluster, observeOperation } from './observe.ts'

@@ -3,9 +3,9 @@
  * another node is never meant. Every answer becomes a value; the planner decides what it means.
  */
 
+import { assertNever } from '../../../base/assert-never.ts'
 import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
 import { field } from '../../../core/optional-field.ts'
-import { assertNever } from '../../../core/plan.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
 import { DRAIN_PODS } from './kinds.ts'

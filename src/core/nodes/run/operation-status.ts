@@ -30,7 +30,7 @@ export interface StatusInput {
 
 export function operationStatus({ operation, step, now, facts }: StatusInput): NodeOperationStatus {
   const before = operation.status ?? {}
-  const phase = step.phase ?? phaseOf(facts)
+  const phase = step.phase ?? activePhase(facts)
   const ended = ENDS.has(phase)
   const shown = step.nodes ?? (ended ? before.nodes : undefined) ?? []
   const nodes = nodesOf(before.nodes ?? [], shown, now)
@@ -45,7 +45,7 @@ export function operationStatus({ operation, step, now, facts }: StatusInput): N
   }
 }
 
-const phaseOf = (facts: RunFacts | undefined): OperationPhase =>
+const activePhase = (facts: RunFacts | undefined): OperationPhase =>
   facts === undefined ? OperationPhase.Pending : OperationPhase.Running
 
 type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta'>

@@ -2,6 +2,7 @@
 import type { KubeObject, ResourceType } from '../../../../api/resource.ts'
 import type { WriteOptions } from '../../../../kube/client.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
+import { refOf } from '../../../../kube/request-path.ts'
 import type { Guest } from '../guest.ts'
 import { DONE, failed, type StepResult, waiting } from '../step-result.ts'
 import type { ManifestObject } from './parse-manifest.ts'
@@ -78,10 +79,6 @@ function isUnsupported({ details }: KubeError): boolean {
  */
 function isUntyped({ details }: KubeError): boolean {
   return details.status === INTERNAL_SERVER_ERROR && details.reason === undefined
-}
-
-function refOf({ metadata: { name = '', namespace } }: KubeObject): { name: string; namespace?: string } {
-  return namespace === undefined ? { name } : { name, namespace }
 }
 
 /** What the server finds wrong with the object stays wrong; all else may pass: a webhook that starts, a namespace to come. */

@@ -5,6 +5,6 @@ const MASK = (1n << 64n) - 1n
 
 export function requesterHash(identity: string): string {
   let hash = OFFSET
-  for (const byte of Buffer.from(identity, 'utf8')) hash = ((hash ^ BigInt(byte)) * PRIME) & MASK
+  for (const byte of new TextEncoder().encode(identity)) hash = ((hash ^ BigInt(byte)) * PRIME) & MASK
   return hash.toString(16).padStart(16, '0')
 }

@@ -1,7 +1,8 @@
-/** Questions about a lease that several routes ask. */
+/** The state of a lease, as planners, controllers and routes all read it. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeasePhase } from '../../api/v1alpha1/cluster-lease.ts'
 
+/** A lease that the operator has not seen yet has no status. */
 export function phaseOf(lease: ClusterLease): LeasePhase {
   return lease.status?.phase ?? 'Pending'
 }

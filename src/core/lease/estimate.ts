@@ -2,15 +2,19 @@
  * How long a queued lease may still wait, from what was measured. Every cluster of the pool is a place that comes free: one that
  * is being created when it has taken as long as others did, a leased one when its lease ends and its successor is created. The
  * first places in the queue take the first of these; those behind wait for as many further rounds as there are in front of
- * them. Pure.
+ * them.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { field } from '../../core/optional-field.ts'
-import type { Clock } from '../../kube/clock.ts'
+import { field } from '../optional-field.ts'
 import { phaseOf } from './lease-state.ts'
-import type { PoolTimes } from './wait-times.ts'
+
+/** Milliseconds, oldest first. */
+export interface PoolTimes {
+  readonly creations: readonly number[]
+  readonly holds: readonly number[]
+}
 
 export interface OutlookInput {
   /** Members of the pool. */
@@ -111,31 +115,4 @@ function wholeLife({ status }: ClusterLease): number[] {
   const expiry = parseTimestamp(status?.expiresAt ?? '')
   const start = parseTimestamp(status?.boundAt ?? '')
   return expiry === undefined || start === undefined ? [] : [expiry - start]
-}
-
-export interface Outlooks {
-  /** May be as old as `OUTLOOK_MS`: a burst of requests costs a few looks at the pool, not one for each. */
-  of(pool: string): Outlook
-}
-
-const OUTLOOK_MS = 250
-/** Names come from requests: those that were asked about long ago are let go. */
-const MANY_POOLS = 1_000
-
-export function createOutlooks(
-  clock: Pick<Clock, 'now'>,
-  partsOf: (pool: string) => Omit<OutlookInput, 'now'>,
-): Outlooks {
-  const made = new Map<string, { readonly at: number; readonly outlook: Outlook }>()
-  return {
-    of(pool) {
-      const now = clock.now()
-      const known = made.get(pool)
-      if (known !== undefined && now - known.at < OUTLOOK_MS) return known.outlook
-      if (made.size > MANY_POOLS) made.clear()
-      const outlook = outlookOf({ ...partsOf(pool), now })
-      made.set(pool, { at: now, outlook })
-      return outlook
-    },
-  }
 }

@@ -1,21 +1,17 @@
 /** The ClusterLease that answers a request. */
-import { formatDuration, parseDuration } from '../../api/duration.ts'
-import type { ClusterLease, ClusterLeaseInput } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { Annotation, Finalizer, Label } from '../../api/v1alpha1/labels.ts'
-import { requesterOf } from '../../core/access/principal.ts'
-import { maxTtlMs } from '../../core/access/rule.ts'
-import { effectiveTtlMs } from '../../core/access/ttl.ts'
-import { field } from '../../core/optional-field.ts'
-import { ApiError } from '../errors.ts'
-import type { LeaseRequest } from './lease-request.ts'
+import { formatDuration, parseDuration } from '../../../api/duration.ts'
+import type { ClusterLease, ClusterLeaseInput } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { Annotation, Finalizer, Label } from '../../../api/v1alpha1/labels.ts'
+import { requesterOf } from '../../access/principal.ts'
+import { maxTtlMs } from '../../access/rule.ts'
+import { effectiveTtlMs } from '../../access/ttl.ts'
+import { field } from '../../optional-field.ts'
+import type { LeaseRequest } from './request.ts'
 import { requesterHash } from './requester-hash.ts'
 
-function ttlFor({ ttlMs, principal: { rule } }: LeaseRequest, pool: ClusterPool): string {
-  const effective = effectiveTtlMs(ttlMs, pool, maxTtlMs(rule))
-  if (effective >= 1000) return formatDuration(effective)
-  throw new ApiError('ttl_too_short', { detail: `The policy allows ${rule.maxTtl}`, field: 'ttl' })
-}
+export const grantedTtlMs = ({ ttlMs, principal }: LeaseRequest, pool: ClusterPool): number =>
+  effectiveTtlMs(ttlMs, pool, maxTtlMs(principal.rule))
 
 export interface NewLease {
   readonly request: LeaseRequest
@@ -46,7 +42,7 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
     },
     spec: {
       poolRef: request.pool,
-      ttl: ttlFor(request, pool),
+      ttl: formatDuration(grantedTtlMs(request, pool)),
       requester: requesterOf(principal),
       cleanupMode: request.cleanupMode,
       allowStale: request.allowStale,

@@ -1,8 +1,9 @@
 /** Whether a pool can serve a new lease at all. Checked in this order; a pool with a Ready member always accepts. */
-import { parseTimestamp } from '../../api/timestamp.ts'
-import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { ApiError } from '../errors.ts'
-import type { LeaseRequest } from './lease-request.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { poolCeiling } from '../../pool/resolve-options.ts'
+import { grantedTtlMs } from './new-lease.ts'
+import type { LeaseRefusal, LeaseRequest } from './request.ts'
 
 const DEFAULT_RETRY_SECONDS = 30
 
@@ -14,34 +15,42 @@ export interface Preflight {
 }
 
 /** The pool, or why it cannot serve. */
-export function checkPool({ request, pool, now, supportsVerifiedDestroy }: Preflight): ClusterPool | ApiError {
+export function checkPool({ request, pool, now, supportsVerifiedDestroy }: Preflight): ClusterPool | LeaseRefusal {
   if (pool === undefined) return poolNotFound(request.pool)
   if (pool.metadata.deletionTimestamp !== undefined) {
-    return new ApiError('pool_deleting', {
+    return {
+      reason: 'pool_deleting',
       detail: `Pool ${request.pool} takes no new leases; use another pool`,
       field: 'profile',
-    })
+    }
   }
   if (request.cleanupMode === 'VerifiedDestroy' && !supportsVerifiedDestroy(pool)) {
     const detail = `The backend ${pool.spec.backend.type} of pool ${request.pool} cannot prove that nothing is left; use cleanup_mode Standard or a pool whose backend can`
-    return new ApiError('cleanup_mode_unsupported', { detail, field: 'cleanup_mode' })
+    return { reason: 'cleanup_mode_unsupported', detail, field: 'cleanup_mode' }
   }
-  return cannotServe(pool, now) ?? pool
+  return cannotServe(pool, now) ?? ttlTooShort(request, pool) ?? pool
 }
 
-export function poolNotFound(name: string, field = 'profile'): ApiError {
-  return new ApiError('pool_not_found', {
+function ttlTooShort(request: LeaseRequest, pool: ClusterPool): LeaseRefusal | undefined {
+  if (grantedTtlMs(request, pool) >= 1000) return undefined
+  return { reason: 'ttl_too_short', detail: `The policy allows ${request.principal.rule.maxTtl}`, field: 'ttl' }
+}
+
+export function poolNotFound(name: string, field = 'profile'): LeaseRefusal {
+  return {
+    reason: 'pool_not_found',
     error: `Profile '${name}' not found`,
     detail: `There is no pool named '${name}'; GET /v1/pools lists those you may use`,
     field,
-  })
+  }
 }
 
-function cannotServe(pool: ClusterPool, now: number): ApiError | undefined {
+function cannotServe(pool: ClusterPool, now: number): LeaseRefusal | undefined {
   const { status } = pool
   if (status === undefined || status.ready > 0) return undefined
   if (status.phase === 'Failing') return refusal('pool_exhausted', pool, now)
-  if (status.phase === 'Backoff' && membersOf(pool) >= ceilingOf(pool)) return refusal('capacity_blocked', pool, now)
+  if (status.phase === 'Backoff' && membersOf(pool) >= poolCeiling(pool.spec))
+    return refusal('capacity_blocked', pool, now)
   return undefined
 }
 
@@ -50,14 +59,7 @@ function membersOf({ status }: ClusterPool): number {
   return status.leased + status.creating + status.recycling + status.unhealthy + status.quarantined
 }
 
-/** A pool of fixed size may hold ten members more than its size, leased ones included. */
-const FIXED_HEADROOM = 10
-
-function ceilingOf({ spec }: ClusterPool): number {
-  return spec.scaling === undefined ? spec.size + FIXED_HEADROOM : spec.scaling.maxClusters
-}
-
-function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPool, now: number): ApiError {
+function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPool, now: number): LeaseRefusal {
   const { status } = pool
   const facts = [
     `phase=${status?.phase ?? 'unknown'}`,
@@ -67,9 +69,10 @@ function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPoo
   ]
   const next = parseTimestamp(status?.nextAttemptAt ?? '')
   const retryAfterSeconds = next === undefined || next <= now ? DEFAULT_RETRY_SECONDS : Math.ceil((next - now) / 1000)
-  return new ApiError(reason, {
+  return {
+    reason,
     detail: `no Ready cluster; pool ${pool.metadata.name} ${facts.join(', ')}`,
     retryAfterSeconds,
     field: 'profile',
-  })
+  }
 }

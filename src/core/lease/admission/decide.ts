@@ -1,5 +1,5 @@
 /**
- * Which of several requests of one principal are admitted, decided from one reading of the world. Pure. For each request, in
+ * Which of several requests of one principal are admitted, decided from one reading of the world. For each request, in
  * the order they came, the first that applies:
  *   1. its idempotency key has a lease already     -> that lease (or a refusal, when the request differs)
  *   2. the principal has as many leases as allowed -> quota_exhausted
@@ -7,13 +7,21 @@
  *   4. the pool cannot serve                       -> its reason
  *   5. admitted
  */
-import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { leaseName } from '../../api/v1alpha1/labels.ts'
-import { ApiError } from '../errors.ts'
-import type { AdmissionEntry } from './admission-record.ts'
-import type { LeaseRequest } from './lease-request.ts'
-import { isActive } from './lease-state.ts'
+import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { leaseName } from '../../../api/v1alpha1/labels.ts'
+import { isActive } from '../lease-state.ts'
+import type { LeaseRequest } from './request.ts'
+import { isRefusal, type LeaseRefusal } from './request.ts'
+
+export interface AdmissionEntry {
+  readonly id: string
+  /** Name of the lease to be created. */
+  readonly lease: string
+  readonly alias?: string
+  /** Epoch milliseconds. */
+  readonly at: number
+}
 
 export interface Candidate {
   readonly request: LeaseRequest
@@ -21,14 +29,14 @@ export interface Candidate {
   readonly nameHex: string
   readonly entryId: string
   /** Check 4: the pool, or why it cannot serve. */
-  checkPool(): ClusterPool | ApiError
+  checkPool(): ClusterPool | LeaseRefusal
 }
 
 export type Decision =
   | { readonly kind: 'existing'; readonly lease: ClusterLease }
   /** The same key is admitted by an earlier request of this batch, or by another replica right now. */
   | { readonly kind: 'sameAs'; readonly entry: AdmissionEntry }
-  | { readonly kind: 'refused'; readonly error: ApiError }
+  | { readonly kind: 'refused'; readonly refusal: LeaseRefusal }
   | { readonly kind: 'admitted'; readonly entry: AdmissionEntry; readonly pool: ClusterPool }
 
 export interface World {
@@ -54,7 +62,7 @@ function decideOne(candidate: Candidate, world: World): Decision {
   const same = request.idempotency === undefined ? undefined : replay(request, name, world)
   if (same !== undefined) return same
   const pool = overQuota(request, world) ?? aliasTaken(request, world) ?? candidate.checkPool()
-  if (pool instanceof ApiError) return { kind: 'refused', error: pool }
+  if (isRefusal(pool)) return { kind: 'refused', refusal: pool }
   const alias = request.alias === undefined ? {} : { alias: request.alias }
   return { kind: 'admitted', pool, entry: { id: candidate.entryId, lease: name, at: world.now, ...alias } }
 }
@@ -80,27 +88,29 @@ export function compareReplay(request: LeaseRequest, lease: ClusterLease): Decis
     return { kind: 'existing', lease }
   }
   const detail = 'The key belongs to an earlier request whose body was different; use a new key for a new request'
-  return { kind: 'refused', error: new ApiError('idempotency_mismatch', { detail, field: 'idempotencyKey' }) }
+  return { kind: 'refused', refusal: { reason: 'idempotency_mismatch', detail, field: 'idempotencyKey' } }
 }
 
-function overQuota({ principal }: LeaseRequest, { leases, pending }: World): ApiError | undefined {
+function overQuota({ principal }: LeaseRequest, { leases, pending }: World): LeaseRefusal | undefined {
   const cap = principal.rule.maxConcurrentLeases
   const held = leases.filter(isActive).length + pending.length
   if (held < cap) return undefined
-  return new ApiError('quota_exhausted', {
+  return {
+    reason: 'quota_exhausted',
     error: `Concurrent lease limit (${cap}) reached`,
     detail: `You have ${held} active leases; release one first`,
-  })
+  }
 }
 
-function aliasTaken({ alias }: LeaseRequest, { leases, pending }: World): ApiError | undefined {
+function aliasTaken({ alias }: LeaseRequest, { leases, pending }: World): LeaseRefusal | undefined {
   if (alias === undefined) return undefined
   const holder = leases.find((lease) => isActive(lease) && lease.spec.alias === alias)?.metadata.name
   const taken = holder ?? pending.find((entry) => entry.alias === alias)?.lease
   if (taken === undefined) return undefined
-  return new ApiError('alias_in_use', {
+  return {
+    reason: 'alias_in_use',
     error: `Alias '${alias}' is already in use by an active lease`,
     detail: `Lease ${taken} has this alias; release it or choose another`,
     field: 'alias',
-  })
+  }
 }

@@ -1,0 +1,38 @@
+/** A validated request for a lease, and why it can be refused. */
+import type { CleanupMode } from '../../../api/v1alpha1/cluster-lease.ts'
+import type { Principal } from '../../access/principal.ts'
+
+export interface LeaseRequest {
+  readonly principal: Principal
+  readonly pool: string
+  /** What was asked for; absent: the TTL of the pool. */
+  readonly ttlMs?: number
+  readonly alias?: string
+  readonly metadata?: Readonly<Record<string, unknown>>
+  readonly cleanupMode: CleanupMode
+  readonly allowStale: boolean
+  readonly idleTimeout?: string
+  readonly diagnostics?: boolean
+  readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
+}
+
+export interface LeaseRefusal {
+  readonly reason:
+    | 'idempotency_mismatch'
+    | 'quota_exhausted'
+    | 'alias_in_use'
+    | 'pool_not_found'
+    | 'pool_deleting'
+    | 'cleanup_mode_unsupported'
+    | 'pool_exhausted'
+    | 'capacity_blocked'
+    | 'ttl_too_short'
+  /** Replaces the standard headline of the reason. */
+  readonly error?: string
+  readonly detail: string
+  /** The field of the request at fault. */
+  readonly field?: string
+  readonly retryAfterSeconds?: number
+}
+
+export const isRefusal = (answer: object): answer is LeaseRefusal => 'reason' in answer
