@@ -2,7 +2,7 @@
 import { type Metric, Registry } from 'prom-client'
 import { createOperatorMetrics } from '../../src/controllers/metrics.ts'
 import { createNodeMetrics } from '../../src/controllers/node-metrics.ts'
-import { createHttpMetrics } from '../../src/http/metrics.ts'
+import { createHttpMetrics } from '../../src/http/server/metrics.ts'
 import type { Generator } from './generated-files.ts'
 
 export const METRICS_PAGE = 'docs/reference/metrics.md'

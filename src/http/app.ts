@@ -1,34 +1,38 @@
-/** Builds the HTTP application. It does not listen: `startHttp` (server.ts) does, and tests call `app.inject`. */
+/** Builds the HTTP application. It does not listen: `startHttp` (listen.ts) does, and tests call `app.inject`. */
 import { setMaxListeners } from 'node:events'
 import Fastify, { type FastifyInstance, type FastifyRequest } from 'fastify'
-import { usableUntil } from '../core/lease/lease-state.ts'
-import { createAuthorize } from './connect/authorize.ts'
-import { createGuests } from './connect/guest.ts'
-import { type ConnectProxy, createConnectProxy } from './connect/proxy.ts'
-import { createConnectSessions } from './connect/sessions.ts'
-import { createContext, type HttpContext } from './context.ts'
+import { authenticatorFor } from './auth/methods.ts'
+import { reportPolicyNotes } from './auth/policy-notes.ts'
+import { createSessions } from './auth/sessions.ts'
+import { type ClusterServices, createClusterServices } from './clusters/cluster-services.ts'
+import { clusterRoutes } from './clusters/routes/cluster.ts'
+import { clustersRoutes } from './clusters/routes/clusters.ts'
+import { createLeaseProxy } from './connect/lease-proxy.ts'
+import type { ConnectProxy } from './connect/proxy.ts'
 import type { HttpDeps } from './deps.ts'
-import { answer, installErrorHandler } from './error-handler.ts'
-import { createLeaseUse } from './leases/lease-use.ts'
-import { installOpenApi } from './openapi.ts'
-import { installBodyDeadline } from './overload.ts'
-import { reportPolicyNotes } from './policy-notes.ts'
-import { requestIdOf } from './request-id.ts'
-import { clusterRoutes } from './routes/cluster.ts'
-import { clustersRoutes } from './routes/clusters.ts'
-import { healthRoutes } from './routes/health.ts'
-import { leaseRoutes } from './routes/lease.ts'
-import { leaseDiagnosticsRoutes } from './routes/lease-diagnostics.ts'
-import { leaseEventRoutes } from './routes/lease-events.ts'
-import { leasePlanRoutes } from './routes/lease-plan.ts'
-import { leasesRoutes } from './routes/leases.ts'
-import { operationRoutes } from './routes/operation.ts'
-import { operationEventRoutes } from './routes/operation-events.ts'
-import { operationsRoutes } from './routes/operations.ts'
-import { poolRoutes } from './routes/pools.ts'
-import { statusRoutes } from './routes/status.ts'
-import { parseStrictJson } from './strict-json.ts'
-import { installUnknownFields } from './unknown-fields.ts'
+import { DEFAULT_LIMITS } from './deps.ts'
+import { createLeaseServices, type LeaseServices } from './leases/lease-services.ts'
+import { leaseRoutes } from './leases/routes/lease.ts'
+import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
+import { leaseEventRoutes } from './leases/routes/lease-events.ts'
+import { leasePlanRoutes } from './leases/routes/lease-plan.ts'
+import { leasesRoutes } from './leases/routes/leases.ts'
+import { createOperationNotes } from './operations/operation-notes.ts'
+import { operationRoutes } from './operations/routes/operation.ts'
+import { operationEventRoutes } from './operations/routes/operation-events.ts'
+import { operationsRoutes } from './operations/routes/operations.ts'
+import { poolRoutes } from './pools/routes/pools.ts'
+import { answer, installErrorHandler } from './server/error-handler.ts'
+import { healthRoutes } from './server/health-routes.ts'
+import { createHttpMetrics } from './server/metrics.ts'
+import { installOpenApi } from './server/openapi.ts'
+import { installBodyDeadline } from './server/overload.ts'
+import { createRateLimit } from './server/rate-limit.ts'
+import { requestIdOf } from './server/request-id.ts'
+import type { RouteDeps } from './server/route-deps.ts'
+import { statusRoutes } from './server/status-routes.ts'
+import { parseStrictJson } from './server/strict-json.ts'
+import { installUnknownFields } from './server/unknown-fields.ts'
 
 declare module 'fastify' {
   interface FastifyInstance {
@@ -41,10 +45,16 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   const closing = new AbortController()
   // Every open wait and stream listens to it.
   setMaxListeners(0, closing.signal)
-  const context = createContext(deps, closing.signal)
+  const limits = { ...DEFAULT_LIMITS, ...deps.limits }
+  const metrics = createHttpMetrics(deps.registry)
+  const authenticator = authenticatorFor(deps, metrics)
+  const sessions = createSessions(authenticator, createRateLimit(limits, deps.clock), deps.notReady)
+  const route: RouteDeps = { deps, limits, metrics, sessions, closing: closing.signal }
+  const leases = createLeaseServices(route)
+  const clusters = createClusterServices(route)
   const app = Fastify({
     logger: false,
-    bodyLimit: context.limits.bodyBytes,
+    bodyLimit: limits.bodyBytes,
     genReqId: (raw) => requestIdOf(raw.headers['x-request-id'], deps.random),
     rewriteUrl: (raw) => collapseSlashes(raw.url ?? '/'),
     routerOptions: { maxParamLength: 500, ignoreTrailingSlash: true },
@@ -52,46 +62,46 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, useDefaults: false } },
     forceCloseConnections: true,
   })
-  installHooks(app, context)
+  installHooks(app, route)
   installErrorHandler(app, deps.log)
   installOpenApi(app, deps.version)
-  app.decorate('connectProxy', createProxy(context))
-  const stopReporting = reportPolicyNotes(context)
+  app.decorate('connectProxy', createLeaseProxy(leases))
+  const stopReporting = reportPolicyNotes(deps, authenticator)
   app.addHook('preClose', async () => {
     closing.abort()
     stopReporting()
     app.connectProxy.close()
-    context.tokens.close()
-    context.store.close()
-    context.waitTimes.close()
-    context.clusters.close()
-    context.operations.close()
+    leases.close()
+    clusters.close()
   })
-  // Registered as plugins, so that the OpenAPI plugin, which comes first, sees every route.
-  for (const routes of ROUTES) {
-    app.register((scope, _options, done) => {
-      routes(scope, context)
-      done()
-    })
-  }
+  // Registered as a plugin, so that the OpenAPI plugin, which comes first, sees every route.
+  app.register((scope, _options, done) => {
+    addLeaseRoutes(scope, leases)
+    poolRoutes(scope, leases)
+    addClusterRoutes(scope, clusters)
+    statusRoutes(scope, route, authenticator)
+    healthRoutes(scope, route)
+    done()
+  })
   return app
 }
 
-const ROUTES: readonly ((app: FastifyInstance, context: HttpContext) => void)[] = [
-  leasesRoutes,
-  leaseRoutes,
-  leaseEventRoutes,
-  leaseDiagnosticsRoutes,
-  leasePlanRoutes,
-  poolRoutes,
-  clustersRoutes,
-  clusterRoutes,
-  operationsRoutes,
-  operationRoutes,
-  operationEventRoutes,
-  statusRoutes,
-  healthRoutes,
-]
+function addLeaseRoutes(app: FastifyInstance, leases: LeaseServices): void {
+  leasesRoutes(app, leases)
+  leaseRoutes(app, leases)
+  leaseEventRoutes(app, leases)
+  leaseDiagnosticsRoutes(app, leases)
+  leasePlanRoutes(app, leases)
+}
+
+function addClusterRoutes(app: FastifyInstance, clusters: ClusterServices): void {
+  const notes = createOperationNotes(clusters.deps)
+  clustersRoutes(app, clusters)
+  clusterRoutes(app, clusters)
+  operationsRoutes(app, clusters)
+  operationRoutes(app, clusters, notes)
+  operationEventRoutes(app, clusters, notes)
+}
 
 /** `--endpoint http://host/` makes some clients ask for `//v1/status`. The query is left alone. */
 function collapseSlashes(url: string): string {
@@ -100,9 +110,8 @@ function collapseSlashes(url: string): string {
   return path.includes('//') ? path.replace(/\/{2,}/g, '/') + url.slice(path.length) : url
 }
 
-function installHooks(app: FastifyInstance, context: HttpContext): void {
-  const { deps, metrics } = context
-  installBodyDeadline(app, context.limits)
+function installHooks(app: FastifyInstance, { deps, limits, metrics }: RouteDeps): void {
+  installBodyDeadline(app, limits)
   acceptJson(app)
   installUnknownFields(app)
   app.addHook('onRequest', async (request, reply) => {
@@ -132,46 +141,4 @@ function acceptJson(app: FastifyInstance): void {
   }
   app.removeContentTypeParser('text/plain')
   app.addContentTypeParser('application/json', { parseAs: 'string' }, parse)
-}
-
-function createProxy(context: HttpContext): ConnectProxy {
-  const { deps, store, writes, tokens, access, limits, metrics } = context
-  const { clock, log, random } = deps
-  const guests = createGuests(deps.guestKubeconfig)
-  const authorize = createAuthorize({ store, tokens, access, clock })
-  const instances = new Map<string, string>()
-  const sessions = createConnectSessions(clock, {
-    usableUntil(name) {
-      const lease = store.peek(name)
-      return lease === undefined ? undefined : usableUntil(lease, clock.now())
-    },
-    onEnded(name) {
-      const instance = instances.get(name)
-      instances.delete(name)
-      if (instance !== undefined) guests.drop(instance)
-    },
-  })
-  const unsubscribe = store.onAnyChange((name) => sessions.review(name))
-  const proxy = createConnectProxy({
-    clock,
-    log,
-    random,
-    guests,
-    sessions,
-    use: createLeaseUse({ clock, log, store, writes }),
-    metrics,
-    limits,
-    async authorize(leaseName, authorization) {
-      const passage = await authorize(leaseName, authorization)
-      instances.set(leaseName, passage.instanceName)
-      return passage
-    },
-  })
-  return {
-    ...proxy,
-    close() {
-      unsubscribe()
-      proxy.close()
-    },
-  }
 }

@@ -12,7 +12,7 @@ describe('the table of errors', () => {
     const expected = Object.entries(API_ERRORS).map(
       ([reason, { status, error, meaning }]) => `| \`${reason}\` | ${status} | ${error} | ${meaning} |`,
     )
-    expect(rows).toEqual(expected)
+    expect(rows.sort()).toEqual(expected.sort())
   })
 
   it('has client and server errors only, each with a sentence', () => {

@@ -8,32 +8,32 @@ import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { refOf } from '../../kube/request-path.ts'
-import type { HttpContext } from '../context.ts'
 import { ApiError } from '../errors.ts'
 import { DNS_LABEL } from '../leases/lease-request.ts'
-import { readObject } from '../read-object.ts'
-import { refusedByServer } from '../refused-by-server.ts'
-import type { CreateClusterBody } from '../schemas/cluster.ts'
+import { readObject } from '../server/read-object.ts'
+import { refusedByServer } from '../server/refused-by-server.ts'
+import type { CreateClusterBody } from './cluster-schema.ts'
+import type { ClusterServices } from './cluster-services.ts'
 import { refuseKubeconfig } from './kubeconfig-check.ts'
 
-type Stores = Pick<HttpContext, 'deps' | 'clusters'>
+type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 /** @throws ApiError: why not; nothing is left behind then */
-export async function createCluster(context: Stores, body: CreateClusterBody): Promise<ManagedCluster> {
-  const { deps } = context
+export async function createCluster(services: Stores, body: CreateClusterBody): Promise<ManagedCluster> {
+  const { deps } = services
   if (!DNS_LABEL.test(body.name))
     throw invalid('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
   const secretName = `${body.name}-kubeconfig-${deps.random.hex(3)}`
-  const cluster = parseCluster(context, body, secretName)
-  await checkConnection(context, body)
-  const secret = body.kubeconfig === undefined ? undefined : await keep(context, secretName, body.kubeconfig)
+  const cluster = parseCluster(services, body, secretName)
+  await checkConnection(services, body)
+  const secret = body.kubeconfig === undefined ? undefined : await keep(services, secretName, body.kubeconfig)
   try {
     const created = await deps.client.create(MANAGED_CLUSTERS, cluster)
-    context.clusters.wrote(created)
-    if (secret !== undefined) await own(context, secret, created)
+    services.clusters.wrote(created)
+    if (secret !== undefined) await own(services, secret, created)
     return created
   } catch (error) {
-    if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(context, secret)
+    if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(services, secret)
     throw translated(error, body.name)
   }
 }
@@ -67,13 +67,13 @@ const FIELDS = ['provider', 'nodeGroups', 'drain', 'nodeTimeout', 'healthChecks'
 const known = (spec: Readonly<Record<string, unknown>>): Record<string, unknown> =>
   Object.fromEntries(FIELDS.filter((name) => spec[name] !== undefined).map((name) => [name, spec[name]]))
 
-async function checkConnection(context: Stores, body: CreateClusterBody): Promise<void> {
+async function checkConnection(services: Stores, body: CreateClusterBody): Promise<void> {
   const { kubeconfig, kubeconfigSecret, inCluster } = body
   const ways = [kubeconfig !== undefined, kubeconfigSecret !== undefined, inCluster === true].filter(Boolean)
   if (ways.length !== 1)
     throw invalid('kubeconfig', 'exactly one of kubeconfig, kubeconfigSecret and inCluster: true says how to reach it')
   if (kubeconfig !== undefined) requireSafe(kubeconfig, 'kubeconfig')
-  if (kubeconfigSecret !== undefined) requireSafe(await textOf(context, kubeconfigSecret), 'kubeconfigSecret')
+  if (kubeconfigSecret !== undefined) requireSafe(await textOf(services, kubeconfigSecret), 'kubeconfigSecret')
 }
 
 function requireSafe(text: string, field: string): void {

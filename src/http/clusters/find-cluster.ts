@@ -3,10 +3,10 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayOnCluster } from '../../core/access/rule.ts'
-import type { HttpContext } from '../context.ts'
 import { ApiError } from '../errors.ts'
+import type { ClusterServices } from './cluster-services.ts'
 
-type Stores = Pick<HttpContext, 'clusters' | 'operations'>
+type Stores = Pick<ClusterServices, 'clusters' | 'operations'>
 
 /** @throws ApiError `cluster_not_found` */
 export async function visibleCluster({ clusters }: Stores, { rule }: Principal, name: string): Promise<ManagedCluster> {

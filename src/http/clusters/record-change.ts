@@ -1,6 +1,6 @@
 /** One audit line for each change of a cluster that was asked for here: who, what, and the request. Never settings or credentials. */
 import type { FastifyRequest } from 'fastify'
-import type { HttpContext } from '../context.ts'
+import type { RouteDeps } from '../server/route-deps.ts'
 
 export interface Change {
   readonly ManagedCluster: string
@@ -9,7 +9,7 @@ export interface Change {
   readonly NodeOperation?: string
 }
 
-export function recordChange({ deps, sessions }: HttpContext, request: FastifyRequest, change: Change): void {
+export function recordChange({ deps, sessions }: RouteDeps, request: FastifyRequest, change: Change): void {
   const { policyName, identity } = sessions.principalOf(request)
   deps.log.info({ ...change, requestId: request.id, policy: policyName, identity }, 'change of a cluster')
 }

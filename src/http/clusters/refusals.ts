@@ -4,8 +4,8 @@ import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
 import { refuseStoring } from '../../core/nodes/settings/store-settings.ts'
 import { field } from '../../core/optional-field.ts'
-import type { HttpContext } from '../context.ts'
 import { ApiError } from '../errors.ts'
+import type { ClusterServices } from './cluster-services.ts'
 
 /** @throws ApiError `cluster_busy`, naming the holder */
 export function requireFree(cluster: ManagedCluster): void {
@@ -27,7 +27,7 @@ export function requireStorable(cluster: ManagedCluster): void {
  * @throws ApiError `settings_refused`, `cluster_unreachable`
  */
 export async function acceptedGroups(
-  { deps }: Pick<HttpContext, 'deps'>,
+  { deps }: Pick<ClusterServices, 'deps'>,
   cluster: ManagedCluster,
   asked: SettingsCheck,
 ): Promise<ManagedCluster['spec']['nodeGroups']> {

@@ -5,39 +5,39 @@ import type { AskedSettings, SettingsCheck } from '../../core/nodes/preview/clus
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { refOf } from '../../kube/request-path.ts'
-import type { HttpContext } from '../context.ts'
 import { ApiError } from '../errors.ts'
+import type { ClusterServices } from './cluster-services.ts'
 import { acceptedGroups, requireStorable } from './refusals.ts'
 
-type Stores = Pick<HttpContext, 'deps' | 'clusters'>
+type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 const ATTEMPTS = 8
 
 /** Stores only; nodes are left as they are. @throws ApiError: why not */
 export async function keepSettings(
-  context: Stores,
+  services: Stores,
   cluster: ManagedCluster,
   settings: AskedSettings,
 ): Promise<ManagedCluster> {
-  return await writeSettings(context, cluster, { settings, rollout: false }, requireStorable)
+  return await writeSettings(services, cluster, { settings, rollout: false }, requireStorable)
 }
 
 /**
  * `allow` is asked before each attempt, about the very version that is written to; it throws to refuse. So are the settings judged.
  */
 export async function writeSettings(
-  context: Stores,
+  services: Stores,
   cluster: ManagedCluster,
   asked: SettingsCheck,
   allow: (current: ManagedCluster) => Promise<void> | void,
 ): Promise<ManagedCluster> {
   const { name = '', uid } = cluster.metadata
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    const current = await context.clusters.read(name)
+    const current = await services.clusters.read(name)
     // A cluster of the same name with another UID is another one.
     if (current === undefined || current.metadata.uid !== uid) throw new ApiError('cluster_not_found')
     await allow(current)
-    const written = await tryWrite(context, current, await acceptedGroups(context, current, asked))
+    const written = await tryWrite(services, current, await acceptedGroups(services, current, asked))
     if (written !== undefined) return written
   }
   throw new ApiError('conflict_retryable', {

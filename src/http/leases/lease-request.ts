@@ -7,7 +7,7 @@ import { mayUsePool } from '../../core/access/rule.ts'
 import type { LeaseRequest } from '../../core/lease/admission/request.ts'
 import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
-import type { CreateLeaseBody } from '../schemas/lease.ts'
+import type { CreateLeaseBody } from './lease-schema.ts'
 
 export const DNS_LABEL = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/
 const LONGEST_KEY = 255

@@ -2,7 +2,7 @@
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { ownerOf } from '../../core/access/owner.ts'
-import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../object-store.ts'
+import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../server/object-store.ts'
 import { createLeaseNames } from './lease-names.ts'
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {

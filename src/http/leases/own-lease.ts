@@ -3,7 +3,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { ApiError } from '../errors.ts'
-import { OBJECT_NAME } from '../read-object.ts'
+import { OBJECT_NAME } from '../server/read-object.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export async function ownLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {

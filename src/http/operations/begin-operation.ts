@@ -5,27 +5,27 @@ import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { writeSettings } from '../clusters/store-settings.ts'
 import { ApiError } from '../errors.ts'
+import { holds, refusalOf, untilDecided, untilEnded } from './await-operation.ts'
 import type { Stores } from './create-operation.ts'
-import { holds, refusalOf, untilDecided, untilEnded } from './fate.ts'
 import { cancelOperation, confirmSettings, endedAlready } from './operation-writes.ts'
 
 /** Answers the operation as it is then. @throws ApiError: it was refused, or its settings were not stored and it is cancelled */
 export async function beginOperation(
-  context: Stores,
+  services: Stores,
   created: NodeOperation,
   settings: AskedSettings | undefined,
 ): Promise<NodeOperation> {
-  const decided = await untilDecided(context, created, context.limits.operationStartMs)
+  const decided = await untilDecided(services, created, services.limits.operationStartMs)
   const refused = refusalOf(decided)
   if (refused !== undefined) throw refused
   if (settings === undefined || decided.spec.settingsStored) return decided
   if (hasEnded(decided)) throw endedAlready(decided)
   try {
-    if (!holds(context, decided)) throw notStarted(context)
-    await storeFor(context, decided, settings)
-    return await confirmSettings(context, decided)
+    if (!holds(services, decided)) throw notStarted(services)
+    await storeFor(services, decided, settings)
+    return await confirmSettings(services, decided)
   } catch (error) {
-    await giveUp(context, decided, reasonFor(error))
+    await giveUp(services, decided, reasonFor(error))
     throw error
   }
 }
@@ -37,14 +37,14 @@ const notStarted = ({ limits }: Stores): ApiError =>
   })
 
 /** Only while it is this operation that holds the cluster, and the settings are not fixed yet. */
-async function storeFor(context: Stores, operation: NodeOperation, settings: AskedSettings): Promise<void> {
+async function storeFor(services: Stores, operation: NodeOperation, settings: AskedSettings): Promise<void> {
   const { name = '', uid } = operation.metadata
-  const cluster = context.clusters.peek(operation.spec.clusterRef.name)
+  const cluster = services.clusters.peek(operation.spec.clusterRef.name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'cluster' })
-  await writeSettings(context, cluster, { settings, rollout: true }, async (current) => {
+  await writeSettings(services, cluster, { settings, rollout: true }, async (current) => {
     const holder = holderOf(current)
     if (holder?.uid !== uid || holder?.outcome !== undefined)
-      throw endedAlready((await context.operations.read(name)) ?? operation)
+      throw endedAlready((await services.operations.read(name)) ?? operation)
   })
 }
 
@@ -55,11 +55,11 @@ const reasonFor = (error: unknown): string =>
     : 'the settings could not be stored'
 
 /** Nothing was begun: the cluster goes back to the state it had. What cannot be cancelled gives up by itself. */
-async function giveUp(context: Stores, operation: NodeOperation, why: string): Promise<void> {
-  const { deps, limits } = context
+async function giveUp(services: Stores, operation: NodeOperation, why: string): Promise<void> {
+  const { deps, limits } = services
   try {
-    const cancelled = await cancelOperation(context, operation, why)
-    await untilEnded(context, cancelled, limits.operationStartMs)
+    const cancelled = await cancelOperation(services, operation, why)
+    await untilEnded(services, cancelled, limits.operationStartMs)
   } catch (error) {
     if (error instanceof ApiError && (error.reason === 'operation_ended' || error.reason === 'operation_not_found'))
       return

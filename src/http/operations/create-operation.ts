@@ -14,37 +14,37 @@ import { entryOf } from '../../core/nodes/cluster/cluster-state.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { acceptedGroups, requireFree } from '../clusters/refusals.ts'
-import type { HttpContext } from '../context.ts'
 import { ApiError } from '../errors.ts'
-import { refusedByServer } from '../refused-by-server.ts'
+import { refusedByServer } from '../server/refused-by-server.ts'
 import type { OperationRequest } from './operation-request.ts'
 
-export type Stores = Pick<HttpContext, 'deps' | 'clusters' | 'operations' | 'limits' | 'closing'>
+export type Stores = Pick<ClusterServices, 'deps' | 'clusters' | 'operations' | 'limits' | 'closing'>
 
 /** The operation of the request: a new one, or the earlier one of the same idempotency key. @throws ApiError: why not */
 export async function createOperation(
-  context: Stores,
+  services: Stores,
   request: OperationRequest,
   cluster: ManagedCluster,
 ): Promise<{ readonly operation: NodeOperation; readonly created: boolean }> {
-  const name = nameFor(context, request)
+  const name = nameFor(services, request)
   if (request.idempotency !== undefined) {
-    const earlier = await context.operations.read(name)
+    const earlier = await services.operations.read(name)
     if (earlier !== undefined) return { operation: sameRequest(request, earlier), created: false }
   }
-  const current = await fresh(context, cluster)
+  const current = await fresh(services, cluster)
   requireEnterable(request, current)
   // Judged again when the operation holds the cluster: until then anybody may change it.
   if (request.settings !== undefined)
-    await acceptedGroups(context, current, { settings: request.settings, rollout: true })
+    await acceptedGroups(services, current, { settings: request.settings, rollout: true })
   try {
-    const operation = await context.deps.client.create(NODE_OPERATIONS, newOperation(context, request, name))
-    context.operations.wrote(operation)
+    const operation = await services.deps.client.create(NODE_OPERATIONS, newOperation(services, request, name))
+    services.operations.wrote(operation)
     return { operation, created: true }
   } catch (error) {
     if (isKubeError(error, 'AlreadyExists'))
-      return { operation: await overtaken(context, request, name), created: false }
+      return { operation: await overtaken(services, request, name), created: false }
     throw refusedByServer(error, 'operation')
   }
 }
@@ -103,8 +103,8 @@ function sameRequest({ idempotency }: OperationRequest, operation: NodeOperation
   throw new ApiError('idempotency_mismatch', { field: 'idempotencyKey' })
 }
 
-async function overtaken(context: Stores, request: OperationRequest, name: string): Promise<NodeOperation> {
-  const operation = await context.operations.read(name)
+async function overtaken(services: Stores, request: OperationRequest, name: string): Promise<NodeOperation> {
+  const operation = await services.operations.read(name)
   // Gone between two calls, or one chance in 2^48 for a random name: the next attempt succeeds.
   if (operation === undefined || request.idempotency === undefined)
     throw new ApiError('operation_not_started', { retryAfterSeconds: 1 })

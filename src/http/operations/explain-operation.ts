@@ -6,8 +6,8 @@ import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import type { NoteView } from '../schemas/note.ts'
-import { nodesOf, reasonOf } from '../views/operation-view.ts'
+import type { NoteView } from '../server/note-schema.ts'
+import { nodesOf, reasonOf } from './operation-view.ts'
 
 /** `cluster` absent: it is gone. */
 export function explainOperation(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {

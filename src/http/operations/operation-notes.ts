@@ -7,7 +7,7 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { createInformer, type Informer } from '../../kube/informer.ts'
 import type { HttpDeps } from '../deps.ts'
-import type { NoteView } from '../schemas/note.ts'
+import type { NoteView } from '../server/note-schema.ts'
 
 type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'clock' | 'log'>
 

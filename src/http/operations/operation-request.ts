@@ -7,8 +7,8 @@ import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
 import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
-import type { CreateOperationBody } from '../schemas/operation.ts'
 import { amountOf } from './amount.ts'
+import type { CreateOperationBody } from './operation-schema.ts'
 
 export interface OperationRequest {
   readonly principal: Principal

@@ -7,21 +7,24 @@ import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'
 import { refOf } from '../../kube/request-path.ts'
-import type { HttpContext } from '../context.ts'
+import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { ApiError } from '../errors.ts'
 
-type Stores = Pick<HttpContext, 'deps' | 'operations'>
+type Stores = Pick<ClusterServices, 'deps' | 'operations'>
 
 const ATTEMPTS = 8
 const MAX_REASON = 1_000
 
 /** `why` stays with the operation, for whoever looks at it later. @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
-export const cancelOperation = (context: Stores, operation: NodeOperation, why: string): Promise<NodeOperation> =>
-  setTrue(context, operation, { field: 'cancel', annotations: { [Annotation.cancelReason]: why.slice(0, MAX_REASON) } })
+export const cancelOperation = (services: Stores, operation: NodeOperation, why: string): Promise<NodeOperation> =>
+  setTrue(services, operation, {
+    field: 'cancel',
+    annotations: { [Annotation.cancelReason]: why.slice(0, MAX_REASON) },
+  })
 
 /** @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
-export const confirmSettings = (context: Stores, operation: NodeOperation): Promise<NodeOperation> =>
-  setTrue(context, operation, { field: 'settingsStored' })
+export const confirmSettings = (services: Stores, operation: NodeOperation): Promise<NodeOperation> =>
+  setTrue(services, operation, { field: 'settingsStored' })
 
 interface Change {
   readonly field: 'cancel' | 'settingsStored'
@@ -29,7 +32,7 @@ interface Change {
 }
 
 async function setTrue(
-  context: Stores,
+  services: Stores,
   operation: NodeOperation,
   { field: what, annotations }: Change,
 ): Promise<NodeOperation> {
@@ -40,9 +43,9 @@ async function setTrue(
     if (current === undefined || current.metadata.uid !== uid) throw new ApiError('operation_not_found')
     if (hasEnded(current)) throw endedAlready(current)
     if (current.spec[what]) return current
-    const written = await tryWrite(context, current, { spec: { [what]: true }, ...field('annotations', annotations) })
+    const written = await tryWrite(services, current, { spec: { [what]: true }, ...field('annotations', annotations) })
     if (written !== undefined) return written
-    current = await context.operations.read(name)
+    current = await services.operations.read(name)
   }
   throw new ApiError('conflict_retryable', {
     error: 'The operation is changing too fast',

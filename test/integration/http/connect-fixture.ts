@@ -5,7 +5,7 @@ import { createServer as createHttpsServer, request as httpsRequest, type Server
 import type { AddressInfo, Socket } from 'node:net'
 import { parse, stringify } from 'yaml'
 import type { HttpDeps, HttpLimits } from '../../../src/http/deps.ts'
-import { type RunningHttp, startHttp } from '../../../src/http/server.ts'
+import { type RunningHttp, startHttp } from '../../../src/http/listen.ts'
 import { createTestCertificates, type TestCertificates } from '../../support/certificates.ts'
 import { createHttpWorld, type HttpWorld } from '../../support/http-world.ts'
 

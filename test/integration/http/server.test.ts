@@ -5,7 +5,7 @@ import { request as httpRequest, type IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { type AddressInfo, connect, createServer } from 'node:net'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest'
-import { type RunningHttp, startHttp } from '../../../src/http/server.ts'
+import { type RunningHttp, startHttp } from '../../../src/http/listen.ts'
 import { createTestCertificates, type TestCertificates } from '../../support/certificates.ts'
 import { createHttpWorld, type HttpWorld, TOKEN } from '../../support/http-world.ts'
 

@@ -7,7 +7,7 @@ import { afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vite
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
-import type { RunningHttp } from '../../../src/http/server.ts'
+import type { RunningHttp } from '../../../src/http/listen.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
 import { NAMESPACE } from '../../support/http-world.ts'

@@ -1,0 +1,19 @@
+import type { HttpDeps } from '../deps.ts'
+import type { HttpMetrics } from '../server/metrics.ts'
+import { isSameNamespace } from '../server/namespace.ts'
+import { type Authenticator, createAuthenticator } from './authenticator.ts'
+import { createServiceAccountVerifier } from './service-account.ts'
+import { createStaticTokenVerifier } from './static-token.ts'
+
+export function authenticatorFor({ client, clock, namespace, caches }: HttpDeps, metrics: HttpMetrics): Authenticator {
+  const policies = () => caches.policies.list().filter(isSameNamespace(namespace))
+  return createAuthenticator({
+    verifiers: [
+      createStaticTokenVerifier((name) => caches.secrets.get(namespace, name)),
+      createServiceAccountVerifier({ client, clock }),
+    ],
+    policies,
+    onSuccess: (provider, method) => metrics.authSuccess.inc({ provider, method }),
+    onFailure: (reason) => metrics.authFailure.inc({ provider: 'all', reason }),
+  })
+}

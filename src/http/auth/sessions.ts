@@ -1,0 +1,64 @@
+/** The authenticated caller of each request. */
+import type { FastifyRequest } from 'fastify'
+import { ownerKey } from '../../core/access/owner.ts'
+import type { AuthMethod, Principal } from '../../core/access/principal.ts'
+import type { HttpDeps } from '../deps.ts'
+import { ApiError } from '../errors.ts'
+import type { RateLimit } from '../server/rate-limit.ts'
+import type { Authenticator } from './authenticator.ts'
+
+export interface Session {
+  readonly principal: Principal
+  readonly method: AuthMethod
+}
+
+/** Who sent which request. A route that needs a caller has `require` among its `onRequest` hooks: before its body is read. */
+export interface Sessions {
+  /** Throws `ApiError` `unauthorized`. */
+  require(request: FastifyRequest): Promise<void>
+  /** `require`, for requests that cost much: one of the requests that its principal may send. Throws `rate_limited`. */
+  requireCounted(request: FastifyRequest): Promise<void>
+  /** For routes that serve strangers too. */
+  find(request: FastifyRequest): Promise<Session | undefined>
+  /** The caller of a request that went through `require`. */
+  principalOf(request: FastifyRequest): Principal
+}
+
+export function createSessions(
+  authenticator: Authenticator,
+  rate: RateLimit,
+  notReady: HttpDeps['notReady'],
+): Sessions {
+  const sessions = new WeakMap<FastifyRequest, Session>()
+  const enter = async (request: FastifyRequest): Promise<Session> => {
+    // Without the policies every credential would look wrong, and a 401 makes clients give up.
+    const missing = notReady?.()
+    if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
+    const session = await authenticator.authenticate(request.headers.authorization)
+    sessions.set(request, session)
+    return session
+  }
+  return {
+    async require(request) {
+      await enter(request)
+    },
+    async requireCounted(request) {
+      rate.take(ownerKey((await enter(request)).principal))
+    },
+    async find(request) {
+      try {
+        return request.headers.authorization === undefined
+          ? undefined
+          : await authenticator.authenticate(request.headers.authorization)
+      } catch (error) {
+        if (error instanceof ApiError && error.reason === 'unauthorized') return undefined
+        throw error
+      }
+    },
+    principalOf(request) {
+      const session = sessions.get(request)
+      if (session === undefined) throw new Error('the route does not require a session')
+      return session.principal
+    },
+  }
+}

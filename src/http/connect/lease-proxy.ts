@@ -1,0 +1,49 @@
+import { usableUntil } from '../../core/lease/lease-state.ts'
+import type { LeaseServices } from '../leases/lease-services.ts'
+import { createLeaseUse } from '../leases/lease-use.ts'
+import { createAuthorize } from './authorize.ts'
+import { createGuests } from './guest.ts'
+import { type ConnectProxy, createConnectProxy } from './proxy.ts'
+import { createConnectSessions } from './sessions.ts'
+
+export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
+  const { deps, store, writes, tokens, access, limits, metrics } = leases
+  const { clock, log, random } = deps
+  const guests = createGuests(deps.guestKubeconfig)
+  const authorize = createAuthorize({ store, tokens, access, clock })
+  const instances = new Map<string, string>()
+  const sessions = createConnectSessions(clock, {
+    usableUntil(name) {
+      const lease = store.peek(name)
+      return lease === undefined ? undefined : usableUntil(lease, clock.now())
+    },
+    onEnded(name) {
+      const instance = instances.get(name)
+      instances.delete(name)
+      if (instance !== undefined) guests.drop(instance)
+    },
+  })
+  const unsubscribe = store.onAnyChange((name) => sessions.review(name))
+  const proxy = createConnectProxy({
+    clock,
+    log,
+    random,
+    guests,
+    sessions,
+    use: createLeaseUse({ clock, log, store, writes }),
+    metrics,
+    limits,
+    async authorize(leaseName, authorization) {
+      const passage = await authorize(leaseName, authorization)
+      instances.set(leaseName, passage.instanceName)
+      return passage
+    },
+  })
+  return {
+    ...proxy,
+    close() {
+      unsubscribe()
+      proxy.close()
+    },
+  }
+}

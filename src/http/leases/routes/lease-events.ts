@@ -1,0 +1,57 @@
+/** `/v1/leases/{id}/events`: the lease after each of its changes, as server-sent events. */
+import type { Static } from '@sinclair/typebox'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { isOver } from '../../../core/lease/lease-state.ts'
+import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
+import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { leaseAnswer } from '../lease-answer.ts'
+import type { LeaseServices } from '../lease-services.ts'
+import { ownLease } from '../own-lease.ts'
+import { LeaseParams } from './lease.ts'
+
+const SCHEMA = {
+  tags: ['leases'],
+  operationId: 'watchLease',
+  summary: 'Follow a lease',
+  description:
+    'Server-sent events. `lease` carries the same object as `GET /v1/leases/{id}`, first as it is and then after each change. `gone` is the last event: the lease is over or no longer there. A comment line every 15 s keeps the connection.',
+  security: BEARER,
+  params: LeaseParams,
+  response: {
+    200: { description: 'The stream.', content: { 'text/event-stream': { schema: { type: 'string' } } } },
+    ...errorResponses('unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'),
+  },
+}
+
+export function leaseEventRoutes(app: FastifyInstance, services: LeaseServices): void {
+  const { sessions, store } = services
+  app.get<{ Params: Static<typeof LeaseParams> }>(
+    '/v1/leases/:id/events',
+    { schema: SCHEMA, onRequest: sessions.require },
+    async (request, reply) => {
+      const { id } = request.params
+      await ownLease(store, sessions.principalOf(request), id)
+      await streamEvents(services, request, reply, {
+        onChange: (listener) => store.onChange(id, listener),
+        events: (follower) => events(services, request, follower),
+      })
+    },
+  )
+}
+
+type LeaseRequest = FastifyRequest<{ Params: Static<typeof LeaseParams> }>
+
+async function* events(services: LeaseServices, request: LeaseRequest, follower: Follower): AsyncGenerator<string> {
+  const { id } = request.params
+  const principal = services.sessions.principalOf(request)
+  let last = ''
+  do {
+    const lease = services.store.peek(id)
+    if (lease === undefined) return yield eventText('gone', {})
+    if ((await stillAllowed(services, request)) === undefined) return
+    const event = eventText('lease', await leaseAnswer(services, await ownLease(services.store, principal, id)))
+    if (event !== last) yield event
+    last = event
+    if (isOver(lease)) return yield eventText('gone', {})
+  } while (await follower.next())
+}

@@ -1,0 +1,82 @@
+/** `/v1/operations/{name}/events`: the operation after each of its changes and what is said about it, as server-sent events. */
+import type { Static } from '@sinclair/typebox'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
+import type { ClusterServices } from '../../clusters/cluster-services.ts'
+import { requireVisible, visibleOperation } from '../../clusters/find-cluster.ts'
+import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
+import { BEARER, errorResponses } from '../../server/openapi.ts'
+import type { RouteDeps } from '../../server/route-deps.ts'
+import type { NoteFeed, OperationNotes } from '../operation-notes.ts'
+import { operationView } from '../operation-view.ts'
+import { OperationParams } from './operation.ts'
+
+const SCHEMA = {
+  tags: ['operations'],
+  operationId: 'watchOperation',
+  summary: 'Follow an operation',
+  description:
+    'Server-sent events. `operation` carries the same object as `GET /v1/operations/{name}`, first as it is and then after each change; `note` something that the operator said about it, from the beginning on. `end` is the last event: it has ended, or is no longer there. With `Last-Event-ID` the operation is not told again unless it has changed. A comment line every 15 s keeps the connection.',
+  security: BEARER,
+  params: OperationParams,
+  response: {
+    200: { description: 'The stream.', content: { 'text/event-stream': { schema: { type: 'string' } } } },
+    ...errorResponses('unauthorized', 'operation_not_found', 'internal', 'kubernetes_unavailable', 'starting'),
+  },
+}
+
+type OperationRequest = FastifyRequest<{ Params: Static<typeof OperationParams> }>
+
+export function operationEventRoutes(app: FastifyInstance, services: ClusterServices, notes: OperationNotes): void {
+  const { sessions, operations } = services
+  app.get<{ Params: Static<typeof OperationParams> }>(
+    '/v1/operations/:name/events',
+    { schema: SCHEMA, onRequest: sessions.require },
+    async (request, reply) => {
+      const { name } = request.params
+      const operation = await visibleOperation(services, sessions.principalOf(request), name)
+      let changed = (): void => undefined
+      const feed = await notes.follow(operation, () => changed())
+      try {
+        await streamEvents(services, request, reply, {
+          onChange(listener) {
+            changed = listener
+            return operations.onChange(name, listener)
+          },
+          events: (follower) => events(services, request, { feed, follower }),
+        })
+      } finally {
+        feed.close()
+      }
+    },
+  )
+}
+
+async function* events(
+  services: ClusterServices,
+  request: OperationRequest,
+  { feed, follower }: { readonly feed: NoteFeed; readonly follower: Follower },
+): AsyncGenerator<string> {
+  let last = request.headers['last-event-id']
+  do {
+    const operation = services.operations.peek(request.params.name)
+    if (operation === undefined) return yield eventText('end', {})
+    const principal = await stillAllowed(services, request)
+    if (principal === undefined) return
+    yield* news(services, requireVisible(operation, principal), { feed, last })
+    last = operation.metadata.resourceVersion
+    if (hasEnded(operation)) return yield eventText('end', {})
+  } while (await follower.next())
+}
+
+function* news(
+  { deps }: RouteDeps,
+  operation: NodeOperation,
+  { feed, last }: { readonly feed: NoteFeed; readonly last: string | string[] | undefined },
+): Generator<string> {
+  for (const note of feed.take()) yield eventText('note', note)
+  const { resourceVersion } = operation.metadata
+  if (resourceVersion !== last)
+    yield eventText('operation', operationView(operation, deps.clock.now()), resourceVersion)
+}

@@ -1,0 +1,26 @@
+import { define } from '../server/define-error.ts'
+
+export const POOL_ERRORS = {
+  invalid_profile: define(
+    400,
+    'Invalid profile name',
+    'The pool name is not a DNS label, or `profile` and `pool` name two different pools.',
+  ),
+  pool_forbidden: define(
+    403,
+    'Profile not allowed for your identity type',
+    'The rule of the AccessPolicy does not list the pool. Says nothing about whether the pool exists.',
+  ),
+  pool_not_found: define(404, 'Profile not found', 'There is no pool of this name.'),
+  pool_exhausted: define(
+    503,
+    'Pool cannot satisfy a new lease',
+    'The pool fails to make clusters and none is Ready. Carries `Retry-After`.',
+  ),
+  capacity_blocked: define(
+    503,
+    'Pool cannot satisfy a new lease',
+    'The pool is at its ceiling, backing off, and none is Ready. Carries `Retry-After`.',
+  ),
+  pool_deleting: define(503, 'Pool is being deleted', 'The pool takes no new leases. Lease from another pool.'),
+}

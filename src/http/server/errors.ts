@@ -1,0 +1,74 @@
+import { define } from './define-error.ts'
+
+export const SERVER_ERRORS = {
+  invalid_json: define(
+    400,
+    'The body is not valid JSON',
+    'The request body cannot be parsed as JSON, or could be read in two ways: a key stands twice, a number cannot be kept exactly, or it is nested deeper than 64 levels.',
+  ),
+  bad_request: define(
+    400,
+    'The request cannot be read',
+    'The URL, a header or the framing of the request is malformed.',
+  ),
+  invalid_idempotency_key: define(
+    400,
+    'Invalid idempotency key',
+    'The key is empty, longer than 255 characters, or header and body carry different keys.',
+  ),
+  invalid_wait: define(400, 'Invalid wait', 'The `wait` parameter is not a duration such as `60s`.'),
+  unauthorized: define(
+    401,
+    'Unauthorized',
+    'No credential, or none that an AccessPolicy accepts. Send `Authorization: Bearer <token>`.',
+  ),
+  route_not_found: define(404, 'No such path', 'No route has this method and path.'),
+  auth_discovery_not_found: define(
+    404,
+    'No OIDC login is configured',
+    'No AccessPolicy offers an OIDC login, so there is nothing to discover.',
+  ),
+  request_timeout: define(408, 'The request took too long to arrive', 'The body was not received within 10 s.'),
+  body_too_large: define(413, 'The body is too large', 'Bodies under /v1 are limited to 1 MiB.'),
+  unsupported_media_type: define(
+    415,
+    'Unsupported content type',
+    'Send the body with `Content-Type: application/json`.',
+  ),
+  invalid_request: define(
+    422,
+    'The request does not have the expected shape',
+    'A field is missing, has the wrong type or is too large; `field` names it. With `fieldValidation=Strict` also a field that is not known.',
+  ),
+  idempotency_mismatch: define(
+    422,
+    'The idempotency key was used with another body',
+    'Use a new key for a new request; send the same body to repeat one.',
+  ),
+  server_busy: define(
+    429,
+    'Server is under heavy load',
+    'Too many lease requests are in flight. Carries `Retry-After`.',
+  ),
+  rate_limited: define(
+    429,
+    'Too many requests',
+    'The caller sends more requests than one principal may. Carries `Retry-After`. Looking at leases and pools, waiting, extending, heartbeats and releases are never refused for this.',
+  ),
+  headers_too_large: define(
+    431,
+    'The headers are too large',
+    'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS.',
+  ),
+  internal: define(500, 'Internal error', 'A defect. The log has the cause under the same request id.'),
+  starting: define(
+    503,
+    'The server is starting',
+    'Its caches are not filled yet, so it knows neither policies nor leases. Carries `Retry-After`.',
+  ),
+  kubernetes_unavailable: define(
+    503,
+    'The Kubernetes API cannot be reached',
+    'The request needs the host API server, which does not answer. Carries `Retry-After`.',
+  ),
+}

@@ -1,0 +1,12 @@
+import type { Sessions } from '../auth/sessions.ts'
+import type { HttpDeps, HttpLimits } from '../deps.ts'
+import type { HttpMetrics } from './metrics.ts'
+
+export interface RouteDeps {
+  readonly deps: HttpDeps
+  readonly limits: HttpLimits
+  readonly metrics: HttpMetrics
+  readonly sessions: Sessions
+  /** Aborted when the app closes: ends waits and streams. */
+  readonly closing: AbortSignal
+}
