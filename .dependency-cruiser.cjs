@@ -72,6 +72,13 @@ module.exports = {
       from: { path: '^src/backends/(?!embedded/)', pathNot: '\\.test\\.ts$' },
       to: { path: '^src/control-plane/' },
     },
+    {
+      name: 'one-door-to-control-plane',
+      comment: 'Import control-plane/index.ts; export from there what is missing.',
+      severity: 'error',
+      from: { pathNot: '^src/control-plane/' },
+      to: { path: '^src/control-plane/(?!index\\.ts$)' },
+    },
     only('http', 'http/ writes objects and reads caches; it never calls a controller.', '^src/http/', [
       '^src/api/',
       '^src/core/',

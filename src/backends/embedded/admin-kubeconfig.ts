@@ -1,5 +1,5 @@
 /** The kubeconfig of a member's administrator, with its certificates inline. */
-import { renderKubeconfig } from '../../control-plane/pki/index.ts'
+import { renderKubeconfig } from '../../control-plane/index.ts'
 import type { Credentials } from './launcher.ts'
 
 export function renderAdminKubeconfig(name: string, { url, pki }: Credentials): string {

@@ -1,6 +1,6 @@
 /** One control plane that a program waits for: the host of `kobe up`. It outlives that program and is found again. */
 import { basename, dirname, join, resolve } from 'node:path'
-import type { TokenRecord } from '../../control-plane/options.ts'
+import type { TokenRecord } from '../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'

@@ -7,7 +7,7 @@
  */
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import type { Pki, TokenRecord } from '../../control-plane/options.ts'
+import type { Pki, TokenRecord } from '../../control-plane/index.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { createKeyedQueue } from './lifecycle/keyed-queue.ts'

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Pki } from '../../../control-plane/options.ts'
+import type { Pki } from '../../../control-plane/index.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { LaunchSpec } from '../launcher.ts'
@@ -161,7 +161,7 @@ async function takePlace(control: MemberControl, folder: MemberFolder): Promise<
 
 /** Loaded on first use: X.509 is slow to load, and most starts of an operator create nothing. */
 async function makePki(spec: LaunchSpec): Promise<Pki> {
-  const { createPki } = await import('../../../control-plane/pki/index.ts')
+  const { createPki } = await import('../../../control-plane/index.ts')
   return createPki({ hosts: sansOf(spec) })
 }
 

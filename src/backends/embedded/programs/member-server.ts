@@ -4,8 +4,8 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { startControlPlane } from '../../../control-plane/index.ts'
-import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/options.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
   type MemberRecord,

@@ -1,7 +1,7 @@
 /** The launcher's side of a member's folder: see `member-record.ts` for the files. */
 import { mkdir, open, readdir, readFile, rm, rmdir } from 'node:fs/promises'
 import { join } from 'node:path'
-import type { Pki } from '../../../control-plane/options.ts'
+import type { Pki } from '../../../control-plane/index.ts'
 import { readTextIfThere, systemErrorCode, writeFileAtomically, writeFolderAtomically } from './atomic-file.ts'
 import {
   type FailureRecord,

@@ -12,7 +12,7 @@
  *
  * This file is loaded by the members too: it imports nothing heavy.
  */
-import type { TokenRecord } from '../../../control-plane/options.ts'
+import type { TokenRecord } from '../../../control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 
 export type Isolation = 'process' | 'shared'
