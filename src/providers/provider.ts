@@ -6,6 +6,8 @@
  * remembered between two calls, so a call of another process, or after a restart, continues where the last one was.
  * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
  */
+import type { Node } from '../api/core-resources.ts'
+import type { KubeClient } from '../kube/client.ts'
 
 export const MACHINE_TYPES = { control: 'control', worker: 'worker', etcd: 'etcd' } as const
 export type MachineType = keyof typeof MACHINE_TYPES
@@ -19,6 +21,14 @@ export interface ClusterTarget {
   readonly uid: string
   /** `spec.provider` as it stands; each provider parses its own part. */
   readonly config: { readonly type: string } & Readonly<Record<string, unknown>>
+  /** The cluster's own API, for providers that work through it. Absent while it cannot be reached. */
+  readonly api?: ClusterApi
+}
+
+export interface ClusterApi {
+  readonly client: KubeClient
+  /** Served by a watch: costs no request. */
+  readonly nodes: { list(): readonly Node[] }
 }
 
 /** What a machine has, or should have. A field that is absent is not known, or not asked for. */
@@ -62,6 +72,10 @@ export interface Machine {
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly kubernetesVersion?: string
+  /** Why the machine asks for a restart, such as "/var/run/reboot-required exists". Absent: it does not. */
+  readonly restartRequired?: string
+  /** Why the provider cannot tell yet whether it asks for one. Not to be taken for "no". */
+  readonly restartUnknown?: string
   /** Why the last thing that was asked of it failed; gone with the next that is asked, new settings included. */
   readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
 }
@@ -102,6 +116,8 @@ export interface SettingsProblem {
 export interface ProviderCapabilities {
   /** Machines can be stopped, changed and started: strategy Restart. */
   readonly restart: boolean
+  /** Machines can be restarted in place with `reboot`, also where `restart` is false. */
+  readonly reboot?: boolean
   /** Machines can be made and terminated: strategy Replace, scaling. */
   readonly replace: boolean
   /** Settings that `applySettings` can change on a stopped machine. */
@@ -124,6 +140,13 @@ export interface Provider {
    * `failure` of that code. A machine that is running, or starting, is left alone. @throws NotFound, InsufficientCapacity
    */
   start(cluster: ClusterTarget, machineId: string): Promise<Machine>
+  /**
+   * Restarts the machine in place if it still runs the boot `bootId`, so a repeated or late call never restarts it twice. The
+   * machine is Starting from this call until its Node has another boot ID, and never Stopped. If the restart did not happen and
+   * no longer can, the machine is Running with a `failure`; a call after that tries again. Present with the capability `reboot`.
+   * @throws NotFound, Refused
+   */
+  reboot?(cluster: ClusterTarget, machineId: string, bootId: string): Promise<Machine>
   /**
    * Gives a stopped machine the settings that are present; disks only grow, dedication groups stay. What it has already is not
    * written again. @throws NotFound, Conflict (it is not stopped), Refused (it cannot have them)
@@ -163,9 +186,9 @@ export type ProviderErrorCode =
   | 'Throttled'
   /** Not in the present state of the machine; or somebody else changed it: look again. */
   | 'Conflict'
-  /** Never with these arguments. */
+  /** Never with these arguments or credentials. The call had no effect. */
   | 'Refused'
-  /** Anything that may pass by itself. Whether the call had an effect is unknown. */
+  /** No answer in time, or anything else that may pass by itself. Whether the call had an effect is unknown. */
   | 'Transient'
 
 export class ProviderError extends Error {
