@@ -6,6 +6,8 @@
 # by its control groups, and a cluster's interface is told by its address, which is made from the name of its folder: whatever was
 # interrupted, `down` finds it.
 #
+# A machine boots with the memory limit in the file DIR/NAME/memory, such as 2G, if there is one.
+#
 # Programs: KOBE_KUBERNETES (conda-forge) and KOBE_CONTAINERS (Debian); the store of images that all nodes begin with: KOBE_IMAGES.
 set -euo pipefail
 here=$(dirname "$(realpath "$0")")
@@ -28,7 +30,7 @@ launch() {
   local name=$1 controllers path group file
   mkdir -p "$dir/$name/var"/{lib,log,tmp}
   ln -sfn /run "$dir/$name/var/run"
-  rm -f "$dir/$name/pid"
+  rm -f "$dir/$name"/{pid,var/lib/restarting}
   (
     # A group for it below that of this shell, in each hierarchy. Each is noted before it is made.
     while IFS=: read -r _ controllers path; do
@@ -39,6 +41,7 @@ launch() {
       echo "$group"
       mkdir -p "$group"
       for file in cpuset.{cpus,mems}; do [ ! -e "$group/$file" ] || cat "$group/../$file" >"$group/$file"; done
+      [ "$controllers" != memory ] || [ ! -e "$dir/$name/memory" ] || cat "$dir/$name/memory" >"$group/memory.limit_in_bytes"
       echo "$BASHPID" >"$group/cgroup.procs"
     done <<<"$(cat /proc/self/cgroup)" >"$dir/$name/cgroups" # read at once: it changes on the way
     exec 9</proc/self/ns/net # for what is to use the network of this machine
@@ -103,6 +106,7 @@ up() {
   export KUBECONFIG=$dir/kubeconfig
   await 120 kubectl get --raw /readyz
   await 30 eval 'dns_service | kubectl apply -f -'
+  await 30 kubectl apply -f "$here/restart-policy.yaml"
   for n in $(seq "$nodes"); do await 120 kubectl wait --for=condition=Ready "node/node$n"; done
   await 60 kubectl get serviceaccount default
   touch "$dir/ready"
@@ -151,6 +155,7 @@ boot_node() {
 start() {
   runs control || die "the cluster is not up"
   ! runs "$1" || die "$1 runs already"
+  halt "$1" # a node that ended by itself leaves its control groups
   boot_node "$1"
 }
 

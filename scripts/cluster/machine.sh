@@ -74,6 +74,7 @@ run_control() {
 run_node() {
   local address=$net.0.$((10 + $1))
   write_node_settings "$1"
+  write_restart_command
   containerd --config /run/containerd.toml &>>containerd.log &
   await 60 ctr version
   await 30 ip link set eth0 up
@@ -84,8 +85,20 @@ run_node() {
     --conntrack-max-per-core 0 --conntrack-min 0 &>>kube-proxy.log &
 }
 
+# The only restart command that the cluster admits (restart-policy.yaml). It ends this first process, and with it the node. It lies in
+# the node's own /run, so outside of a node there is nothing to run.
+write_restart_command() {
+  trap 'touch /var/lib/restarting; exit' USR1
+  cat >/run/end-machine <<'SH'
+#!/bin/sh
+[ ! -e /run/inhibit-restart ] || { cat /run/inhibit-restart >&2; exit 1; }
+grep -q machine.sh /proc/1/cmdline && kill -USR1 1
+SH
+  chmod +x /run/end-machine
+}
+
 write_node_settings() {
-  mkdir /run/cni
+  mkdir -p /run/cni /var/lib/kubelet/manifests
   echo "nameserver $net.0.2" >/run/resolv.conf
   cat >/run/containerd.toml <<TOML
 version = 2
@@ -114,6 +127,7 @@ oomScoreAdj: 0
 clusterDNS: [$net.255.10]
 clusterDomain: cluster.local
 resolvConf: /run/resolv.conf
+staticPodPath: /var/lib/kubelet/manifests
 volumePluginDir: /var/lib/kubelet/plugins
 imageGCHighThresholdPercent: 100 # what it removes could not be pulled again
 evictionHard: {memory.available: 100Mi, nodefs.available: 1%, imagefs.available: 1%}
