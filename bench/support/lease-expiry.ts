@@ -73,7 +73,7 @@ async function seed({ client }: FakeKobe, index: number, expiresAt: number): Pro
     withClusterLeaseDefaults({ metadata: { name, namespace: NAMESPACE }, spec }),
   )
   const instance = await client.create(CLUSTER_INSTANCES, {
-    metadata: { name: member, namespace: NAMESPACE, labels: { [Label.pool]: pool } },
+    metadata: { uid: 'uid-1', name: member, namespace: NAMESPACE, labels: { [Label.pool]: pool } },
     spec: { poolRef: { name: pool }, addons: [], bootstraps: [], readinessGates: [] },
   } satisfies ClusterInstance)
   const holder = { name, uid: lease.metadata.uid ?? '' }

@@ -26,11 +26,25 @@ export interface ObjectMeta {
   managedFields?: unknown[]
 }
 
-export interface KubeObject {
+/** An object that may not be stored yet, such as a manifest. */
+export interface DraftObject {
   apiVersion?: string
   kind?: string
   metadata: ObjectMeta
 }
+
+export interface StoredMeta extends ObjectMeta {
+  name: string
+  uid: string
+}
+
+/** An object as an API server returns it. */
+export interface KubeObject extends DraftObject {
+  metadata: StoredMeta
+}
+
+/** A `T` to be created: the server assigns its UID, and may generate its name. */
+export type Draft<T extends KubeObject> = { [K in keyof T]: K extends 'metadata' ? ObjectMeta : T[K] } & DraftObject
 
 /** The address of a kind. `T` ties the address to the TypeScript type of its objects. */
 export interface ResourceType<T extends KubeObject = KubeObject> {

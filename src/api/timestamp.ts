@@ -8,8 +8,9 @@ export function formatTimestamp(epochMs: number): string {
   return `${new Date(epochMs).toISOString().slice(0, 19)}Z`
 }
 
-/** Epoch milliseconds, or undefined when the text is not a moment in RFC 3339. */
-export function parseTimestamp(text: string): number | undefined {
+/** Epoch milliseconds, or undefined when the text is absent or not a moment in RFC 3339. */
+export function parseTimestamp(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined
   const match = RFC3339.exec(text)
   if (match === null) return undefined
   const [, year, month, day, hours, minutes, seconds, fraction, zone] = match

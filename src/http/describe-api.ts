@@ -1,5 +1,6 @@
 /** The OpenAPI document without a running server: for the generated file, its test, and clients that are generated from it. */
 import { Registry } from 'prom-client'
+import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'
@@ -36,7 +37,7 @@ export async function describeApi(version: string): Promise<object> {
   return document
 }
 
-function empty<T extends object>(): ObjectCache<T & { metadata: object }> {
+function empty<T extends KubeObject>(): ObjectCache<T> {
   return { get: () => undefined, list: () => [], on: () => () => undefined }
 }
 

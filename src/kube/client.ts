@@ -2,7 +2,7 @@
  * The one door to a Kubernetes API. Controllers, HTTP and backends receive a `KubeClient`;
  * `createKubeClient` (kube-client.ts) makes the real one over HTTPS.
  */
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { Draft, DraftObject, KubeObject, ResourceType } from '../api/resource.ts'
 
 export interface ObjectRef {
   readonly name: string
@@ -39,16 +39,16 @@ export interface WatchOptions extends ListOptions {
 
 export type WatchEvent<T> =
   | { readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'; readonly object: T }
-  | { readonly type: 'BOOKMARK'; readonly object: KubeObject }
+  | { readonly type: 'BOOKMARK'; readonly object: DraftObject }
 
 /** A failed request is thrown as `KubeError`; an `ERROR` event in a watch too (410 as code `Gone`). */
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef): Promise<T>
   list<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<ListResult<T>>
   watch<T extends KubeObject>(type: ResourceType<T>, options: WatchOptions): AsyncIterable<WatchEvent<T>>
-  create<T extends KubeObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>
+  create<T extends KubeObject>(type: ResourceType<T>, object: NoInfer<Draft<T>>, options?: WriteOptions): Promise<T>
   /** PUT; `metadata.resourceVersion` of the object is the fence. */
-  replace<T extends KubeObject>(type: ResourceType<T>, object: T, options?: WriteOptions): Promise<T>
+  replace<T extends KubeObject>(type: ResourceType<T>, object: NoInfer<Draft<T>>, options?: WriteOptions): Promise<T>
   patch<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, patch: Patch, options?: WriteOptions): Promise<T>
   /**
    * A missing object is `NotFound`, another UID or resourceVersion `Conflict`. The answer of the server: what is left of the

@@ -9,7 +9,7 @@
  *   sending  -> when it is calm (`event-pace.ts`), one at a time; trouble is retried with growing waits, a refusal is final
  */
 import { EVENTS, type KubeEvent } from '../api/core-resources.ts'
-import type { KubeObject } from '../api/resource.ts'
+import type { Draft, KubeObject } from '../api/resource.ts'
 import { createBackoff, type Random } from './backoff.ts'
 import type { KubeClient } from './client.ts'
 import type { Clock } from './clock.ts'
@@ -149,7 +149,7 @@ class Recorder implements EventRecorder {
     } else if (this.#queue.size >= (this.#options.queueSize ?? QUEUE_SIZE)) {
       this.#dropped('queue')
     } else {
-      const name = this.#nameFor(about.metadata.name ?? '', now)
+      const name = this.#nameFor(about.metadata.name, now)
       this.#queue.set(key, { name, about, content, firstAt: now, lastAt: now, times: 1 })
       this.#sending ??= this.#sendAll()
     }
@@ -228,8 +228,8 @@ class Recorder implements EventRecorder {
     if (this.#written.size > REMEMBERED && !oldest.done) this.#written.delete(oldest.value)
   }
 
-  #eventOf({ name: eventName, about, content, firstAt, lastAt, times }: Pending): KubeEvent {
-    const { name = '', namespace = '', uid = '', resourceVersion = '' } = about.metadata
+  #eventOf({ name: eventName, about, content, firstAt, lastAt, times }: Pending): Draft<KubeEvent> {
+    const { name, namespace = '', uid, resourceVersion = '' } = about.metadata
     const { component, instance } = this.#options
     const { action } = content
     return {

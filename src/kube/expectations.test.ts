@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../test/support/fake-clock.ts'
-import type { KubeObject } from '../api/resource.ts'
+import type { KubeObject, ObjectMeta } from '../api/resource.ts'
 import { createExpectations } from './expectations.ts'
 
 const OWNER = 'kobe-system/ci'
 const REF = { kind: 'ClusterInstance', namespace: 'kobe-system', name: 'pool-ci-1' }
 
-const object = (uid: string, resourceVersion: string, more: KubeObject['metadata'] = {}): KubeObject => ({
+const object = (uid: string, resourceVersion: string, more: ObjectMeta = {}): KubeObject => ({
   metadata: { namespace: 'kobe-system', name: 'pool-ci-1', uid, resourceVersion, ...more },
 })
 

@@ -98,7 +98,7 @@ class OwnerExpectations implements Expectations {
   }
 
   settled(owner: string, kind: string, answer: KubeObject): void {
-    const { namespace, name = '', uid, resourceVersion } = answer.metadata
+    const { namespace, name, uid, resourceVersion } = answer.metadata
     const entries = this.#owners.get(owner)
     const key = entryKey({ kind, namespace, name })
     const held = entries?.get(key)

@@ -68,7 +68,9 @@ describe('a fenced status patch', () => {
   })
 
   it('is refused for an object that came from no server', () => {
-    expect(() => fencedStatusPatch<object>({ metadata: { name: 'a' } }, { phase: 'Ready' })).toThrow(TypeError)
+    expect(() => fencedStatusPatch<object>({ metadata: { name: 'a', uid: 'u' } }, { phase: 'Ready' })).toThrow(
+      TypeError,
+    )
   })
 })
 

@@ -17,9 +17,7 @@ export interface Fence {
 export function fenceOf(observed: KubeObject): Fence {
   const { uid, resourceVersion, name } = observed.metadata
   if (uid === undefined || resourceVersion === undefined) {
-    throw new TypeError(
-      `${observed.kind ?? 'object'} ${name ?? ''} has no uid or resourceVersion to fence a write with`,
-    )
+    throw new TypeError(`${observed.kind ?? 'object'} ${name} has no uid or resourceVersion to fence a write with`)
   }
   return { uid, resourceVersion }
 }

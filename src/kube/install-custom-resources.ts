@@ -2,6 +2,7 @@
 
 import type { CustomResourceDefinition } from '../api/core-resources.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../api/core-resources.ts'
+import type { Draft } from '../api/resource.ts'
 import type { KubeClient } from './client.ts'
 import type { Clock } from './clock.ts'
 import { isKubeError } from './errors.ts'
@@ -14,14 +15,14 @@ const ESTABLISH_TIMEOUT_MS = 30_000
  */
 export async function installCustomResources(
   client: KubeClient,
-  definitions: readonly CustomResourceDefinition[],
+  definitions: readonly Draft<CustomResourceDefinition>[],
   clock: Clock,
 ): Promise<void> {
   await Promise.all(definitions.map((definition) => install(client, definition)))
   await Promise.all(definitions.map((definition) => waitEstablished(client, definition.metadata.name ?? '', clock)))
 }
 
-async function install(client: KubeClient, definition: CustomResourceDefinition): Promise<void> {
+async function install(client: KubeClient, definition: Draft<CustomResourceDefinition>): Promise<void> {
   const name = definition.metadata.name ?? ''
   try {
     await client.create(CUSTOM_RESOURCE_DEFINITIONS, definition)

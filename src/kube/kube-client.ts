@@ -1,5 +1,5 @@
 /** The real `KubeClient`: JSON over HTTPS. */
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { DraftObject, KubeObject, ResourceType } from '../api/resource.ts'
 import { apiVersionOf } from '../api/resource.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
 import { systemClock } from './clock.ts'
@@ -109,7 +109,7 @@ function clientOver(transport: Transport): KubeClient {
   }
 }
 
-function withKind<T extends KubeObject>(type: ResourceType<T>, object: T): T {
+function withKind<T extends DraftObject>(type: ResourceType, object: T): T {
   return { ...object, apiVersion: apiVersionOf(type), kind: type.kind }
 }
 

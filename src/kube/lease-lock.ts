@@ -6,6 +6,7 @@
  * believes therefore always ends before anybody else may begin. Each write is fenced by the resourceVersion.
  */
 import { type CoordinationLease, LEASES } from '../api/core-resources.ts'
+import type { Draft } from '../api/resource.ts'
 import type { KubeClient } from './client.ts'
 import type { Clock } from './clock.ts'
 import { isKubeError } from './errors.ts'
@@ -116,7 +117,7 @@ export class LeaseLock {
 
   async #write(holder: string): Promise<void> {
     const { client, namespace, name, clock } = this.#options
-    const next: CoordinationLease = {
+    const next: Draft<CoordinationLease> = {
       metadata: this.#record?.metadata ?? { namespace, name },
       spec: this.#specFor(holder),
     }

@@ -8,7 +8,7 @@ describe('an object key', () => {
     [{ name: 'node-1' }, 'node-1'],
   ])('of %o is %s, and splits into the same', (ref, key) => {
     expect(keyOf(ref.namespace, ref.name)).toBe(key)
-    expect(objectKey({ metadata: ref })).toBe(key)
+    expect(objectKey({ metadata: { ...ref, uid: 'u' } })).toBe(key)
     expect(splitKey(key)).toEqual(ref)
   })
 })

@@ -6,7 +6,7 @@ export function keyOf(namespace: string | undefined, name: string): string {
 }
 
 export function objectKey(object: KubeObject): string {
-  return keyOf(object.metadata.namespace, object.metadata.name ?? '')
+  return keyOf(object.metadata.namespace, object.metadata.name)
 }
 
 /** The reverse of `keyOf`: names hold no slash. */

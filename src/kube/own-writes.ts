@@ -27,13 +27,13 @@ export function createOwnWrites<T extends KubeObject>(): OwnWrites<T> {
   const gone = new Set<string>()
   return {
     record: (object) => {
-      const { uid = '', resourceVersion } = object.metadata
+      const { uid, resourceVersion } = object.metadata
       const held = written.get(uid)
       // Answers may overtake each other.
       if (!isNewer(held?.metadata.resourceVersion, resourceVersion)) written.set(uid, object)
     },
     latest: (cached) => {
-      const { uid = '', resourceVersion } = cached.metadata
+      const { uid, resourceVersion } = cached.metadata
       const own = written.get(uid)
       if (own === undefined) return cached
       if (isNewer(own.metadata.resourceVersion, resourceVersion)) return own

@@ -161,7 +161,7 @@ describe('a reflector', () => {
   it('moves its position on with events and bookmarks, never back', async () => {
     const event = (type: 'MODIFIED' | 'BOOKMARK', version: string): WatchEvent<ConfigMap> => ({
       type,
-      object: { metadata: { name: 'a', resourceVersion: version } },
+      object: { metadata: { name: 'a', uid: 'u', resourceVersion: version } },
     })
     const { clock, log, reflector } = reflect({
       async *watch(options) {

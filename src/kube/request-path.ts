@@ -1,5 +1,5 @@
 /** The URL path and query of every request. */
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { DraftObject, ResourceType } from '../api/resource.ts'
 import type { ListOptions, ObjectRef, WatchOptions, WriteOptions } from './client.ts'
 
 const DEFAULT_FIELD_MANAGER = 'kobe-operator'
@@ -28,7 +28,7 @@ export function requireNamespace(type: ResourceType, namespace: string | undefin
   }
 }
 
-export function refOf(object: KubeObject): ObjectRef {
+export function refOf(object: DraftObject): ObjectRef {
   const { name = '', namespace } = object.metadata
   return namespace === undefined ? { name } : { name, namespace }
 }

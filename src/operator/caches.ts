@@ -37,7 +37,7 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     pools: createInformer(client, CLUSTER_POOLS, common),
     instances: createInformer(client, CLUSTER_INSTANCES, {
       ...common,
-      indexes: { [BY_POOL]: poolOfInstance, [BY_NAME]: ({ metadata }) => [metadata.name ?? ''] },
+      indexes: { [BY_POOL]: poolOfInstance, [BY_NAME]: ({ metadata }) => [metadata.name] },
     }),
     leases: createInformer(client, CLUSTER_LEASES, {
       ...common,

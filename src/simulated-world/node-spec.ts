@@ -1,4 +1,6 @@
 /** The nodes that a simulated world begins with. */
+
+import type { Draft } from '../api/resource.ts'
 import { NODE_ANNOTATIONS } from './annotations.ts'
 import type { Node, Taint } from './kinds.ts'
 
@@ -31,7 +33,7 @@ export function nodeSpecs(nodes: number | readonly NodeSpec[]): readonly NodeSpe
   return Array.from({ length: nodes }, (_, index) => ({ name: `sim-${index + 1}` }))
 }
 
-export function renderNode(spec: NodeSpec): Node {
+export function renderNode(spec: NodeSpec): Draft<Node> {
   const { name, zone, capacity, kubeletVersion } = spec
   const staticPods = spec.staticPods ?? []
   const status = {

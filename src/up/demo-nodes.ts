@@ -3,7 +3,7 @@
  * machines, and the ManagedCluster that describes it all.
  */
 import { CONFIG_MAPS } from '../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { DraftObject, ResourceType } from '../api/resource.ts'
 import { withManagedClusterDefaults } from '../api/v1alpha1/defaults.ts'
 import type { ManagedClusterInput } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../api/v1alpha1/resources.ts'
@@ -90,7 +90,7 @@ export function demoCluster(namespace: string, { etcd }: DemoSize): ManagedClust
 }
 
 /** Deployments, a StatefulSet and a DaemonSet, with budgets that a careful drain has to wait for. */
-export function demoWorkloads(): readonly KubeObject[] {
+export function demoWorkloads(): readonly DraftObject[] {
   return [
     workload('Deployment', 'web', { replicas: 6 }),
     workload('Deployment', 'api', { replicas: 3 }),
@@ -102,7 +102,7 @@ export function demoWorkloads(): readonly KubeObject[] {
   ]
 }
 
-function workload(kind: string, name: string, spec: object): KubeObject & { spec: object } {
+function workload(kind: string, name: string, spec: object): DraftObject & { spec: object } {
   const template = {
     metadata: { labels: { app: name } },
     spec: {
@@ -117,7 +117,7 @@ function workload(kind: string, name: string, spec: object): KubeObject & { spec
   }
 }
 
-function budget(name: string, spec: object): KubeObject & { spec: object } {
+function budget(name: string, spec: object): DraftObject & { spec: object } {
   return {
     apiVersion: 'policy/v1',
     kind: 'PodDisruptionBudget',
@@ -133,7 +133,7 @@ const PLURALS: Readonly<Record<string, string>> = {
   PodDisruptionBudget: 'poddisruptionbudgets',
 }
 
-function typeOf({ apiVersion = '', kind = '' }: KubeObject): ResourceType {
+function typeOf({ apiVersion = '', kind = '' }: DraftObject): ResourceType {
   const [group = '', version = ''] = apiVersion.split('/')
   return { group, version, kind, plural: PLURALS[kind] ?? '', namespaced: true }
 }

@@ -1,7 +1,7 @@
 /** What `kobe up` puts into a fresh host: the namespace, a local admin token with its policy, and a first pool. */
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
@@ -83,7 +83,7 @@ export async function ensureFirstPool(
 export async function createIfMissing<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
-  object: T,
+  object: NoInfer<Draft<T>>,
 ): Promise<void> {
   try {
     await client.create(type, object)

@@ -19,7 +19,7 @@ export function summarize(pool: ClusterPool): PoolSummary {
   const { spec, status } = pool
   const unsupported = unsupportedMessage(pool)
   return {
-    name: pool.metadata.name ?? '',
+    name: pool.metadata.name,
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
     target: spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1),

@@ -1,10 +1,9 @@
 /** A small object store that behaves as a Kubernetes API does where it matters: UIDs, versions, fences, finalizers. */
 
-import type { ObjectMeta } from '../../src/api/resource.ts'
+import type { Draft, KubeObject } from '../../src/api/resource.ts'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
 
-export interface Stored {
-  metadata: ObjectMeta
+export interface Stored extends KubeObject {
   status?: unknown
 }
 
@@ -17,7 +16,7 @@ export interface Store<T extends Stored> {
   readonly list: () => T[]
   readonly get: (name: string) => T | undefined
   /** False when the name is taken. */
-  readonly create: (object: T) => boolean
+  readonly create: (object: Draft<T>) => boolean
   /** Replaces the object. False when it is gone or not the one the fence asks for. */
   readonly update: (name: string, fence: Fence, change: (object: T) => T) => boolean
   readonly remove: (name: string, fence: Fence) => boolean
@@ -67,7 +66,7 @@ export function createStore<T extends Stored>(hooks: StoreHooks<T>): Store<T> {
       put(name, undefined, {
         ...object,
         metadata: { ...object.metadata, uid, generation: 1, creationTimestamp: formatTimestamp(hooks.now()) },
-      })
+      } as T)
       return true
     },
     update(name, fence, change) {

@@ -169,7 +169,7 @@ function serve(cell: Cell, model: Model, action: DrainAction, before: number): E
     if (model.endsAt < 0) model.endsAt = model.now + graceMs
     model.pod = {
       ...model.pod,
-      metadata: { ...model.pod?.metadata, deletionTimestamp: new Date(model.endsAt).toISOString() },
+      metadata: { ...model.pod!.metadata, deletionTimestamp: new Date(model.endsAt).toISOString() },
     }
   }
   if (action.kind === 'Delete') {
@@ -297,7 +297,7 @@ export function podOf(kind: Cell['kind'], name = 'app-0', uid = UID): DrainPod {
 
 function budgetsOfCell({ budget }: Cell): DisruptionBudget[] {
   const make = (name: string, allowed: number): DisruptionBudget => ({
-    metadata: { namespace: 'default', name, generation: 1 },
+    metadata: { uid: `uid-${name}`, namespace: 'default', name, generation: 1 },
     spec: { selector: { matchLabels: { app: 'app' } } },
     status: { disruptionsAllowed: allowed, expectedPods: 1, desiredHealthy: 1 - allowed, observedGeneration: 1 },
   })

@@ -3,7 +3,7 @@
  * by our drain on its twin. Both must leave the same pods, and agree on whether the node is drained.
  */
 import { CONFIG_MAPS, NODES } from '../../src/api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
+import type { DraftObject, ResourceType } from '../../src/api/resource.ts'
 import { drainPass, EMPTY_MEMORY, readDrainView } from '../../src/controllers/node-operation/drain/drain-pass.ts'
 import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { DEFAULT_DRAIN_POLICY, type DrainMemory } from '../../src/core/drain/model.ts'
@@ -160,12 +160,12 @@ function budgetsFor({ budget }: SampleCell): readonly (readonly [string, number]
 }
 
 /** Any controller kind counts: a ConfigMap stays what it is, and makes no pods. */
-function ownerOf({ metadata }: KubeObject) {
+function ownerOf({ metadata }: DraftObject) {
   const { name = '', uid = '' } = metadata
   return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, controller: true }
 }
 
-function podFor({ kind }: SampleCell, name: string, owner: KubeObject): KubeObject & { spec: object } {
+function podFor({ kind }: SampleCell, name: string, owner: DraftObject): DraftObject & { spec: object } {
   const annotations = {
     ...(kind === 'finished' ? { 'sim.kobe.kunobi.ninja/run-for': '20ms' } : {}),
     ...(kind === 'terminating' ? { 'sim.kobe.kunobi.ninja/ignore-termination': 'true' } : {}),
@@ -194,7 +194,7 @@ function podFor({ kind }: SampleCell, name: string, owner: KubeObject): KubeObje
   }
 }
 
-function daemonSet(name: string): KubeObject & { spec: object } {
+function daemonSet(name: string): DraftObject & { spec: object } {
   const labels = { app: name }
   const nodeSelector = { 'kubernetes.io/hostname': name }
   const spec = { nodeSelector, containers: [{ name: 'main', image: 'main:1' }] }
@@ -204,7 +204,7 @@ function daemonSet(name: string): KubeObject & { spec: object } {
   }
 }
 
-export const SAMPLE_OWNER: readonly [ResourceType, KubeObject] = [
+export const SAMPLE_OWNER: readonly [ResourceType, DraftObject] = [
   CONFIG_MAPS,
   { metadata: { name: 'owner', namespace: 'default' } },
 ]

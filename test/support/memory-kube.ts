@@ -4,7 +4,7 @@
  * No schemas: nothing is defaulted, pruned or validated.
  */
 import { randomBytes, randomUUID } from 'node:crypto'
-import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../../src/api/resource.ts'
 import { apiVersionOf } from '../../src/api/resource.ts'
 import type {
   DeleteOptions,
@@ -18,6 +18,7 @@ import type {
   WriteOptions,
 } from '../../src/kube/client.ts'
 import { KubeError } from '../../src/kube/errors.ts'
+import { refOf } from '../../src/kube/request-path.ts'
 
 export interface StoreChange {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
@@ -83,7 +84,7 @@ function clientOf(store: Store): MemoryKube {
 
     watch: <T extends KubeObject>(type: ResourceType<T>, options: WatchOptions) => watch<T>(store, type, options),
 
-    async create<T extends KubeObject>(type: ResourceType<T>, object: T): Promise<T> {
+    async create<T extends KubeObject>(type: ResourceType<T>, object: Draft<T>): Promise<T> {
       const { generateName, namespace } = object.metadata
       const name = object.metadata.name ?? `${generateName ?? ''}${randomBytes(3).toString('hex')}`
       await record('create', type, name)
@@ -100,11 +101,15 @@ function clientOf(store: Store): MemoryKube {
       return copy(write(store, type, created, 'ADDED')) as T
     },
 
-    async replace<T extends KubeObject>(type: ResourceType<T>, object: T, options: WriteOptions = {}): Promise<T> {
+    async replace<T extends KubeObject>(
+      type: ResourceType<T>,
+      object: Draft<T>,
+      options: WriteOptions = {},
+    ): Promise<T> {
       const ref = refOf(object)
       await record('replace', type, ref.name)
       const before = existing(store, type, ref)
-      return copy(update({ store, type, options }, before, copy(object))) as T
+      return copy(update({ store, type, options }, before, copy(object) as KubeObject)) as T
     },
 
     async patch<T extends KubeObject>(
@@ -158,11 +163,6 @@ function clientOf(store: Store): MemoryKube {
 
 const seconds = (): string => new Date().toISOString().replace(/\.\d+Z$/, 'Z')
 const conflict = (why: string): KubeError => new KubeError('Conflict', why, { status: 409, reason: 'Conflict' })
-
-function refOf(object: KubeObject): ObjectRef {
-  const { name = '', namespace } = object.metadata
-  return { name, ...(namespace === undefined ? {} : { namespace }) }
-}
 
 function existing(store: Store, type: ResourceType, ref: ObjectRef): KubeObject {
   const object = store.objects.get(pathOf(type, ref.namespace, ref.name))

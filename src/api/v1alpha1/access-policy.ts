@@ -2,7 +2,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, type Input, list, name, object, optional, text } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 
 export const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'PS384', 'PS512', 'EdDSA'] as const
 
@@ -114,6 +114,6 @@ export type ServiceAccountAuth = Static<typeof ServiceAccountSchema>
 export interface AccessPolicy extends ObjectWithoutStatus<typeof AccessPolicySpecSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface AccessPolicyInput extends KubeObject {
+export interface AccessPolicyInput extends DraftObject {
   spec: Input<typeof AccessPolicySpecSchema>
 }

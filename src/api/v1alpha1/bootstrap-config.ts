@@ -2,7 +2,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, defaulted, type Input, list, name, object, optional, stringMap, text } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 
 const BootstrapJobSchema = object('A Job that runs against the new member with its admin kubeconfig.', {
   image: name('Container image.'),
@@ -32,6 +32,6 @@ export type BootstrapJob = Static<typeof BootstrapJobSchema>
 export interface BootstrapConfig extends ObjectWithoutStatus<typeof BootstrapSpecSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface BootstrapConfigInput extends KubeObject {
+export interface BootstrapConfigInput extends DraftObject {
   spec: Input<typeof BootstrapSpecSchema>
 }

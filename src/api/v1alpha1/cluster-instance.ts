@@ -16,7 +16,7 @@ import {
   withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 import { BACKEND_TYPES, BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
 import { ConditionsSchema } from './conditions.ts'
@@ -151,7 +151,7 @@ export type { InstancePhase } from './phases.ts'
 export interface ClusterInstance extends ObjectWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface ClusterInstanceInput extends KubeObject {
+export interface ClusterInstanceInput extends DraftObject {
   spec: Input<typeof InstanceSpecSchema>
   status?: Input<typeof InstanceStatusSchema>
 }

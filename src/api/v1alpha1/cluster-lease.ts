@@ -20,7 +20,7 @@ import {
   withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema, TeardownReceiptSchema } from './lease-binding.ts'
 import { LEASE_PHASES } from './phases.ts'
@@ -156,7 +156,7 @@ export type { LeasePhase } from './phases.ts'
 export interface ClusterLease extends ObjectWithStatus<typeof LeaseSpecSchema, typeof LeaseStatusSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface ClusterLeaseInput extends KubeObject {
+export interface ClusterLeaseInput extends DraftObject {
   spec: Input<typeof LeaseSpecSchema>
   status?: Input<typeof LeaseStatusSchema>
 }

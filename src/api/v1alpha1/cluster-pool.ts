@@ -2,7 +2,7 @@
 import type { Static } from '@sinclair/typebox'
 import { count, defaulted, duration, type Input, object, optional, withRules } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
 import {
@@ -71,7 +71,7 @@ export type PoolSpec = Static<typeof PoolSpecSchema>
 export interface ClusterPool extends ObjectWithStatus<typeof PoolSpecSchema, typeof PoolStatusSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface ClusterPoolInput extends KubeObject {
+export interface ClusterPoolInput extends DraftObject {
   spec: Input<typeof PoolSpecSchema>
   status?: Input<typeof PoolStatusSchema>
 }

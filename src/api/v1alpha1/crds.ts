@@ -1,13 +1,14 @@
 /** The CustomResourceDefinitions of this group: installed by the operator at start, and written to `deploy/crds`. */
 import type { CustomResourceDefinition } from '../core-resources.ts'
+import type { Draft } from '../resource.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'
 
 /** Fresh objects: the caller may change them. */
-export function customResourceDefinitions(): CustomResourceDefinition[] {
+export function customResourceDefinitions(): Draft<CustomResourceDefinition>[] {
   return KIND_NAMES.map((name) => structuredClone(definition(KINDS[name])))
 }
 
-function definition(kind: Kind): CustomResourceDefinition {
+function definition(kind: Kind): Draft<CustomResourceDefinition> {
   const { group, version, plural, kind: name } = kind.resource
   return {
     apiVersion: 'apiextensions.k8s.io/v1',

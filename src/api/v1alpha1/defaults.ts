@@ -3,6 +3,7 @@
  * What comes from a client or a cache is filled already.
  */
 import { applyDefaults } from '../defaults.ts'
+import type { Draft, KubeObject } from '../resource.ts'
 import type { AccessPolicy, AccessPolicyInput } from './access-policy.ts'
 import type { BootstrapConfig, BootstrapConfigInput } from './bootstrap-config.ts'
 import type { ClusterInstance, ClusterInstanceInput } from './cluster-instance.ts'
@@ -13,19 +14,26 @@ import type { ManagedCluster, ManagedClusterInput } from './managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from './node-operation.ts'
 import { API_VERSION } from './resources.ts'
 
-export const withClusterPoolDefaults = (pool: ClusterPoolInput): ClusterPool => fill('ClusterPool', pool)
-export const withClusterInstanceDefaults = (instance: ClusterInstanceInput): ClusterInstance =>
-  fill('ClusterInstance', instance)
-export const withClusterLeaseDefaults = (lease: ClusterLeaseInput): ClusterLease => fill('ClusterLease', lease)
-export const withBootstrapConfigDefaults = (config: BootstrapConfigInput): BootstrapConfig =>
+export const withClusterPoolDefaults = <I extends ClusterPoolInput>(pool: I): Defaulted<I, ClusterPool> =>
+  fill('ClusterPool', pool)
+export const withClusterInstanceDefaults = <I extends ClusterInstanceInput>(
+  instance: I,
+): Defaulted<I, ClusterInstance> => fill('ClusterInstance', instance)
+export const withClusterLeaseDefaults = <I extends ClusterLeaseInput>(lease: I): Defaulted<I, ClusterLease> =>
+  fill('ClusterLease', lease)
+export const withBootstrapConfigDefaults = <I extends BootstrapConfigInput>(config: I): Defaulted<I, BootstrapConfig> =>
   fill('BootstrapConfig', config)
-export const withAccessPolicyDefaults = (policy: AccessPolicyInput): AccessPolicy => fill('AccessPolicy', policy)
-export const withManagedClusterDefaults = (cluster: ManagedClusterInput): ManagedCluster =>
+export const withAccessPolicyDefaults = <I extends AccessPolicyInput>(policy: I): Defaulted<I, AccessPolicy> =>
+  fill('AccessPolicy', policy)
+export const withManagedClusterDefaults = <I extends ManagedClusterInput>(cluster: I): Defaulted<I, ManagedCluster> =>
   fill('ManagedCluster', cluster)
-export const withNodeOperationDefaults = (operation: NodeOperationInput): NodeOperation =>
+export const withNodeOperationDefaults = <I extends NodeOperationInput>(operation: I): Defaulted<I, NodeOperation> =>
   fill('NodeOperation', operation)
 
-function fill<K extends KindName>(kind: K, object: object): KindTypes[K] {
+/** Defaults give no name or UID: a draft stays a draft. */
+type Defaulted<I, T extends KubeObject> = I extends KubeObject ? T : Draft<T>
+
+function fill<K extends KindName, I>(kind: K, object: I): Defaulted<I, KindTypes[K]> {
   const filled: unknown = applyDefaults(KINDS[kind].schema, { apiVersion: API_VERSION, kind, ...object })
-  return filled as KindTypes[K]
+  return filled as Defaulted<I, KindTypes[K]>
 }

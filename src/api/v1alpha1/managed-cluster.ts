@@ -15,7 +15,7 @@ import {
   withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema } from './node-group.ts'
@@ -175,7 +175,7 @@ export interface ManagedCluster
   extends ObjectWithStatus<typeof ManagedClusterSpecSchema, typeof ManagedClusterStatusSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface ManagedClusterInput extends KubeObject {
+export interface ManagedClusterInput extends DraftObject {
   spec: Input<typeof ManagedClusterSpecSchema>
   status?: Input<typeof ManagedClusterStatusSchema>
 }

@@ -18,7 +18,7 @@ import {
   withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { KubeObject } from '../resource.ts'
+import type { DraftObject } from '../resource.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
@@ -202,7 +202,7 @@ export interface NodeOperation
   extends ObjectWithStatus<typeof NodeOperationSpecSchema, typeof NodeOperationStatusSchema> {}
 
 /** What an author writes: fields with a default may be left out. */
-export interface NodeOperationInput extends KubeObject {
+export interface NodeOperationInput extends DraftObject {
   spec: Input<typeof NodeOperationSpecSchema>
   status?: Input<typeof NodeOperationStatusSchema>
 }

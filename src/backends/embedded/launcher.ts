@@ -7,10 +7,11 @@
  */
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
-import type { Pki, TokenRecord } from '../../control-plane/index.ts'
+import type { Pki } from '../../control-plane/index.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { createKeyedQueue } from './lifecycle/keyed-queue.ts'
+import type { LaunchSpec } from './lifecycle/launch-spec.ts'
 import { type LaunchState, memberUrl, type RemovalState } from './lifecycle/launch-state.ts'
 import {
   createMemberControl,
@@ -26,29 +27,11 @@ import { createDetachedProcesses, type DetachedProcessOptions } from './processe
 import { createProcessRunner } from './processes/process-runner.ts'
 import { systemErrorCode } from './records/atomic-file.ts'
 import { openMemberFolder } from './records/member-folder.ts'
-import { CorruptRecordError, type Isolation, type MemberRecord, type Storage } from './records/member-record.ts'
+import { CorruptRecordError, type MemberRecord } from './records/member-record.ts'
 import { createSharedRunner } from './shared/shared-host.ts'
 
+export type { LaunchSpec } from './lifecycle/launch-spec.ts'
 export type { LaunchState, RemovalState } from './lifecycle/launch-state.ts'
-
-export interface LaunchSpec {
-  /** Name of its folder; letters, digits, `-` and `.`. */
-  readonly name: string
-  /** A member of this name with another UID is somebody else's and is never touched. */
-  readonly uid: string
-  /** Default `process`. */
-  readonly isolation?: Isolation
-  readonly storage: Storage
-  /** What `/version` reports, such as `v1.36.3`. */
-  readonly version?: string
-  /** Address to listen on. Default `127.0.0.1`. */
-  readonly host?: string
-  /** Default 0: the system picks one, and the member keeps it. */
-  readonly port?: number
-  readonly tokens?: readonly TokenRecord[]
-  /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */
-  readonly extraSans?: readonly string[]
-}
 
 export interface LauncherOptions extends DetachedProcessOptions {
   /** Holds one folder for each member. Made when needed. */

@@ -1,11 +1,11 @@
 /** The manifests that a backend applies to the host cluster, as plain values: rendering reads nothing and decides nothing. */
-import type { KubeObject, OwnerReference } from '../../api/resource.ts'
+import type { DraftObject, OwnerReference } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 
 /** A part of a manifest. Members that are `undefined` are left out on the wire. */
 export type Block = Readonly<Record<string, unknown>>
 
-export interface Manifest extends KubeObject {
+export interface Manifest extends DraftObject {
   readonly apiVersion: string
   readonly kind: string
   readonly spec?: Block

@@ -1,7 +1,8 @@
 /** What tells a row that the disk has changed from one that was written by us. */
 import { crc32 } from 'node:zlib'
 import type { ObjectName, PersistedRow } from './persistence.ts'
-import type { Columns } from './sqlite-walk.ts'
+
+export type Columns = readonly unknown[]
 
 /** Covers its name and revision too: a whole text under another's name is damage as well. */
 export function rowChecksum({ resource, key, revision, text }: PersistedRow): number {

@@ -6,8 +6,9 @@
  */
 import type { DatabaseSync } from 'node:sqlite'
 import type { DamagedObject, ObjectName, PersistedRow } from './persistence.ts'
+import type { Columns } from './row-check.ts'
 import { counterChecksum, wholeRow } from './row-check.ts'
-import { type Columns, readRow, walk } from './sqlite-walk.ts'
+import { readRow, walk } from './sqlite-walk.ts'
 
 export interface LostObject extends ObjectName {
   readonly reason: string

@@ -1,8 +1,7 @@
 /** Reading on in a damaged SQLite file: what cannot be read is passed over, from both sides. */
 import type { DatabaseSync } from 'node:sqlite'
+import type { Columns } from './row-check.ts'
 import { isDamage } from './sqlite-file.ts'
-
-export type Columns = readonly unknown[]
 
 export interface Query {
   /** Without its order. */

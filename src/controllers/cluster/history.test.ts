@@ -5,7 +5,7 @@ import { HISTORY_LIMIT, outdated } from './history.ts'
 
 const operation = (n: number, phase: 'Succeeded' | 'Running', finalizers: string[] = []): NodeOperation =>
   withNodeOperationDefaults({
-    metadata: { name: `o${n}`, namespace: 'n', finalizers },
+    metadata: { uid: 'uid-1', name: `o${n}`, namespace: 'n', finalizers },
     spec: { type: 'Rollout', clusterRef: { name: 'prod' } },
     status: { phase, finishedAt: `2030-01-01T00:00:${String(n).padStart(2, '0')}Z` },
   })

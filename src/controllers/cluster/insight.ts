@@ -113,7 +113,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
 
 const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
   caches.operations
-    .byIndex(BY_CLUSTER, metadata.name ?? '')
+    .byIndex(BY_CLUSTER, metadata.name)
     .filter((operation) => operation.metadata.namespace === metadata.namespace)
 
 interface Subject {

@@ -8,7 +8,7 @@ import { groupMembers, markAnnotation } from './members.ts'
 
 const cluster = (provider: ManagedClusterInput['spec']['provider'] = { type: 'simulated' }) =>
   withManagedClusterDefaults({
-    metadata: { name: 'prod', namespace: 'n' },
+    metadata: { uid: 'uid-1', name: 'prod', namespace: 'n' },
     spec: {
       connection: { inCluster: true },
       provider,

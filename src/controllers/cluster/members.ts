@@ -31,8 +31,8 @@ export interface Seen {
 }
 
 export function groupMembers(cluster: ManagedCluster, { machines, nodes, ownNode }: Seen): Grouped {
-  const left = new Map(nodes.map((node) => [node.metadata.name ?? '', node]))
-  const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID ?? '', node.metadata.name ?? '']))
+  const left = new Map(nodes.map((node) => [node.metadata.name, node]))
+  const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID ?? '', node.metadata.name]))
   const mark = markAnnotation(cluster)
   const withMachine = machines.map((machine) => {
     const nodeName = machine.nodeName ?? byProviderId.get(machine.providerID ?? ' ') ?? ''
@@ -87,8 +87,8 @@ function typeOf({ metadata }: Node): NodeType {
 function nodeFacts({ metadata, spec, status }: Node, mark: string, ownNode: string | undefined): NodeFacts {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
   return {
-    name: metadata.name ?? '',
-    uid: metadata.uid ?? '',
+    name: metadata.name,
+    uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
     labels: metadata.labels ?? {},
     ready,

@@ -81,7 +81,7 @@ class Meter implements NodeMeter {
   }
 
   planned(operation: NodeOperation, status: NodeOperationStatus): void {
-    const { uid = '' } = operation.metadata
+    const { uid } = operation.metadata
     const open = hasEnded({ ...operation, status }) ? [] : (status.nodes ?? [])
     const present = open.map(({ name, step, since }) => ({ name, is: step, since: parseTimestamp(since) }))
     for (const { is, next, seconds } of this.#steps.show(uid, present)) this.#stepOver(is, next, seconds)
@@ -102,17 +102,14 @@ class Meter implements NodeMeter {
   }
 
   #cluster(object: ManagedCluster, operations: Informer<NodeOperation>): void {
-    const { name: cluster = '', namespace } = object.metadata
+    const { name: cluster, namespace } = object.metadata
     const { state = 'Created', operation: holder } = object.status ?? {}
     for (const one of CLUSTER_STATES) this.#metrics.clusterState.set({ cluster, state: one }, one === state ? 1 : 0)
     this.#groups(object, holder && operations.get(namespace, holder.name)?.spec.maxUnavailable)
     this.#batch(object)
   }
 
-  #groups(
-    { metadata: { name: cluster = '' }, spec, status }: ManagedCluster,
-    asked: number | string | undefined,
-  ): void {
+  #groups({ metadata: { name: cluster }, spec, status }: ManagedCluster, asked: number | string | undefined): void {
     const groups = status?.groups ?? []
     const workers = groups.reduce((sum, { type, nodes }) => sum + (type === 'worker' ? nodes : 0), 0)
     for (const { name: group, nodes, outOfDate, unavailable } of groups) {
@@ -125,7 +122,7 @@ class Meter implements NodeMeter {
   }
 
   /** Groups and checks that the cluster does not have any more. */
-  #dropGone(old: ManagedCluster, { metadata: { name: cluster = '' }, spec, status }: ManagedCluster): void {
+  #dropGone(old: ManagedCluster, { metadata: { name: cluster }, spec, status }: ManagedCluster): void {
     const groups = new Set(status?.groups?.map(({ name }) => name))
     const checks = new Set(spec.healthChecks.map(({ name }) => name))
     const { nodes, outOfDate, unavailable, budget, checkPassing } = this.#metrics
@@ -137,7 +134,7 @@ class Meter implements NodeMeter {
   }
 
   /** It is over when it is let go of, and when the run has failed in it. */
-  #batch({ metadata: { uid = '' }, status }: ManagedCluster): void {
+  #batch({ metadata: { uid }, status }: ManagedCluster): void {
     const { batch, outcome: end } = status?.operation ?? {}
     const open = batch === undefined || end !== undefined ? [] : [batch.startedAt]
     const present = open.map((startedAt) => ({ name: 'batch', is: startedAt, since: parseTimestamp(startedAt) }))
@@ -179,7 +176,7 @@ class Meter implements NodeMeter {
     }
   }
 
-  #forget({ metadata: { name = '', uid = '' } }: ManagedCluster): void {
+  #forget({ metadata: { name, uid } }: ManagedCluster): void {
     this.#batches.show(uid, [])
     this.#frozen.delete(name)
     this.#metrics

@@ -80,7 +80,7 @@ export async function observeMembers(
 }
 
 export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
-  const { namespace = '', name = '', uid = '' } = metadata
+  const { namespace = '', name, uid } = metadata
   return { namespace, name, uid, config: spec.provider }
 }
 

@@ -7,7 +7,7 @@ import { enqueueOnChange, ownerKeys } from './sources.ts'
 const owner = (kind: string, name: string) => ({ apiVersion: 'v1', kind, name, uid: name })
 
 const object = (name: string, ...owners: ReturnType<typeof owner>[]): ConfigMap => ({
-  metadata: { namespace: 'n', name, ownerReferences: owners },
+  metadata: { uid: `uid-${name}`, namespace: 'n', name, ownerReferences: owners },
 })
 
 async function setUp(keysOf?: Parameters<typeof enqueueOnChange<ConfigMap>>[2]) {

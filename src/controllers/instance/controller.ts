@@ -67,7 +67,7 @@ async function pass({ deps, memories, notes, setup, metrics }: InstanceParts, ke
   const cached = deps.caches.instances.get(namespace, name)
   if (cached === undefined) return { result: 'gone' }
   const instance = deps.own.instances.latest(cached)
-  const memory = memories.of(instance.metadata.uid ?? '')
+  const memory = memories.of(instance.metadata.uid)
   if (memory.released) return { result: 'gone' }
   const observed = await observeInstance(deps, instance, memory)
   const plan = planInstance(observed, deps.clock.now())
@@ -92,7 +92,7 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
     caches.pools.on(({ object, old }) => {
       // Its status changes all the time and means nothing to its members.
       if (old !== undefined && old.metadata.generation === object.metadata.generation) return
-      for (const instance of caches.instances.byIndex(BY_POOL, object.metadata.name ?? '')) {
+      for (const instance of caches.instances.byIndex(BY_POOL, object.metadata.name)) {
         controller.enqueue(objectKey(instance))
       }
     }),
@@ -108,13 +108,13 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
 
 function memberChanged({ deps, memories }: InstanceParts, controller: Controller, name: string): void {
   for (const instance of deps.caches.instances.byIndex(BY_NAME, name)) {
-    memories.memberChanged(instance.metadata.uid ?? '')
+    memories.memberChanged(instance.metadata.uid)
     controller.enqueue(objectKey(instance))
   }
 }
 
 function forget({ deps, memories, setup, notes }: InstanceParts, instance: ClusterInstance): void {
-  const uid = instance.metadata.uid ?? ''
+  const uid = instance.metadata.uid
   memories.forget(uid)
   setup.forget(uid)
   deps.probes.delete(uid)

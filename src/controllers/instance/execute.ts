@@ -139,7 +139,7 @@ async function probe(pass: InstancePass): Promise<void> {
     'missing' in member ? { healthy: false, message: member.missing } : await member.backend.probe(member.target)
   const before = pass.memory.evidence.probe?.failuresInARow ?? pass.observed.instance.status?.healthFailures ?? 0
   const at = pass.deps.clock.now()
-  pass.deps.probes.set(pass.observed.instance.metadata.uid ?? '', { healthy: result.healthy, at })
+  pass.deps.probes.set(pass.observed.instance.metadata.uid, { healthy: result.healthy, at })
   note(pass, { probe: foldProbe(before, result, at) })
 }
 

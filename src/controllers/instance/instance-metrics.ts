@@ -30,7 +30,7 @@ function created(metrics: OperatorMetrics, instance: ClusterInstance, outcome: '
   const backend = instance.status?.createdWith?.backendType ?? instance.spec.backend?.type ?? 'unknown'
   const labels = { profile: profileOf(instance), backend, outcome }
   metrics.instanceCreates.inc(labels)
-  const createdAt = parseTimestamp(instance.metadata.creationTimestamp ?? '')
+  const createdAt = parseTimestamp(instance.metadata.creationTimestamp)
   if (createdAt !== undefined) metrics.instanceCreateDuration.observe(labels, (now - createdAt) / 1000)
 }
 

@@ -27,6 +27,6 @@ export function memberOf(deps: ControllerDeps, instance: ClusterInstance): Membe
   const made = madeWith(instance)
   if (made === undefined) return undefined
   const { backend, cluster } = made
-  const { namespace = '', name = '', uid = '' } = instance.metadata
+  const { namespace = '', name, uid } = instance.metadata
   return { target: { namespace, name, uid, backend, cluster }, backend: deps.backends.get(backend.type) }
 }

@@ -45,7 +45,7 @@ function defaultGatesOf(deps: ControllerDeps, instance: ClusterInstance): readon
 }
 
 function holderIn({ caches, own }: ControllerDeps, instance: ClusterInstance): ClusterLease | undefined {
-  const naming = caches.leases.byIndex(BY_INSTANCE, instance.metadata.name ?? '')
+  const naming = caches.leases.byIndex(BY_INSTANCE, instance.metadata.name)
   return holderOf(
     instance,
     naming.map((lease) => own.leases.latest(lease)),
@@ -88,7 +88,7 @@ async function poolOf(deps: ControllerDeps, instance: ClusterInstance): Promise<
 }
 
 function isPublished(deps: ControllerDeps, instance: ClusterInstance): boolean {
-  const { namespace, name = '', uid } = instance.metadata
+  const { namespace, name, uid } = instance.metadata
   const secret = deps.caches.secrets.get(namespace, kubeconfigSecretName(name))
   return secret?.metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false
 }

@@ -1,5 +1,6 @@
 /** The Secret with the admin kubeconfig of a member. It never leaves the host: leases get a token of their own. */
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
@@ -34,8 +35,8 @@ export async function publishKubeconfig(
   }
 }
 
-function renderSecret(instance: ClusterInstance, kubeconfig: string): Secret {
-  const { namespace, name = '', uid = '' } = instance.metadata
+function renderSecret(instance: ClusterInstance, kubeconfig: string): Draft<Secret> {
+  const { namespace, name, uid } = instance.metadata
   return {
     metadata: {
       name: kubeconfigSecretName(name),

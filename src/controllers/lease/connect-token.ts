@@ -1,5 +1,6 @@
 /** The Secret with the token of one lease: created once, deleted when the lease ends, collected with the lease at the latest. */
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
@@ -21,7 +22,7 @@ export async function createConnectToken(deps: ControllerDeps, lease: ClusterLea
     // Ourselves, before a crash or a lost answer: that token is the one that counts.
     if (!isTokenOf(present, lease)) await replaceForeign(deps, present, lease)
   }
-  own.tokens.created(lease.metadata.uid ?? '')
+  own.tokens.created(lease.metadata.uid)
 }
 
 /** An earlier lease of the same name left it: whoever held that lease would get into this cluster. */
@@ -37,18 +38,18 @@ export async function deleteConnectToken({ client, own }: ControllerDeps, lease:
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
   }
-  own.tokens.deleted(lease.metadata.uid ?? '')
+  own.tokens.deleted(lease.metadata.uid)
 }
 
 const isTokenOf = (secret: Secret, { metadata }: ClusterLease): boolean =>
   secret.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) ?? false
 
-function tokenRef({ metadata: { namespace, name = '' } }: ClusterLease): ObjectRef {
+function tokenRef({ metadata: { namespace, name } }: ClusterLease): ObjectRef {
   return { name: connectTokenSecretName(name), ...(namespace === undefined ? {} : { namespace }) }
 }
 
-function renderToken({ metadata }: ClusterLease, token: string): Secret {
-  const { namespace, name = '', uid = '' } = metadata
+function renderToken({ metadata }: ClusterLease, token: string): Draft<Secret> {
+  const { namespace, name, uid } = metadata
   return {
     metadata: {
       name: connectTokenSecretName(name),

@@ -68,9 +68,9 @@ function countTransitions({ caches, metrics, clock }: ControllerDeps): () => voi
 function forgetGone({ caches }: ControllerDeps, { gone, captures, news }: LeaseMemory): () => void {
   return caches.leases.on(({ type, object }) => {
     if (type !== 'DELETED') return
-    gone.delete(object.metadata.uid ?? '')
-    captures.forget(object.metadata.uid ?? '')
-    news.forget(object.metadata.uid ?? '')
+    gone.delete(object.metadata.uid)
+    captures.forget(object.metadata.uid)
+    news.forget(object.metadata.uid)
   })
 }
 
@@ -111,7 +111,7 @@ async function pass(deps: ControllerDeps, memory: LeaseMemory, key: string): Pro
     notes.forget(key)
     return { result: 'gone' }
   }
-  const { uid = '', finalizers = [] } = observed.lease.metadata
+  const { uid, finalizers = [] } = observed.lease.metadata
   if (gone.has(uid)) return { result: 'gone' }
   const now = deps.clock.now()
   const plan = planLease(observed, now)
@@ -171,13 +171,13 @@ function sources({ caches, clock }: ControllerDeps, memory: LeaseMemory, control
       for (const lease of waiting()) controller.enqueue(objectKey(lease))
     }),
     caches.instances.on(({ object, old }) => {
-      for (const lease of caches.leases.byIndex(BY_INSTANCE, object.metadata.name ?? '')) {
+      for (const lease of caches.leases.byIndex(BY_INSTANCE, object.metadata.name)) {
         controller.enqueue(objectKey(lease))
       }
       if (becameFree(object, old)) waker.wake(object.metadata.namespace, object.spec.poolRef?.name ?? '')
     }),
     caches.pools.on(({ object, old }) => {
-      if (poolMatters(object, old)) waker.wake(object.metadata.namespace, object.metadata.name ?? '')
+      if (poolMatters(object, old)) waker.wake(object.metadata.namespace, object.metadata.name)
     }),
     // The token of a bound lease that somebody deleted is made again.
     enqueueOnChange(caches.secrets, controller, ({ metadata }) => {

@@ -186,7 +186,7 @@ function chosenMember(
   isIt: (instance: ClusterInstance) => boolean,
 ): ClusterInstance | undefined {
   const { lease, queue, bound } = observed
-  const expected = [queue?.memberFor(lease.metadata.uid ?? ''), bound.state === 'found' ? bound.instance : undefined]
+  const expected = [queue?.memberFor(lease.metadata.uid), bound.state === 'found' ? bound.instance : undefined]
   return expected.find((instance) => instance !== undefined && isIt(instance)) ?? observed.instances.find(isIt)
 }
 

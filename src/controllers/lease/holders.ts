@@ -31,7 +31,7 @@ export function createHolders({ caches, own }: Pick<ControllerDeps, 'caches' | '
     if (uids?.size === 0) byRequester.delete(key)
   }
   const note = (lease: ClusterLease): void => {
-    const { uid = '' } = lease.metadata
+    const { uid } = lease.metadata
     const key = ownerOf(lease)
     const uids = byRequester.get(key)
     if (!holds(lease)) remove(key, uid)
@@ -51,18 +51,18 @@ export function createHolders({ caches, own }: Pick<ControllerDeps, 'caches' | '
     held,
     note,
     choosing(lease) {
-      const { uid = '' } = lease.metadata
+      const { uid } = lease.metadata
       choosing.set(uid, lease)
       return () => choosing.delete(uid)
     },
     withChoice(lease) {
-      const chosen = choosing.get(lease.metadata.uid ?? '')
+      const chosen = choosing.get(lease.metadata.uid)
       return chosen === undefined || !isQueued(lease) ? lease : chosen
     },
     follow() {
       byRequester.clear()
       return caches.leases.on(({ type, object }) => {
-        if (type === 'DELETED') remove(ownerOf(object), object.metadata.uid ?? '')
+        if (type === 'DELETED') remove(ownerOf(object), object.metadata.uid)
         else note(own.leases.latest(object))
       })
     },

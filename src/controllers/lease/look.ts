@@ -27,7 +27,7 @@ export async function lookAtLease(
 function lastServedIn({ caches }: ControllerDeps, pool: string): ReadonlyMap<string, number> {
   const served = new Map<string, number>()
   for (const lease of caches.leases.byIndex(BY_POOL, pool)) {
-    const at = parseTimestamp(lease.status?.boundAt ?? '')
+    const at = parseTimestamp(lease.status?.boundAt)
     const key = ownerOf(lease)
     if (at !== undefined) served.set(key, Math.max(at, served.get(key) ?? 0))
   }

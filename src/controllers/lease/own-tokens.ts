@@ -20,7 +20,7 @@ export function createOwnTokens(secrets: Informer<Secret>, leases: Informer<Clus
     }
   })
   leases.on(({ type, object }) => {
-    if (type === 'DELETED') known.delete(object.metadata.uid ?? '')
+    if (type === 'DELETED') known.delete(object.metadata.uid)
   })
   return {
     created: (lease) => {

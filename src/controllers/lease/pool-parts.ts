@@ -29,7 +29,7 @@ export function createPoolParts({ caches, own }: Deps): PoolParts {
   let isFollowing = false
 
   const freeOf = (pool: ClusterPool): SortedCandidates => {
-    const name = pool.metadata.name ?? ''
+    const name = pool.metadata.name
     const known = free.get(name)
     if (known?.isOf(pool) === true) return known
     const made = createSortedCandidates(pool, caches.instances.byIndex(BY_POOL, name))
@@ -46,7 +46,7 @@ export function createPoolParts({ caches, own }: Deps): PoolParts {
       const ahead = aheadOf({ caches, own }, pool).sort(compareCandidates)
       const isTaken = ({ uid, instance }: Candidate): boolean =>
         chosen.has(uid) ||
-        caches.leases.byIndex(BY_INSTANCE, instance.metadata.name ?? '').some((lease) => takenBy(lease) === uid)
+        caches.leases.byIndex(BY_INSTANCE, instance.metadata.name).some((lease) => takenBy(lease) === uid)
       return without(isTaken, merged(asWritten(own, pool, freeOf(pool).all()), ahead))
     },
     instances: (pool) => caches.instances.byIndex(BY_POOL, pool).map((item) => own.instances.latest(item)),
@@ -104,7 +104,7 @@ function aheadOf({ caches, own }: Deps, pool: ClusterPool): Candidate[] {
   const ahead: Candidate[] = []
   for (const { metadata, spec } of own.instances.recorded()) {
     if (spec.poolRef?.name !== pool.metadata.name) continue
-    const cached = caches.instances.get(metadata.namespace, metadata.name ?? '')
+    const cached = caches.instances.get(metadata.namespace, metadata.name)
     if (cached === undefined || cached.metadata.uid !== metadata.uid || isFree(cached)) continue
     const candidate = toCandidate(pool, own.instances.latest(cached))
     if (candidate !== undefined) ahead.push(candidate)
@@ -117,13 +117,13 @@ type ByPool = Map<string, Map<string, ClusterLease>>
 function keep(waiting: ByPool, lease: ClusterLease): void {
   const { poolRef } = lease.spec
   const held = waiting.get(poolRef) ?? new Map<string, ClusterLease>()
-  held.set(lease.metadata.uid ?? '', lease)
+  held.set(lease.metadata.uid, lease)
   waiting.set(poolRef, held)
 }
 
 function forget(waiting: ByPool, lease: ClusterLease | undefined): void {
   if (lease === undefined) return
   const held = waiting.get(lease.spec.poolRef)
-  held?.delete(lease.metadata.uid ?? '')
+  held?.delete(lease.metadata.uid)
   if (held?.size === 0) waiting.delete(lease.spec.poolRef)
 }

@@ -39,7 +39,7 @@ export function createQueueWaker(
     for (const [pool, namespace] of changed) {
       const { pending, view } = queues.of(namespace, pool)
       const served = new Set(view.served())
-      for (const lease of pending) if (served.has(lease.metadata.uid ?? '')) controller.enqueueFirst(objectKey(lease))
+      for (const lease of pending) if (served.has(lease.metadata.uid)) controller.enqueueFirst(objectKey(lease))
     }
     changed.clear()
   }

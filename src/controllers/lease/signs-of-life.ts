@@ -26,7 +26,7 @@ export function followSignsOfLife(leases: Pick<Informer<ClusterLease>, 'on'>, cl
   const heard = new Map<string, Heard>()
   let isInterrupted = false
   const heardAt = (lease: ClusterLease): number | undefined => {
-    const { uid = '' } = lease.metadata
+    const { uid } = lease.metadata
     const { idleTimeout } = lease.spec
     if (idleTimeout === undefined) {
       heard.delete(uid)
@@ -39,7 +39,7 @@ export function followSignsOfLife(leases: Pick<Informer<ClusterLease>, 'on'>, cl
     return clock.now() - (clock.monotonic() - at)
   }
   leases.on(({ type, object }) => {
-    if (type === 'DELETED') heard.delete(object.metadata.uid ?? '')
+    if (type === 'DELETED') heard.delete(object.metadata.uid)
     else heardAt(object)
   })
   return {

@@ -39,7 +39,7 @@ export function createSortedCandidates(pool: ClusterPool, instances: readonly Cl
       sorted.splice(placeOf(candidate), 0, candidate)
     },
     remove({ metadata }) {
-      const candidate = byUid.get(metadata.uid ?? '')
+      const candidate = byUid.get(metadata.uid)
       if (candidate === undefined) return
       byUid.delete(candidate.uid)
       // Of equal ones, as a test may make them, the very same.

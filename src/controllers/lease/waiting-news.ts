@@ -23,12 +23,12 @@ export function createWaitingNews(clock: Pick<Clock, 'monotonic'>): WaitingNews 
   const toldAt = new Map<string, number>()
   return {
     holdMs(lease, planned) {
-      const at = toldAt.get(lease.metadata.uid ?? '')
+      const at = toldAt.get(lease.metadata.uid)
       if (at === undefined || !isNewsOnly(lease, planned)) return 0
       return Math.max(0, at + pauseOf(planned.queuePosition) - clock.monotonic())
     },
     told: ({ metadata }) => {
-      toldAt.set(metadata.uid ?? '', clock.monotonic())
+      toldAt.set(metadata.uid, clock.monotonic())
     },
     forget: (uid) => {
       toldAt.delete(uid)

@@ -71,8 +71,8 @@ export function createOperationController(deps: NodeDeps): Controller {
   }
 
   function forget({ metadata }: NodeOperation): void {
-    drains.forget(metadata.uid ?? '')
-    previews.forget(metadata.uid ?? '')
+    drains.forget(metadata.uid)
+    previews.forget(metadata.uid)
   }
 
   /** Throttled or out of reach: the provider is asked again when it said, or soon. */
@@ -151,7 +151,7 @@ function sources(deps: NodeDeps, controller: Controller): (() => void)[] {
       .map(objectKey)
   return [
     enqueueOnChange(operations, controller),
-    enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata.namespace, metadata.name ?? '')),
+    enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata.namespace, metadata.name)),
     deps.sessions.on((cluster) => {
       const { namespace, name } = splitKey(cluster)
       for (const key of openOf(namespace, name)) controller.enqueueAfter(key, GATHER_MS)

@@ -33,7 +33,7 @@ export interface Drains {
 export function createDrains(): Drains {
   const byOperation = new Map<string, Map<string, HeldDrain>>()
   const heldBy = (operation: NodeOperation): Map<string, HeldDrain> => {
-    const uid = operation.metadata.uid ?? ''
+    const uid = operation.metadata.uid
     const present = byOperation.get(uid) ?? new Map<string, HeldDrain>()
     byOperation.set(uid, present)
     return present
@@ -50,7 +50,7 @@ export function createDrains(): Drains {
     memory,
   })
   return {
-    of: (operation, node) => byOperation.get(operation.metadata.uid ?? '')?.get(node),
+    of: (operation, node) => byOperation.get(operation.metadata.uid)?.get(node),
     begin(operation, node, times) {
       const held = heldBy(operation)
       const drain = held.get(node) ?? { ...times, memory: EMPTY_MEMORY, attachedClaims: new Set<string>() }
@@ -58,7 +58,7 @@ export function createDrains(): Drains {
       return drain
     },
     keepOnly(operation, nodes) {
-      const held = byOperation.get(operation.metadata.uid ?? '')
+      const held = byOperation.get(operation.metadata.uid)
       for (const node of held?.keys() ?? []) if (!nodes.has(node)) held?.delete(node)
     },
     forget: (uid) => {

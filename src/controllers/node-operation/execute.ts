@@ -175,7 +175,7 @@ async function drain({ deps, drains }: Executor, view: OperationView, action: Of
   const held = drains.begin(observed.operation, action.node, action)
   const seen = await readDrainView(client, action.node)
   const task = drains.task(observed.cluster, held, member)
-  const cluster = observed.cluster.metadata.name ?? ''
+  const cluster = observed.cluster.metadata.name
   const pass = { client, now: () => deps.clock.now(), random: deps.random }
   const answered = (answer: EvictionAnswer['answer']): void => deps.meter.evicted(cluster, answer)
   const { memory } = await drainPass({ ...pass, answered }, task, seen)

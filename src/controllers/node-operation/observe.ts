@@ -58,7 +58,7 @@ export async function freshSubject(
 }
 
 const refOfNamed = ({ metadata }: NodeOperation | ManagedCluster) => ({
-  name: metadata.name ?? '',
+  name: metadata.name,
   namespace: metadata.namespace ?? '',
 })
 

@@ -83,7 +83,7 @@ export function createPreviews(deps: Pick<NodeDeps, 'clock'>): Previews {
     async notesFor(view) {
       const subject = subjectOf(view, deps.clock.now())
       if (subject === undefined) return []
-      const uid = view.observed.operation.metadata.uid ?? ''
+      const uid = view.observed.operation.metadata.uid
       const notes = made.get(uid) ?? previewDrains(deps, subject).then(notesOf)
       made.set(uid, notes)
       try {

@@ -60,7 +60,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     const plan = planPool(observed, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
     checkInvariants(deps, observed, plan.status)
-    const members = new Map<string, KubeObject>(observed.instances.map((item) => [item.metadata.uid ?? '', item]))
+    const members = new Map<string, KubeObject>(observed.instances.map((item) => [item.metadata.uid, item]))
     notes.publish(observed.pool, plan.notes, (about) => members.get(about.uid ?? ''))
     nextPass.set(key, began + pauseAfter(deps.clock.monotonic() - began))
     await executePool({ deps, expectations, observed, now }, plan)

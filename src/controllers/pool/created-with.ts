@@ -16,7 +16,7 @@ export function createdWith(
     operatorVersion: operator.version,
     backendType: backend.type,
     ...(vkobe ? { kobeSyncImage: operator.syncImage } : {}),
-    poolUid: pool.metadata.uid ?? '',
+    poolUid: pool.metadata.uid,
     backend,
     configDigest: sha256Hex(canonicalJson(backend)),
     cluster,

@@ -108,7 +108,7 @@ async function repeatLostCreates(pass: PoolPass): Promise<void> {
   if (pool.metadata.deletionTimestamp !== undefined || specHash.state !== 'known') return
   for (const { name, uid, change } of expectations.pending(objectKey(pool))) {
     if (change !== 'created' || uid !== undefined) continue
-    const index = instanceIndex(pool.metadata.name ?? '', name) ?? 0
+    const index = instanceIndex(pool.metadata.name, name) ?? 0
     const { hash, version } = specHash
     await createInstance(pass, { kind: 'CreateInstance', name, index, specHash: hash, specHashVersion: version })
   }
@@ -141,7 +141,7 @@ async function recycleInstance(pass: PoolPass, action: Recycle): Promise<void> {
   const cause = { reason: action.cause, message: action.message }
   // A member that was just leased, or recycled by somebody else, is not ours to recycle any more.
   const recycled = await ignoreLostRace(() => writeInstance(pass, instance, recyclingStatus(instance, cause, now)))
-  if (recycled) deps.metrics.instanceRecycles.inc({ profile: observed.pool.metadata.name ?? '', reason: action.reason })
+  if (recycled) deps.metrics.instanceRecycles.inc({ profile: observed.pool.metadata.name, reason: action.reason })
 }
 
 function planned(

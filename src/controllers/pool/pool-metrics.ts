@@ -4,7 +4,7 @@ import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
 export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, status: PoolStatus): void {
-  const profile = pool.metadata.name ?? ''
+  const profile = pool.metadata.name
   const options = resolvePoolOptions(pool.spec, 1)
   const sizes = {
     desired: options.warm,

@@ -26,7 +26,7 @@ export async function stillPlanned(pass: PoolPass, action: Recycle): Promise<boo
 }
 
 function observe({ deps, expectations, observed }: PoolPass): PoolObserved | undefined {
-  const { namespace = '', name = '' } = observed.pool.metadata
+  const { namespace = '', name } = observed.pool.metadata
   return observePool(deps, expectations, { namespace, name })
 }
 
@@ -41,7 +41,7 @@ async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined>
 
 /** Those without our label (somebody took it off) are not in the list: of these what is cached has to do. */
 async function listMembers({ deps }: PoolPass, { pool, instances }: PoolObserved): Promise<ClusterInstance[]> {
-  const { namespace, name = '', uid } = pool.metadata
+  const { namespace, name, uid } = pool.metadata
   const labelSelector = `${Label.pool}=${name}`
   const { items } = await deps.client.list(CLUSTER_INSTANCES, { ...field('namespace', namespace), labelSelector })
   const listed = items.filter(({ spec }) => spec.poolRef?.name === name && (spec.poolRef.uid ?? uid) === uid)

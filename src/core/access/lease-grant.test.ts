@@ -13,12 +13,15 @@ const HOUR = 3_600_000
 
 const policyOf = (rules: Rules): AccessPolicy =>
   withAccessPolicyDefaults({
-    metadata: { name: 'ci', namespace: 'kobe-system' },
+    metadata: { uid: 'uid-1', name: 'ci', namespace: 'kobe-system' },
     spec: { auth: { token: { secretRef: 'x' } }, rules },
   })
 
 const leaseOf = (requester: Requester, annotations: Record<string, string> = {}, poolRef = 'web-1'): ClusterLease =>
-  withClusterLeaseDefaults({ metadata: { name: 'lease-1', annotations }, spec: { poolRef, ttl: '8h', requester } })
+  withClusterLeaseDefaults({
+    metadata: { uid: 'uid-1', name: 'lease-1', annotations },
+    spec: { poolRef, ttl: '8h', requester },
+  })
 
 const grant = (lease: ClusterLease, policy: AccessPolicy | undefined) =>
   leaseGrant(lease, (name) => (name === policy?.metadata.name ? policy : undefined))

@@ -15,7 +15,7 @@ const rule = (maxTtl: string, claim?: string, value = ''): Rules[number] => ({
 
 function whois(rules: Rules, claims: Claims, identity = '{sub}', method: AuthMethod = 'token'): Principal | undefined {
   const spec = { auth: { token: { secretRef: 'x' } }, identity, rules }
-  const policy = withAccessPolicyDefaults({ metadata: { name: 'ci', namespace: 'kobe-system' }, spec })
+  const policy = withAccessPolicyDefaults({ metadata: { uid: 'uid-1', name: 'ci', namespace: 'kobe-system' }, spec })
   return principalOf({ policy, method, claims })
 }
 

@@ -27,7 +27,7 @@ export function principalOf({ policy, method, claims }: Proof): Principal | unde
   const rule = firstRule(policy, ({ claim, value }) => valuesOf(claims, claim).includes(value))
   const template = policy.spec.identity
   if (rule === undefined || (MANY_HOLDERS.has(method) && !isIdentityWhole(template, claims))) return undefined
-  const policyName = policy.metadata.name ?? ''
+  const policyName = policy.metadata.name
   const type = rule.match === undefined ? policyName : `${policyName}:${rule.match.value}`
   return { policyName, rule, type, identity: renderIdentity(template, claims), claims: claimsToKeep(policy, claims) }
 }

@@ -40,7 +40,7 @@ export function blockersOf(observed: DrainObserved, judged: readonly Judged[]): 
 function causeOf(observed: DrainObserved, { pod, verdict }: Judged): BlockCause | undefined {
   if (verdict.kind === 'skip') return undefined
   if (verdict.kind !== 'evict') return verdict.cause
-  const known = observed.memory.get(pod.metadata.uid ?? '')
+  const known = observed.memory.get(pod.metadata.uid)
   if (known === undefined) return 'NotTried'
   const cause = CAUSE_OF_ANSWER[known.last.answer]
   return cause === 'ServerError' && isPermanent(known, pod, observed.budgets) ? 'SeveralBudgets' : cause
@@ -49,7 +49,7 @@ function causeOf(observed: DrainObserved, { pod, verdict }: Judged): BlockCause 
 const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets'])
 
 function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly DrainPod[]): Blocker {
-  const memories = pods.flatMap(({ metadata }) => observed.memory.get(metadata.uid ?? '') ?? [])
+  const memories = pods.flatMap(({ metadata }) => observed.memory.get(metadata.uid) ?? [])
   const covering = OF_BUDGETS.has(cause) ? pods.flatMap((pod) => budgetsOf(pod, observed.budgets)) : []
   const lastAnswer = memories.toSorted((a, b) => b.notBefore - a.notBefore)[0]?.last.message
   return {

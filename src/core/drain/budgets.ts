@@ -11,7 +11,7 @@ export function budgetsOf(pod: DrainPod, budgets: readonly DisruptionBudget[]): 
 }
 
 export function budgetName({ metadata }: DisruptionBudget): string {
-  return `${metadata.namespace ?? ''}/${metadata.name ?? ''}`
+  return `${metadata.namespace ?? ''}/${metadata.name}`
 }
 
 /**

@@ -31,13 +31,13 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
 }
 
 function mayAsk({ memory, budgets }: DrainObserved, pod: DrainPod, now: number): boolean {
-  const known = memory.get(pod.metadata.uid ?? '')
+  const known = memory.get(pod.metadata.uid)
   return (known === undefined || known.notBefore <= now) && !isPermanent(known, pod, budgets)
 }
 
 /** A pod with volumes is ending, or its volumes are still being detached. */
 function volumeUnderWay(observed: DrainObserved, { evict, wait }: Pending): boolean {
-  const accepted = evict.filter(({ metadata }) => observed.memory.get(metadata.uid ?? '')?.last.answer === 'Accepted')
+  const accepted = evict.filter(({ metadata }) => observed.memory.get(metadata.uid)?.last.answer === 'Accepted')
   return [...wait, ...accepted].some((pod) => claimsOf(pod).length > 0) || detaching(observed).length > 0
 }
 

@@ -78,7 +78,10 @@ describe('the rules of the drain helper', () => {
 
   test('D5: the failure names the node, the pods, their budgets and what was said last', () => {
     const budgets = [
-      { metadata: { namespace: 'default', name: 'app' }, spec: { selector: { matchLabels: { app: 'app' } } } },
+      {
+        metadata: { namespace: 'default', name: 'app', uid: 'uid-app' },
+        spec: { selector: { matchLabels: { app: 'app' } } },
+      },
     ]
     const observed = observe({ pods: [pod('a')], memory: answered(['a', 'Budget'], ['a', 'Budget']), budgets })
     expect(planDrain(observed, 300_000).message).toBe(

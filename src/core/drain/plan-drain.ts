@@ -70,7 +70,7 @@ function request({ node, policy }: DrainObserved, pod: DrainPod): DrainAction {
 /** Every pod that is left was refused for good, or is held until those are gone. */
 function isHopeless({ observed, left }: Situation): boolean {
   const { memory, budgets } = observed
-  const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid ?? ''), pod, budgets))
+  const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid), pod, budgets))
   const holdsCritical = stuck.some((pod) => !isCritical(pod))
   return stuck.length > 0 && left.every((pod) => stuck.includes(pod) || (holdsCritical && isCritical(pod)))
 }
@@ -87,7 +87,7 @@ function expired(situation: Situation): DrainPlan {
 
 /** Deleting is not asked for in a hot loop either. */
 function mayAskAgain({ observed, now }: Situation, { metadata }: DrainPod): boolean {
-  const known = observed.memory.get(metadata.uid ?? '')
+  const known = observed.memory.get(metadata.uid)
   return known === undefined || known.notBefore <= now
 }
 
@@ -99,7 +99,7 @@ function shortGrace({ policy }: DrainObserved, { spec }: DrainPod): number {
 
 function inProgress(situation: Situation, actions: readonly DrainAction[], until: number): DrainPlan {
   const { observed, now, deadline, left } = situation
-  const retries = left.map(({ metadata }) => observed.memory.get(metadata.uid ?? '')?.notBefore)
+  const retries = left.map(({ metadata }) => observed.memory.get(metadata.uid)?.notBefore)
   const requeueAfterMs = requeueAt(now, [...retries, deadline, until, now + LONGEST_LOOK_MS]) ?? LONGEST_LOOK_MS
   return { ...told(situation, 'InProgress'), actions, requeueAfterMs }
 }

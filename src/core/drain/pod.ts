@@ -6,11 +6,11 @@ import type { DrainPod, PodRef } from './model.ts'
 const CRITICAL_CLASSES: ReadonlySet<string> = new Set(['system-cluster-critical', 'system-node-critical'])
 
 export function podName({ metadata }: DrainPod): string {
-  return `${metadata.namespace ?? ''}/${metadata.name ?? ''}`
+  return `${metadata.namespace ?? ''}/${metadata.name}`
 }
 
 export function refOfPod({ metadata }: DrainPod): PodRef {
-  return { namespace: metadata.namespace ?? '', name: metadata.name ?? '', uid: metadata.uid ?? '' }
+  return { namespace: metadata.namespace ?? '', name: metadata.name, uid: metadata.uid }
 }
 
 export function isMirror({ metadata }: DrainPod): boolean {
@@ -27,7 +27,7 @@ export function isTerminating({ metadata }: DrainPod): boolean {
 
 /** Its grace period is over: a kubelet that worked would have removed it. `deletionTimestamp` includes the grace [doc]. */
 export function isOverdue({ metadata }: DrainPod, now: number): boolean {
-  const due = parseTimestamp(metadata.deletionTimestamp ?? '')
+  const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now
 }
 

@@ -5,7 +5,7 @@ import { type PreviewInput, previewDrain } from './preview.ts'
 import type { RoomNode, RoomPod } from './room.ts'
 
 const node = (name: string, spec: RoomNode['spec'] = {}, cpu = '4'): RoomNode => ({
-  metadata: { name, labels: { disk: name === 'n2' ? 'ssd' : 'hdd' } },
+  metadata: { uid: `uid-${name}`, name, labels: { disk: name === 'n2' ? 'ssd' : 'hdd' } },
   spec,
   status: { allocatable: { cpu, memory: '8Gi', pods: '10' }, conditions: [{ type: 'Ready', status: 'True' }] },
 })
@@ -16,7 +16,7 @@ const sized = (name: string, cpu: string, more: object = {}): RoomPod => {
 }
 
 const budget = (name: string, status: DisruptionBudget['status']): DisruptionBudget => ({
-  metadata: { namespace: 'default', name, generation: 1 },
+  metadata: { uid: `uid-${name}`, namespace: 'default', name, generation: 1 },
   spec: { selector: { matchLabels: { app: 'app' } } },
   status: { observedGeneration: 1, ...status },
 })

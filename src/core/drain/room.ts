@@ -49,7 +49,7 @@ interface Room {
 
 export function roomsOf(nodes: readonly RoomNode[], podsByNode: ReadonlyMap<string, readonly RoomPod[]>): Rooms {
   const taking = nodes.filter(takesPods)
-  return { rooms: taking.map((node) => roomOf(node, podsByNode.get(node.metadata.name ?? '') ?? [])) }
+  return { rooms: taking.map((node) => roomOf(node, podsByNode.get(node.metadata.name) ?? [])) }
 }
 
 /**

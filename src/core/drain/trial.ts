@@ -49,7 +49,7 @@ const SAME: Partial<Readonly<Record<FindingKind, readonly FindingKind[]>>> = {
 export function trialFindings(previews: readonly NodePreview[], answers: TrialAnswers): readonly Finding[] {
   return previews.flatMap((preview) => {
     const asked = preview.evicts.flatMap((pod) => {
-      const answer = answers.get(pod.metadata.uid ?? '')
+      const answer = answers.get(pod.metadata.uid)
       const kind = answer === undefined ? undefined : KINDS[answer.answer]
       return answer === undefined || kind === undefined || isKnown(preview, podName(pod), kind)
         ? []
@@ -69,7 +69,7 @@ const isKnown = ({ findings }: NodePreview, pod: string, kind: FindingKind): boo
 /** How much was tried, in a sentence. */
 export function describeTrials(previews: readonly NodePreview[], answers: TrialAnswers): string {
   const evicts = previews.flatMap((preview) => preview.evicts)
-  const told = evicts.flatMap(({ metadata }) => answers.get(metadata.uid ?? '') ?? [])
+  const told = evicts.flatMap(({ metadata }) => answers.get(metadata.uid) ?? [])
   const count = (...of: readonly Answer[]): number => told.filter(({ answer }) => of.includes(answer)).length
   const refused = count('Budget', 'Denied', 'Forbidden', 'ServerError')
   const silent = count('NoAnswer', 'Throttled')

@@ -12,7 +12,7 @@ export const leaseHolds = (instance: ClusterInstance, lease: ClusterLease): bool
 
 /** Why the lease has no right to the instance any more; undefined while it has. */
 export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause | undefined {
-  const name = lease.metadata.name ?? ''
+  const name = lease.metadata.name
   const phase = phaseOf(lease)
   if (lease.metadata.uid !== instance.status?.leaseRef?.uid) {
     return { reason: Reason.LeaseVanished, message: `lease ${name} was replaced by another of the same name` }

@@ -33,10 +33,10 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
       : [
           note({
             reason: Reason.WaitingForLease,
-            message: `deletion waits for lease ${lease.lease.metadata.name ?? ''} to end`,
+            message: `deletion waits for lease ${lease.lease.metadata.name} to end`,
           }),
         ]
-  const leased = { reason: Reason.Leased, message: `leased by ${lease.lease.metadata.name ?? ''}` }
+  const leased = { reason: Reason.Leased, message: `leased by ${lease.lease.metadata.name}` }
   const told = [...arrival(observed, leased, now), ...waiting]
   const kept = keepRunning(observed, now)
   if (evidence.member?.state !== 'Failed') return { ...kept, notes: told }
@@ -50,6 +50,6 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
 const poolOf = ({ pool }: InstanceObserved): ClusterPool | undefined => (pool.state === 'found' ? pool.pool : undefined)
 
 function holdForDiagnostics({ metadata }: ClusterLease, due: number): Step {
-  const message = `lease ${metadata.name ?? ''} has ended; recycling waits for its diagnostics`
+  const message = `lease ${metadata.name} has ended; recycling waits for its diagnostics`
   return { notes: [note({ reason: Reason.WaitingForDiagnostics, message }, 'Debug')], wakeAt: [due] }
 }

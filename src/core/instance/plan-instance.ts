@@ -93,7 +93,7 @@ function quarantined(observed: InstanceObserved, now: number): Step {
 function failed(observed: InstanceObserved, now: number): Step {
   const { instance } = observed
   if (instance.spec.poolRef !== undefined) return {}
-  const due = (parseTimestamp(instance.status?.stateSince ?? '') ?? 0) + STANDALONE_FAILED_MS
+  const due = (parseTimestamp(instance.status?.stateSince) ?? 0) + STANDALONE_FAILED_MS
   if (now < due) return { wakeAt: [due] }
   return toRecycling(observed, { reason: Reason.UnhealthyMember, message: 'failed for 5 minutes: recycling' }, now)
 }

@@ -38,7 +38,7 @@ export function probePolicy({ instance, pool }: InstanceObserved): ProbePolicy {
 }
 
 function probeDueAt({ instance, evidence, watchingSince }: InstanceObserved, { intervalMs }: ProbePolicy): number {
-  return nextProbeAt(instance.metadata.uid ?? '', intervalMs, evidence.probe?.at ?? watchingSince)
+  return nextProbeAt(instance.metadata.uid, intervalMs, evidence.probe?.at ?? watchingSince)
 }
 
 function afterProbe({ instance }: InstanceObserved, probe: ProbeEvidence, policy: ProbePolicy, now: number): Step {

@@ -42,7 +42,7 @@ const TOLD_FOR_MS = 60_000
 
 /** The Event of a transition that is not written by a pass over the instance itself. */
 export function arrival({ instance }: InstanceObserved, cause: Cause, now: number): Note[] {
-  const since = parseTimestamp(instance.status?.stateSince ?? '')
+  const since = parseTimestamp(instance.status?.stateSince)
   return since !== undefined && now - since < TOLD_FOR_MS ? [note(cause)] : []
 }
 

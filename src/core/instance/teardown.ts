@@ -19,7 +19,7 @@ export const DESTROY_RETRY_MS = 5_000
 export function planTeardown(observed: InstanceObserved, now: number): Step {
   const { instance, lease, evidence } = observed
   if (lease.state === 'found' && (leaseHolds(instance, lease.lease) || heldBy(lease.lease) === instance.metadata.uid)) {
-    const message = `destroying waits: lease ${lease.lease.metadata.name ?? ''} still holds the instance`
+    const message = `destroying waits: lease ${lease.lease.metadata.name} still holds the instance`
     return { notes: [note({ reason: Reason.WaitingForLease, message }, 'Warning')] }
   }
   const { destroy } = evidence
@@ -31,7 +31,7 @@ function objectGoes({ instance }: InstanceObserved): Step {
   const { uid, resourceVersion, deletionTimestamp, finalizers } = instance.metadata
   const notes = [note({ reason: Reason.Destroyed, message: 'nothing of the cluster is left' })]
   if (deletionTimestamp === undefined) {
-    const remove: InstanceAction = { kind: 'DeleteInstance', uid: uid ?? '', resourceVersion: resourceVersion ?? '' }
+    const remove: InstanceAction = { kind: 'DeleteInstance', uid: uid, resourceVersion: resourceVersion ?? '' }
     return { actions: [remove], notes }
   }
   return finalizers?.includes(Finalizer.instanceCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}

@@ -26,7 +26,7 @@ export function assign(
     const mayHave = before < (allowance(lease) ?? Number.POSITIVE_INFINITY)
     const candidate = mayHave ? supply.takeFor(lease) : undefined
     if (candidate === undefined) continue
-    matched.set(lease.metadata.uid ?? '', candidate)
+    matched.set(lease.metadata.uid, candidate)
     given.set(requester, before + 1)
   }
   return matched

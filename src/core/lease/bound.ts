@@ -54,6 +54,6 @@ function lossOf({ lease, bound }: LeaseObserved): string | undefined {
 
 function repairedExpiry({ lease }: LeaseObserved, expiry: number): Pick<LeaseStep, 'status'> {
   const status = leaseStatusOf(lease)
-  if (parseTimestamp(status.expiresAt ?? '') !== undefined) return {}
+  if (parseTimestamp(status.expiresAt) !== undefined) return {}
   return { status: { ...status, expiresAt: formatTimestamp(expiry) } }
 }

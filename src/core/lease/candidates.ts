@@ -54,10 +54,10 @@ export function toCandidate(pool: ClusterPool, instance: ClusterInstance): Candi
   const { metadata, status } = instance
   return {
     instance,
-    uid: metadata.uid ?? '',
+    uid: metadata.uid,
     current: pool.status?.currentSpecHash === undefined || status?.specHash === pool.status.currentSpecHash,
     createdAt: metadata.creationTimestamp ?? '',
-    index: instanceIndex(pool.metadata.name ?? '', metadata.name ?? '') ?? 0,
+    index: instanceIndex(pool.metadata.name, metadata.name) ?? 0,
   }
 }
 

@@ -40,7 +40,7 @@ export function diagnosticsDue(lease: ClusterLease, pool: ClusterPool | undefine
 /** One that is being deleted ends as soon as its planner sees it. */
 function endOf({ metadata, status }: ClusterLease): number | undefined {
   const over = status?.phase === LeasePhase.Released || status?.phase === LeasePhase.Expired
-  return parseTimestamp((over ? status.endedAt : metadata.deletionTimestamp) ?? '')
+  return parseTimestamp(over ? status.endedAt : metadata.deletionTimestamp)
 }
 
 /** The status that says what became of them. */
@@ -57,7 +57,7 @@ export function capturedStatus(
     reason: stored ? Reason.DiagnosticsStored : Reason.DiagnosticsFailed,
     message: stored ? storedText(seen.complete) : seen.message,
   }
-  const url = stored ? { diagnosticsUrl: diagnosticsPath(lease.metadata.name ?? '') } : {}
+  const url = stored ? { diagnosticsUrl: diagnosticsPath(lease.metadata.name) } : {}
   return { ...status, ...url, conditions: setCondition(status.conditions, condition, now) }
 }
 

@@ -98,21 +98,21 @@ function measure(values: readonly number[]): Measure {
 }
 
 function readyAt({ metadata }: ClusterInstance, createMs: number, now: number): number[] {
-  const created = parseTimestamp(metadata.creationTimestamp ?? '')
+  const created = parseTimestamp(metadata.creationTimestamp)
   return created === undefined ? [] : [Math.max(now, created + createMs)]
 }
 
 /** As long as leases that had lived as long as this one went on living, and never past its expiry. */
 function endsAt({ status }: ClusterLease, { holds }: PoolTimes, now: number): number[] {
-  const expiry = parseTimestamp(status?.expiresAt ?? '')
+  const expiry = parseTimestamp(status?.expiresAt)
   if (expiry === undefined) return []
-  const start = parseTimestamp(status?.boundAt ?? '') ?? now
+  const start = parseTimestamp(status?.boundAt) ?? now
   const whole = mean(holds.filter((hold) => hold > now - start))
   return [Math.max(now, whole === undefined ? expiry : Math.min(expiry, start + whole))]
 }
 
 function wholeLife({ status }: ClusterLease): number[] {
-  const expiry = parseTimestamp(status?.expiresAt ?? '')
-  const start = parseTimestamp(status?.boundAt ?? '')
+  const expiry = parseTimestamp(status?.expiresAt)
+  const start = parseTimestamp(status?.boundAt)
   return expiry === undefined || start === undefined ? [] : [expiry - start]
 }

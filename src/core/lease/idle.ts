@@ -52,7 +52,7 @@ export function usedStatus({ status }: ClusterLease, at: number): Pick<LeaseStat
 
 /** To be bound is the first sign of life. */
 function storedSign({ status }: ClusterLease): number {
-  return Math.max(parseTimestamp(status?.lastHeartbeat ?? '') ?? 0, parseTimestamp(status?.boundAt ?? '') ?? 0)
+  return Math.max(parseTimestamp(status?.lastHeartbeat) ?? 0, parseTimestamp(status?.boundAt) ?? 0)
 }
 
 const clamp = (value: number, least: number, most: number): number => Math.min(Math.max(value, least), most)

@@ -21,13 +21,13 @@ export function isOver(lease: ClusterLease): boolean {
 /** Epoch milliseconds until which the cluster may be used; `undefined`: not now. A missing or unreadable expiry grants nothing. */
 export function usableUntil(lease: ClusterLease, now: number): number | undefined {
   if (!isActive(lease) || phaseOf(lease) !== 'Bound') return undefined
-  const expiry = parseTimestamp(lease.status?.expiresAt ?? '')
+  const expiry = parseTimestamp(lease.status?.expiresAt)
   return expiry !== undefined && expiry > now ? expiry : undefined
 }
 
 /** Oldest first; leases of the same second by name. */
 export function byAge(a: ClusterLease, b: ClusterLease): number {
-  const left = `${a.metadata.creationTimestamp ?? ''}/${a.metadata.name ?? ''}`
-  const right = `${b.metadata.creationTimestamp ?? ''}/${b.metadata.name ?? ''}`
+  const left = `${a.metadata.creationTimestamp ?? ''}/${a.metadata.name}`
+  const right = `${b.metadata.creationTimestamp ?? ''}/${b.metadata.name}`
   return left < right ? -1 : left > right ? 1 : 0
 }

@@ -123,8 +123,8 @@ export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'po
  */
 export function expiryOf(observed: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): number {
   const { expiresAt, boundAt } = leaseStatusOf(observed.lease)
-  const recorded = parseTimestamp(expiresAt ?? '')
+  const recorded = parseTimestamp(expiresAt)
   if (recorded !== undefined) return recorded
-  const start = parseTimestamp(boundAt ?? '')
+  const start = parseTimestamp(boundAt)
   return start === undefined ? 0 : start + ttlOf(observed).ttlMs
 }

@@ -53,7 +53,7 @@ const moment = (kind: LeaseMomentKind, at: number | undefined, message: string):
 
 function ofPending(observed: LeaseObserved): LeaseMoment[] {
   const { pool } = observed
-  const next = parseTimestamp(pool?.status?.nextAttemptAt ?? '')
+  const next = parseTimestamp(pool?.status?.nextAttemptAt)
   return [
     ...moment('QueueTimeout', queueDeadline(observed), 'the lease expires if it is still waiting then'),
     ...moment('NextAttempt', next, 'the pool tries again to create members'),
@@ -65,7 +65,7 @@ function ofBound(observed: LeaseObserved): LeaseMoment[] {
   const { boundAt, extensionsCount } = leaseStatusOf(lease)
   const most = refusal === undefined ? (policy?.maxExtensions ?? DEFAULT_MAX_EXTENSIONS) : 0
   const left = Math.max(0, most - extensionsCount)
-  const start = parseTimestamp(boundAt ?? '')
+  const start = parseTimestamp(boundAt)
   const latest = start === undefined || policy?.maxTtlMs === undefined ? undefined : start + policy.maxTtlMs
   const extensions = left === 0 ? 'it cannot be extended any more' : `it can be extended ${left} more time(s)`
   return [

@@ -83,12 +83,12 @@ export function queueDeadline(observed: LeaseObserved): number | undefined {
 function refusalEnd({ lease, refusal }: LeaseObserved): number | undefined {
   if (refusal === undefined) return undefined
   const since = findCondition(lease.status?.conditions, ConditionType.Stalled)?.lastTransitionTime
-  const seen = parseTimestamp(since ?? '')
+  const seen = parseTimestamp(since)
   return seen === undefined ? undefined : seen + NOT_ALLOWED_TIMEOUT_MS
 }
 
 function patienceEnd({ lease, pool }: LeaseObserved): number | undefined {
-  const created = parseTimestamp(lease.metadata.creationTimestamp ?? '')
+  const created = parseTimestamp(lease.metadata.creationTimestamp)
   const timeout = pool === undefined ? POOL_MISSING_TIMEOUT_MS : resolvePoolOptions(pool.spec, 1).queueTimeoutMs
   return created === undefined || timeout === undefined ? undefined : created + timeout
 }
@@ -97,7 +97,7 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   const { lease, pool, bindingId } = observed
   const notes = lostNotes(observed)
   const queue = queueOf(observed, now)
-  const chosen = pool && mayHave(observed) ? queue.memberFor(lease.metadata.uid ?? '') : undefined
+  const chosen = pool && mayHave(observed) ? queue.memberFor(lease.metadata.uid) : undefined
   const binding = pool && chosen && bindingOf(lease, pool, chosen, bindingId)
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
@@ -116,14 +116,14 @@ function queueOf(observed: LeaseObserved, now: number): QueueView {
 }
 
 function isFresh({ probes }: LeaseObserved, { metadata }: ClusterInstance, now: number): boolean {
-  const probe = probes.get(metadata.uid ?? '')
+  const probe = probes.get(metadata.uid)
   return probe !== undefined && now - probe.at < PROBE_FRESH_MS
 }
 
 const probeOf = ({ metadata }: ClusterInstance): LeaseAction => ({
   kind: 'ProbeCandidate',
-  name: metadata.name ?? '',
-  uid: metadata.uid ?? '',
+  name: metadata.name,
+  uid: metadata.uid,
 })
 
 /** This lease with the intent that came to nothing left out, so that it takes its place in the queue again. */
@@ -140,7 +140,7 @@ function lostNotes({ lease, refusal }: LeaseObserved): Note[] {
 }
 
 function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAction {
-  const { name = '', uid = '', resourceVersion = '' } = metadata
+  const { name, uid, resourceVersion = '' } = metadata
   return { kind: 'ReserveInstance', name, uid, resourceVersion, binding }
 }
 
@@ -161,11 +161,11 @@ function finish(observed: LeaseObserved, binding: LeaseBinding, first: readonly 
 function wait(observed: LeaseObserved, queue: QueueView, notes: readonly Note[], now: number): LeaseStep {
   const { lease, pool } = observed
   const cause = waitReason(observed, queue.members, now)
-  const position = positionToRecord(leaseStatusOf(lease).queuePosition, queue.position(lease.metadata.uid ?? ''))
+  const position = positionToRecord(leaseStatusOf(lease).queuePosition, queue.position(lease.metadata.uid))
   return {
     status: waitingStatus(lease, position, cause, now),
     notes: [...notes, leaseNote(cause, 'Debug')],
     // When members that failed their probe just now may be tried again, and when a pause of the pool is over.
-    wakeAt: [queueDeadline(observed), ...queue.retryAt, parseTimestamp(pool?.status?.nextAttemptAt ?? '')],
+    wakeAt: [queueDeadline(observed), ...queue.retryAt, parseTimestamp(pool?.status?.nextAttemptAt)],
   }
 }

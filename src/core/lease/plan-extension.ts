@@ -42,7 +42,7 @@ function refusalOf(status: LeaseStatus, { maxExtensions }: LeasePolicy, now: num
 }
 
 /** NaN when there is none. */
-const momentOf = (text: string | undefined): number => parseTimestamp(text ?? '') ?? Number.NaN
+const momentOf = (text: string | undefined): number => parseTimestamp(text) ?? Number.NaN
 
 const refuse = (refusal: ExtensionRefusal, message: string): ExtensionPlan => ({ allowed: false, refusal, message })
 

@@ -52,7 +52,7 @@ export interface QueueInput {
 export function viewQueue(input: QueueInput, now: number): QueueView {
   const { pool, pending, probes, lastServed, isChoosing = () => false } = input
   const queue = once(() => queueOrder(pending, lastServed))
-  const places = once(() => new Map(queue().map((lease, index) => [lease.metadata.uid ?? '', index + 1])))
+  const places = once(() => new Map(queue().map((lease, index) => [lease.metadata.uid, index + 1])))
   const retryAt: number[] = []
   const matched = once(() => {
     if (pool === undefined) return new Map<string, Candidate>()

@@ -55,7 +55,7 @@ type Aged = Pick<Waiting, 'lease' | 'createdAt'>
 
 /** Times on the wire have whole seconds; of equal ages the name decides, so that every pass sees the same order. */
 const byAge = (left: Aged, right: Aged): number =>
-  compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name ?? '', right.lease.metadata.name ?? '')
+  compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
 
 const compare = <T extends number | string>(left: T, right: T): number => (left === right ? 0 : left < right ? -1 : 1)
 

@@ -45,7 +45,7 @@ function diagnosticsStep({ lease, pool, diagnostics = { state: 'none' } }: Lease
 }
 
 function objectGoes(observed: LeaseObserved, now: number): LeaseStep {
-  const { uid = '', resourceVersion = '', deletionTimestamp, finalizers } = observed.lease.metadata
+  const { uid, resourceVersion = '', deletionTimestamp, finalizers } = observed.lease.metadata
   if (deletionTimestamp !== undefined) {
     return finalizers?.includes(Finalizer.leaseCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}
   }
@@ -75,7 +75,7 @@ export function retainedUntil({ lease }: LeaseObserved): number {
   const { phase, conditions, endedAt } = leaseStatusOf(lease)
   const cause = findCondition(conditions, ConditionType.Bound)
   const byRequester = phase !== LeasePhase.Expired && (cause?.status !== 'False' || BY_REQUESTER.has(cause.reason))
-  return byRequester ? 0 : (parseTimestamp(endedAt ?? '') ?? 0) + ENDED_RETENTION_MS
+  return byRequester ? 0 : (parseTimestamp(endedAt) ?? 0) + ENDED_RETENTION_MS
 }
 
 /**

@@ -28,7 +28,7 @@ function oneMemberEach(instances: readonly ClusterInstance[]): BrokenInvariant[]
     const other = holders.get(lease)
     if (other !== undefined)
       broken.push({ invariant: 'I1', message: `one lease holds both ${other} and ${metadata.name}` })
-    holders.set(lease, metadata.name ?? '')
+    holders.set(lease, metadata.name)
   }
   return broken
 }

@@ -64,10 +64,10 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
   const since = moment(status?.stateSince) ?? createdAt
   const readySince = moment(status?.readySince)
   return {
-    name: metadata.name ?? '',
-    uid: metadata.uid ?? '',
+    name: metadata.name,
+    uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
-    index: instanceIndex(instance.spec.poolRef?.name ?? '', metadata.name ?? '') ?? 0,
+    index: instanceIndex(instance.spec.poolRef?.name ?? '', metadata.name) ?? 0,
     bucket: bucketOf(instance),
     ...stampOf(instance, specHash),
     createdAt,

@@ -18,7 +18,10 @@ const cluster = (over: Partial<PoolSpec['cluster']> = {}) => ({
   serverArgs: [],
   ...over,
 })
-const bootstrap = (files: Record<string, string>): BootstrapConfig => ({ metadata: { name: 'seed' }, spec: { files } })
+const bootstrap = (files: Record<string, string>): BootstrapConfig => ({
+  metadata: { uid: 'uid-1', name: 'seed' },
+  spec: { files },
+})
 
 describe('the spec hash', () => {
   test('is the first 16 hex digits of what is injected', () => {

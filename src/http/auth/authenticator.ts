@@ -110,5 +110,5 @@ function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[])
 }
 
 function nameOf(policy: AccessPolicy): string {
-  return policy.metadata.name ?? ''
+  return policy.metadata.name
 }

@@ -10,7 +10,7 @@ const SUBJECT = 'system:serviceaccount:ci:runner'
 const TOKEN = jwt(SUBJECT)
 
 const policy = (name: string, account: object = {}): AccessPolicy => ({
-  metadata: { name, namespace: 'kobe-system' },
+  metadata: { uid: `uid-${name}`, name, namespace: 'kobe-system' },
   spec: {
     auth: { serviceAccount: { name: 'runner', namespace: 'ci', audience: ['kobe'], ...account } },
     identity: '{sub}',

@@ -22,7 +22,7 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
       const matching = policies.filter((policy) => equals(presented, tokenOf(policy, readSecret)))
       const [policy] = matching
       if (policy === undefined) return undefined
-      return { policy, method: 'token', claims: { sub: policy.metadata.name ?? '' } }
+      return { policy, method: 'token', claims: { sub: policy.metadata.name } }
     },
   }
 }

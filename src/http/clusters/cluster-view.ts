@@ -9,8 +9,8 @@ import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 export function clusterView(cluster: ManagedCluster): ClusterView {
   const { metadata, spec, status = {} } = cluster
   return {
-    name: metadata.name ?? '',
-    uid: metadata.uid ?? '',
+    name: metadata.name,
+    uid: metadata.uid,
     ...field('createdAt', metadata.creationTimestamp),
     state: stateOf(cluster),
     provider: spec.provider.type,

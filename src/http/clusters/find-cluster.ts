@@ -21,8 +21,8 @@ export async function visibleCluster({ clusters }: Stores, { rule }: Principal, 
 export function visibleClusters({ clusters }: Stores, { rule }: Principal): ManagedCluster[] {
   return clusters
     .list()
-    .filter(({ metadata }) => mayOnCluster(rule, 'view', metadata.name ?? ''))
-    .sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
+    .filter(({ metadata }) => mayOnCluster(rule, 'view', metadata.name))
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
 /** @throws ApiError `operation_not_found` */
@@ -59,5 +59,5 @@ export function visibleOperations({ operations }: Stores, { rule }: Principal): 
 function newestFirst({ metadata: a }: NodeOperation, { metadata: b }: NodeOperation): number {
   const [left, right] = [a.creationTimestamp ?? '', b.creationTimestamp ?? '']
   if (left !== right) return left < right ? 1 : -1
-  return (a.name ?? '') < (b.name ?? '') ? 1 : -1
+  return a.name < b.name ? 1 : -1
 }

@@ -31,7 +31,7 @@ export async function writeSettings(
   asked: SettingsCheck,
   allow: (current: ManagedCluster) => Promise<void> | void,
 ): Promise<ManagedCluster> {
-  const { name = '', uid } = cluster.metadata
+  const { name, uid } = cluster.metadata
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const current = await services.clusters.read(name)
     // A cluster of the same name with another UID is another one.

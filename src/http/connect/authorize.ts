@@ -47,7 +47,7 @@ export function createAuthorize(deps: AuthorizeDeps): Authorize {
         retryAfterSeconds: 1,
       })
     }
-    return { leaseName, instanceName: bound.instance.metadata.name ?? '', identity: lease.spec.requester.identity }
+    return { leaseName, instanceName: bound.instance.metadata.name, identity: lease.spec.requester.identity }
   }
 }
 

@@ -3,6 +3,7 @@
  * with it). Of two replicas that make it at once the API server keeps one; the other takes that one.
  */
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import type { Draft } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { API_VERSION } from '../../api/v1alpha1/resources.ts'
@@ -22,15 +23,15 @@ type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'random'> & { readonly cache
 export function createConnectTokens({ client, cache, namespace, random }: Deps): ConnectTokens {
   /** Secrets this replica made or read itself, by name, until the cache shows them. */
   const own = new Map<string, Secret>()
-  const unsubscribe = cache.on(({ object }) => own.delete(object.metadata.name ?? ''))
+  const unsubscribe = cache.on(({ object }) => own.delete(object.metadata.name))
 
   const known = (lease: ClusterLease): Secret | undefined => {
-    const name = connectTokenSecretName(lease.metadata.name ?? '')
+    const name = connectTokenSecretName(lease.metadata.name)
     const secret = cache.get(namespace, name) ?? own.get(name)
     return secret !== undefined && belongsTo(secret, lease) ? secret : undefined
   }
   const read = async (lease: ClusterLease): Promise<Secret | undefined> => {
-    const name = connectTokenSecretName(lease.metadata.name ?? '')
+    const name = connectTokenSecretName(lease.metadata.name)
     try {
       const secret = await client.get(SECRETS, { name, namespace })
       own.set(name, secret)
@@ -43,7 +44,7 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
   const create = async (lease: ClusterLease): Promise<Secret | undefined> => {
     try {
       const secret = await client.create(SECRETS, newSecret(lease, namespace, random.hex(32)))
-      own.set(secret.metadata.name ?? '', secret)
+      own.set(secret.metadata.name, secret)
       return secret
     } catch (error) {
       if (isKubeError(error, 'AlreadyExists')) return await read(lease)
@@ -56,7 +57,7 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
       const token = tokenIn(known(lease) ?? (await create(lease)))
       if (token === undefined)
         throw new Error(
-          `Secret ${connectTokenSecretName(lease.metadata.name ?? '')} belongs to another lease or holds no token`,
+          `Secret ${connectTokenSecretName(lease.metadata.name)} belongs to another lease or holds no token`,
         )
       return token
     },
@@ -78,8 +79,8 @@ function tokenIn(secret: Secret | undefined): string | undefined {
   return token === '' ? undefined : token
 }
 
-function newSecret(lease: ClusterLease, namespace: string, token: string): Secret {
-  const { name = '', uid = '' } = lease.metadata
+function newSecret(lease: ClusterLease, namespace: string, token: string): Draft<Secret> {
+  const { name, uid } = lease.metadata
   return {
     metadata: {
       name: connectTokenSecretName(name),

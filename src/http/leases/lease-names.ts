@@ -14,7 +14,7 @@ export function createLeaseNames(keyOf: (lease: ClusterLease) => string): LeaseN
     of: (key) => [...(names.get(key) ?? [])],
     add(lease) {
       const key = keyOf(lease)
-      const { name = '' } = lease.metadata
+      const { name } = lease.metadata
       const held = names.get(key)
       if (held === undefined) names.set(key, new Set([name]))
       else held.add(name)
@@ -22,7 +22,7 @@ export function createLeaseNames(keyOf: (lease: ClusterLease) => string): LeaseN
     remove(lease) {
       const key = keyOf(lease)
       const held = names.get(key)
-      held?.delete(lease.metadata.name ?? '')
+      held?.delete(lease.metadata.name)
       if (held?.size === 0) names.delete(key)
     },
   }

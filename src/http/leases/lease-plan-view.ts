@@ -18,7 +18,7 @@ import { leaseDetail, type WaitingView } from './lease-view.ts'
 export function leasePlan(observed: LeaseObserved, now: number): LeasePlan {
   const plan = planLease(observed, now)
   return {
-    id: observed.lease.metadata.name ?? '',
+    id: observed.lease.metadata.name,
     phase: phaseOf(observed.lease),
     next_phase: plan.status.phase,
     at: formatTimestamp(now),

@@ -9,7 +9,7 @@ import type { LeaseDetail, LeaseSummary } from './lease-schema.ts'
 export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waitingOf(lease)): LeaseSummary {
   const { spec, status } = lease
   return {
-    id: lease.metadata.name ?? '',
+    id: lease.metadata.name,
     phase: phaseOf(lease),
     profile: spec.poolRef,
     ...field('cluster_name', status?.clusterName),

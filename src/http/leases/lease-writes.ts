@@ -57,7 +57,7 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
     heartbeat: (lease) =>
       change(deps, lease, (now) => {
         if (isOver(now)) throw new ApiError('lease_ended')
-        const last = parseTimestamp(now.status?.lastHeartbeat ?? '') ?? 0
+        const last = parseTimestamp(now.status?.lastHeartbeat) ?? 0
         // Objects hold whole seconds: a second sign of life within one changes nothing. One of the future is of another clock.
         return Math.abs(clock.now() - last) < 1000 ? undefined : { lastHeartbeat: formatTimestamp(clock.now()) }
       }),
@@ -75,7 +75,7 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
 }
 
 async function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change): Promise<ClusterLease> {
-  const name = lease.metadata.name ?? ''
+  const name = lease.metadata.name
   let current: ClusterLease | undefined = lease
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     // A lease of the same name with another UID is somebody else's.
@@ -120,7 +120,7 @@ function writeStatus(
   lease: ClusterLease,
   status: Partial<LeaseStatus>,
 ): Promise<ClusterLease> {
-  const { name = '', uid, resourceVersion } = lease.metadata
+  const { name, uid, resourceVersion } = lease.metadata
   const body = { metadata: { uid, resourceVersion }, status }
   return client.patch(CLUSTER_LEASES, { name, namespace }, { type: 'merge', body }, { subresource: 'status' })
 }

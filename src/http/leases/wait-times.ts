@@ -48,7 +48,7 @@ export function createWaitTimes(
   const unsubscribe = [
     instances.on(({ type, object }) => {
       if (!isOurs(object)) return
-      const { name = '', uid = '' } = object.metadata
+      const { name, uid } = object.metadata
       const { creations, members } = measured(object.spec.poolRef?.name ?? '')
       count(uid, creations, creationMs(object))
       if (type !== 'DELETED') members.set(name, object)
@@ -59,7 +59,7 @@ export function createWaitTimes(
     }),
     leases.on(({ type, object }) => {
       if (!isOurs(object)) return
-      const { uid = '' } = object.metadata
+      const { uid } = object.metadata
       count(uid, measured(object.spec.poolRef).holds, holdMs(object))
       if (type === 'DELETED') counted.delete(uid)
     }),
@@ -82,7 +82,7 @@ function holdMs({ status }: ClusterLease): number | undefined {
 }
 
 function between(from: string | undefined, to: string | undefined): number | undefined {
-  const start = parseTimestamp(from ?? '')
-  const end = parseTimestamp(to ?? '')
+  const start = parseTimestamp(from)
+  const end = parseTimestamp(to)
   return start === undefined || end === undefined ? undefined : end - start
 }

@@ -25,7 +25,7 @@ async function until(
   { ms, done }: { readonly ms: number; readonly done: (operation: NodeOperation) => boolean },
 ): Promise<NodeOperation> {
   const { operations, clusters, deps, closing } = services
-  const { name = '' } = operation.metadata
+  const { name } = operation.metadata
   const store = {
     peek: operations.peek,
     onChange(_name: string, listener: () => void) {

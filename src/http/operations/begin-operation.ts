@@ -38,7 +38,7 @@ const notStarted = ({ limits }: Stores): ApiError =>
 
 /** Only while it is this operation that holds the cluster, and the settings are not fixed yet. */
 async function storeFor(services: Stores, operation: NodeOperation, settings: AskedSettings): Promise<void> {
-  const { name = '', uid } = operation.metadata
+  const { name, uid } = operation.metadata
   const cluster = services.clusters.peek(operation.spec.clusterRef.name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'cluster' })
   await writeSettings(services, cluster, { settings, rollout: true }, async (current) => {

@@ -57,7 +57,7 @@ function requireEnterable({ type }: OperationRequest, cluster: ManagedCluster): 
 }
 
 async function fresh({ clusters }: Stores, { metadata }: ManagedCluster): Promise<ManagedCluster> {
-  const cluster = await clusters.read(metadata.name ?? '')
+  const cluster = await clusters.read(metadata.name)
   if (cluster !== undefined) return cluster
   throw new ApiError('cluster_not_found', { field: 'cluster' })
 }

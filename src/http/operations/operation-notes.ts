@@ -41,7 +41,7 @@ export function createOperationNotes(deps: Deps): OperationNotes {
       let waiting: KubeEvent[] = []
       const { informer, filled, release } = watch.use()
       const unsubscribe = informer.on(({ type, object }) => {
-        const { uid = '' } = object.metadata
+        const { uid } = object.metadata
         // Repetitions count up in the same Event: the sentence was told.
         if (type === 'DELETED' || object.involvedObject.uid !== metadata.uid || told.has(uid)) return
         told.add(uid)

@@ -13,8 +13,8 @@ export function operationView(operation: NodeOperation, now: number): OperationV
   const { metadata, spec, status = {} } = operation
   const ended = hasEnded(operation)
   return {
-    name: metadata.name ?? '',
-    uid: metadata.uid ?? '',
+    name: metadata.name,
+    uid: metadata.uid,
     cluster: spec.clusterRef.name,
     type: spec.type,
     ...field('strategy', spec.strategy),
@@ -53,7 +53,7 @@ export function reasonOf({ status }: NodeOperation): string | undefined {
 }
 
 function etaView(eta: string | undefined, now: number): Pick<OperationView, 'eta' | 'etaMs'> {
-  const at = parseTimestamp(eta ?? '')
+  const at = parseTimestamp(eta)
   return eta === undefined || at === undefined ? {} : { eta, etaMs: Math.max(0, at - now) }
 }
 

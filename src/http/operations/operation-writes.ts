@@ -36,7 +36,7 @@ async function setTrue(
   operation: NodeOperation,
   { field: what, annotations }: Change,
 ): Promise<NodeOperation> {
-  const { name = '', uid } = operation.metadata
+  const { name, uid } = operation.metadata
   let current: NodeOperation | undefined = operation
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     // An operation of the same name with another UID is another one.

@@ -14,7 +14,7 @@ export function poolExplanation(
 ): PoolExplanation {
   const { status } = pool
   return {
-    name: pool.metadata.name ?? '',
+    name: pool.metadata.name,
     ...field('specHash', status?.currentSpecHash),
     ...field('sources', status?.specHashSources),
     ...field('stalled', stalledView(pool)),

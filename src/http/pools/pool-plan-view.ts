@@ -16,7 +16,7 @@ import type { PoolPlan } from './pool-plan-schema.ts'
 export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   const plan = planPool(observed, now)
   return {
-    name: observed.pool.metadata.name ?? '',
+    name: observed.pool.metadata.name,
     at: formatTimestamp(now),
     actions: plan.actions.map(actionView),
     notes: plan.notes.map(noteView),

@@ -7,7 +7,7 @@ import type { PoolView } from './pool-schema.ts'
 export function poolView(pool: ClusterPool): PoolView {
   const { status } = pool
   return {
-    name: pool.metadata.name ?? '',
+    name: pool.metadata.name,
     ...field('phase', status?.phase),
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,

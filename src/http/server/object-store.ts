@@ -75,7 +75,7 @@ export function createObjectStore<T extends KubeObject>(
   const unsubscribe = cache.on((event) => {
     const { object } = event
     if (object.metadata.namespace !== namespace) return
-    const name = object.metadata.name ?? ''
+    const name = object.metadata.name
     const isGone = event.type === 'DELETED'
     const own = ownWrites.get(name)
     if (own !== undefined && (isGone || !isOlder(object, own.object))) forget(name)
@@ -86,7 +86,7 @@ export function createObjectStore<T extends KubeObject>(
   const peek = (name: string): Readonly<T> | undefined => newer(ownWrites.get(name)?.object, cache.get(namespace, name))
   const read = (name: string): Promise<T | undefined> => readObject(client, type, { name, namespace })
   const wrote = (object: T): void => {
-    const name = object.metadata.name ?? ''
+    const name = object.metadata.name
     if (!isOlder(object, peek(name))) remember(name, object)
     signals.announce(name)
   }
@@ -104,7 +104,7 @@ export function createObjectStore<T extends KubeObject>(
     },
     list() {
       const cached = cache.list().filter(({ metadata }) => metadata.namespace === namespace)
-      const names = new Set([...cached.map(({ metadata }) => metadata.name ?? ''), ...ownWrites.keys()])
+      const names = new Set([...cached.map(({ metadata }) => metadata.name), ...ownWrites.keys()])
       return [...names].map(peek).filter((object) => object !== undefined)
     },
     onChange: signals.on,

@@ -33,8 +33,8 @@ export function createDaemonSetController(deps: WorldDeps): WorldController {
       observe: (daemonSet) => ({
         daemonSet,
         nodes: nodes.list(),
-        pods: pods.byIndex(BY_CONTROLLER, daemonSet.metadata.uid ?? ''),
-        revisions: revisions.byIndex(BY_CONTROLLER, daemonSet.metadata.uid ?? ''),
+        pods: pods.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
+        revisions: revisions.byIndex(BY_CONTROLLER, daemonSet.metadata.uid),
       }),
       plan: planDaemonSet,
       dependents: [pods, revisions],

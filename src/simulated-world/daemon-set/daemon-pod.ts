@@ -1,4 +1,6 @@
 /** Which nodes a DaemonSet's template fits, and the pod that it makes for one. */
+
+import type { Draft } from '../../api/resource.ts'
 import { DAEMON_SETS, type DaemonSet, type Node, type NodeSelectorTerm, type Pod } from '../kinds.ts'
 import { nodeMatches } from '../objects/node-affinity.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
@@ -30,8 +32,8 @@ export function pinnedNode({ spec }: Pod): string | undefined {
   return field?.values?.[0]
 }
 
-export function renderDaemonPod(daemonSet: DaemonSet, node: string, hash: string): Pod {
-  const { name = '', namespace, generation = 1 } = daemonSet.metadata
+export function renderDaemonPod(daemonSet: DaemonSet, node: string, hash: string): Draft<Pod> {
+  const { name, namespace, generation = 1 } = daemonSet.metadata
   const { template } = daemonSet.spec
   const affinity = template.spec.affinity ?? {}
   const former = affinity.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.nodeSelectorTerms ?? [{}]

@@ -60,7 +60,7 @@ export function planDaemonSet(observed: ObservedDaemonSet, now: number): Plan {
 function viewNodes({ daemonSet, nodes, pods }: ObservedDaemonSet): NodeView[] {
   const byNode = Map.groupBy(pods, (pod) => pod.spec.nodeName ?? pinnedNode(pod) ?? '')
   const known = nodes.map((node) => {
-    const name = node.metadata.name ?? ''
+    const name = node.metadata.name
     const mine = (byNode.get(name) ?? []).toSorted(byAge)
     byNode.delete(name)
     return { name, ...fitOf(daemonSet, node), pods: mine }

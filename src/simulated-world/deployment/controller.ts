@@ -16,7 +16,7 @@ export function createDeploymentController(deps: WorldDeps): WorldController {
       component: 'deployment-controller',
       subjects: deployments,
       observe(deployment) {
-        const owned = replicaSets.byIndex(BY_CONTROLLER, deployment.metadata.uid ?? '')
+        const owned = replicaSets.byIndex(BY_CONTROLLER, deployment.metadata.uid)
         return { deployment, replicaSets: owned, oldPodsLeft: (current) => countPods(owned, current) }
       },
       plan: planDeployment,
@@ -28,7 +28,7 @@ export function createDeploymentController(deps: WorldDeps): WorldController {
 
   function countPods(owned: readonly ReplicaSet[], current: ReplicaSet | undefined): number {
     const old = owned.filter((one) => one !== current)
-    const left = old.flatMap((one) => pods.byIndex(BY_CONTROLLER, one.metadata.uid ?? ''))
+    const left = old.flatMap((one) => pods.byIndex(BY_CONTROLLER, one.metadata.uid))
     return left.filter((pod) => !isFinished(pod)).length
   }
 

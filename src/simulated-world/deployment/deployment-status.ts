@@ -105,7 +105,7 @@ function hasMoved(before: DeploymentStatus, after: DeploymentStatus): boolean {
 }
 
 function deadlineOf(deployment: Deployment, condition: Condition): number | undefined {
-  const since = parseTimestamp(condition.lastUpdateTime ?? '')
+  const since = parseTimestamp(condition.lastUpdateTime)
   const { progressDeadlineSeconds: seconds = 600 } = deployment.spec
   return since === undefined ? undefined : since + seconds * 1000
 }

@@ -8,6 +8,7 @@
  *   5. status, with the conditions that end `kubectl rollout status`
  */
 
+import type { Draft } from '../../api/resource.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { isTerminating, ownerReferenceTo } from '../objects/pods.ts'
@@ -62,7 +63,7 @@ const NONE: { actions: Action[]; notes: Note[] } = { actions: [], notes: [] }
 
 function byAge(a: ReplicaSet, b: ReplicaSet): number {
   const order = (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
-  return order === 0 ? (a.metadata.name ?? '').localeCompare(b.metadata.name ?? '') : order
+  return order === 0 ? a.metadata.name.localeCompare(b.metadata.name) : order
 }
 
 function createCurrent(
@@ -73,10 +74,10 @@ function createCurrent(
   const { spec, metadata } = deployment
   if (spec.paused) return NONE
   const hash = templateHash(spec.template)
-  const name = `${(metadata.name ?? '').slice(0, 240)}-${hash}`
+  const name = `${(metadata.name).slice(0, 240)}-${hash}`
   const replicas = firstReplicas(deployment, old, oldPodsLeft(undefined))
   const labels = { ...spec.template.metadata?.labels, [TEMPLATE_HASH_LABEL]: hash }
-  const object: ReplicaSet = {
+  const object: Draft<ReplicaSet> = {
     metadata: {
       name,
       ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),

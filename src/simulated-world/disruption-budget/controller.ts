@@ -29,7 +29,7 @@ export function createDisruptionBudgetController(deps: WorldDeps): WorldControll
     const controllers = new Map<string, number>()
     for (const pod of matching) {
       const owner = scaledOwner(namespace, controllerRef(pod))
-      if (owner !== undefined) controllers.set(owner.metadata.uid ?? '', owner.spec.replicas ?? 1)
+      if (owner !== undefined) controllers.set(owner.metadata.uid, owner.spec.replicas ?? 1)
     }
     return [...controllers.values()].reduce((sum, replicas) => sum + replicas, 0)
   }

@@ -29,7 +29,7 @@ export function planDisruptionBudget({ budget, pods: all, controllersWant }: Obs
   const pods = all.filter((pod) => !isFinished(pod))
   const { expected, desired } = wanted(budget, pods.length, controllersWant)
   const { disruptedPods, nextInMs } = openDisruptions(budget, all, now)
-  const healthy = pods.filter((pod) => isHealthy(pod) && disruptedPods[pod.metadata.name ?? ''] === undefined).length
+  const healthy = pods.filter((pod) => isHealthy(pod) && disruptedPods[pod.metadata.name] === undefined).length
   const allowed = expected <= 0 ? 0 : Math.max(0, healthy - desired)
   const { generation = 0 } = budget.metadata
   const condition = {
@@ -80,7 +80,7 @@ const SAME_SECOND_MS = 2_000
  * name: when the end of the old one was never looked at, the new one would hold up every other eviction for two minutes.
  */
 function countsForMs({ metadata }: Pod, disruptedAt: number): number {
-  const createdAt = parseTimestamp(metadata.creationTimestamp ?? '') ?? 0
+  const createdAt = parseTimestamp(metadata.creationTimestamp) ?? 0
   if (createdAt > disruptedAt) return 0
   return createdAt === disruptedAt ? SAME_SECOND_MS : DISRUPTION_TIMEOUT_MS
 }

@@ -25,7 +25,7 @@ export function createEndpointSliceController(deps: WorldDeps): WorldController 
       observe: (service) => ({
         service,
         pods: pods.byIndex(BY_NAMESPACE, service.metadata.namespace ?? '').filter((pod) => selects(service, pod)),
-        slices: slices.byIndex(BY_CONTROLLER, service.metadata.uid ?? ''),
+        slices: slices.byIndex(BY_CONTROLLER, service.metadata.uid),
       }),
       plan: planEndpointSlices,
       dependents: [slices],

@@ -1,5 +1,6 @@
 /** One EndpointSlice for each Service with a selector: where its pods are and which take traffic [k8s endpointslice]. */
 import { isDeepStrictEqual } from 'node:util'
+import type { Draft } from '../../api/resource.ts'
 import type { Action, Plan } from '../engine/plan.ts'
 import {
   ENDPOINT_SLICES,
@@ -57,11 +58,11 @@ function plain({ endpoints, ports }: Content): object {
 }
 
 function byName(a: Pod, b: Pod): number {
-  return (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1
+  return a.metadata.name < b.metadata.name ? -1 : 1
 }
 
 function endpointOf({ spec }: Service, pod: Pod): Endpoint {
-  const { name = '', namespace = '', uid = '' } = pod.metadata
+  const { name, namespace = '', uid } = pod.metadata
   const serving = isReady(pod)
   const terminating = isTerminating(pod)
   const ready = spec?.publishNotReadyAddresses === true || (serving && !terminating)
@@ -92,8 +93,8 @@ function targetPort({ port, targetPort: target }: ServicePort, pod: Pod | undefi
 }
 
 function createSlice(service: Service, content: Content): Action {
-  const { name = '', namespace, labels } = service.metadata
-  const object: EndpointSlice = {
+  const { name, namespace, labels } = service.metadata
+  const object: Draft<EndpointSlice> = {
     metadata: {
       generateName: `${name}-`,
       ...(namespace === undefined ? {} : { namespace }),

@@ -2,7 +2,7 @@
  * Carries out a plan, in order. Every write is fenced by what was observed; a write whose object has gone, or whose
  * namespace is going, is done.
  */
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Expectations } from '../../kube/expectations.ts'
@@ -62,7 +62,7 @@ async function createOne({ deps, expectations, key, fieldManager }: Execution, a
 /** Characters that form no words. */
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 
-function named(object: KubeObject, random: Random): KubeObject {
+function named(object: DraftObject, random: Random): DraftObject {
   const { generateName, ...metadata } = object.metadata
   if (generateName === undefined || metadata.name !== undefined) return object
   const suffix = Array.from({ length: 5 }, () => LETTERS[Math.floor(random() * LETTERS.length)]).join('')
@@ -79,7 +79,7 @@ function isNamespaceGoing(error: unknown): boolean {
 
 async function deleteOne({ deps, expectations, key }: Execution, action: DeleteObject): Promise<void> {
   const { type, object, gracePeriodSeconds } = action
-  const { namespace, name = '' } = object.metadata
+  const { namespace, name } = object.metadata
   const { uid } = fenceOf(object)
   const expected = { kind: type.kind, namespace, name, uid }
   if (object.metadata.deletionTimestamp === undefined) expectations.expectDeleted(key, expected)
@@ -119,11 +119,11 @@ async function patchStatus(execution: Execution, action: PatchStatus): Promise<v
 
 /** What an action before this one, of the same pass, made of the object: that write was ours and is no conflict. */
 function latestOf({ written }: Execution, object: KubeObject): KubeObject {
-  return written.get(object.metadata.uid ?? '') ?? object
+  return written.get(object.metadata.uid) ?? object
 }
 
 function record({ deps, written }: Execution, type: ResourceType, answer: KubeObject): void {
-  written.set(answer.metadata.uid ?? '', answer)
+  written.set(answer.metadata.uid, answer)
   cacheOf(deps.caches, type.kind)?.record(answer)
 }
 
@@ -135,7 +135,7 @@ async function replaceOne(execution: Execution, { type, object }: ReplaceObject)
 }
 
 async function bindOne({ deps }: Execution, { pod, node }: BindPod): Promise<void> {
-  const { namespace = '', name = '', uid } = pod.metadata
+  const { namespace = '', name, uid } = pod.metadata
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}/binding`
   await ignoringGone(() =>
     deps.client.raw('POST', path, {

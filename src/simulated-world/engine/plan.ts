@@ -1,5 +1,5 @@
 /** What every planner of the simulated world answers: what to do, what to say about it, and when to look again. */
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import type { DesiredMetadata } from '../../kube/fenced-patch.ts'
 import type { Pod } from '../kinds.ts'
 
@@ -7,7 +7,7 @@ export interface CreateObject {
   readonly kind: 'Create'
   readonly type: ResourceType
   /** With `generateName` instead of a name the executor adds five random characters. */
-  readonly object: KubeObject
+  readonly object: DraftObject
 }
 
 export interface DeleteObject {

@@ -12,7 +12,7 @@ export function createJobController(deps: WorldDeps): WorldController {
     name: 'job',
     component: 'job-controller',
     subjects: jobs,
-    observe: (job) => ({ job, pods: pods.byIndex(BY_CONTROLLER, job.metadata.uid ?? '') }),
+    observe: (job) => ({ job, pods: pods.byIndex(BY_CONTROLLER, job.metadata.uid) }),
     plan: planJob,
     dependents: [pods],
     sources: [onChange(pods, ownerKeys('Job'))],

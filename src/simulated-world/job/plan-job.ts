@@ -76,7 +76,7 @@ function failureOf({ job, failed, now }: Situation): { reason: string; message: 
 }
 
 function deadlineInMs({ spec, status }: Job, now: number): number | undefined {
-  const startedAt = parseTimestamp(status?.startTime ?? '')
+  const startedAt = parseTimestamp(status?.startTime)
   if (spec.activeDeadlineSeconds === undefined || startedAt === undefined) return undefined
   return startedAt + spec.activeDeadlineSeconds * 1000 - now
 }
@@ -175,7 +175,7 @@ function retryInMs({ pods, failed, now }: Situation): number {
 
 function endOf({ status, metadata }: Pod): number {
   const finished = (status?.containerStatuses ?? []).map(({ state }) => state?.terminated?.finishedAt)
-  const times = [...finished, metadata.creationTimestamp].map((time) => parseTimestamp(time ?? '') ?? 0)
+  const times = [...finished, metadata.creationTimestamp].map((time) => parseTimestamp(time) ?? 0)
   return Math.max(...times)
 }
 
@@ -192,7 +192,7 @@ function countsOf({ job, active, succeeded, failed, now }: Situation): Record<st
 }
 
 function createPod(job: Job): Action {
-  const { name = '', namespace } = job.metadata
+  const { name, namespace } = job.metadata
   const owner = ownerReferenceTo(JOBS, job)
   return {
     kind: 'Create',

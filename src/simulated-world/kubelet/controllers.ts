@@ -25,7 +25,7 @@ export function createMachineController(deps: KubeletDeps): WorldController {
     subjects: nodes,
     observe(node) {
       if (!isSimulated(node)) return undefined
-      const name = node.metadata.name ?? ''
+      const name = node.metadata.name
       return {
         node,
         lease: nodeLeases.get(NODE_LEASE_NAMESPACE, name),
@@ -86,7 +86,7 @@ export function createKubelet(deps: WorldDeps): WorldController {
         (controller) =>
           nodes.informer.on(({ object, old }) => {
             if (!isWorking(object) || (old !== undefined && isWorking(old))) return
-            for (const pod of pods.byIndex(BY_NODE, object.metadata.name ?? '')) controller.enqueue(objectKey(pod))
+            for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
           }),
       ],
       concurrency: 8,

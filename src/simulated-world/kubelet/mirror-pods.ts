@@ -1,4 +1,6 @@
 /** Static pods: the kubelet shows each as a mirror pod, and makes it again when somebody deletes that. */
+
+import type { Draft } from '../../api/resource.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../annotations.ts'
 import { NODES, type Node, type Pod } from '../kinds.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
@@ -15,8 +17,8 @@ export function staticPodNames(node: Node): string[] {
     .filter((name) => name !== '')
 }
 
-export function renderMirrorPod(node: Node, name: string): Pod {
-  const nodeName = node.metadata.name ?? ''
+export function renderMirrorPod(node: Node, name: string): Draft<Pod> {
+  const nodeName = node.metadata.name
   const spec = {
     nodeName,
     hostNetwork: true,

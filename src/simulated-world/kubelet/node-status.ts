@@ -1,5 +1,6 @@
 /** What a kubelet writes into its Node and its Lease. */
 import { createHash } from 'node:crypto'
+import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
@@ -27,7 +28,7 @@ export function renderNodeStatus(node: Node, boot: Boot, now: number): NodeStatu
     allocatable: { ...capacity, ...status.allocatable },
     addresses: status.addresses ?? [
       { type: 'InternalIP', address: nodeAddress(node) },
-      { type: 'Hostname', address: node.metadata.name ?? '' },
+      { type: 'Hostname', address: node.metadata.name },
     ],
     conditions: conditions(node, boot, now),
     nodeInfo: {
@@ -45,7 +46,7 @@ function given(facts: Readonly<Record<string, string>> = {}): Record<string, str
 
 function nodeFacts({ metadata }: Node): Record<string, string> {
   const id = createHash('sha256')
-    .update(metadata.uid ?? metadata.name ?? '')
+    .update(metadata.uid ?? metadata.name)
     .digest('hex')
     .slice(0, 32)
   return {
@@ -63,9 +64,7 @@ function nodeFacts({ metadata }: Node): Record<string, string> {
 
 /** An address of 10.96.0.0/12 that belongs to the name. */
 export function nodeAddress({ metadata }: Node): string {
-  const [a = 0, b = 0, c = 0] = createHash('sha256')
-    .update(metadata.name ?? '')
-    .digest()
+  const [a = 0, b = 0, c = 0] = createHash('sha256').update(metadata.name).digest()
   return `10.${96 + (a % 16)}.${b}.${1 + (c % 254)}`
 }
 
@@ -112,8 +111,8 @@ function microTime(now: number): string {
   return new Date(now).toISOString().replace('Z', '000Z')
 }
 
-export function renderLease(node: Node, now: number): CoordinationLease {
-  const { name = '', uid = '' } = node.metadata
+export function renderLease(node: Node, now: number): Draft<CoordinationLease> {
+  const { name, uid } = node.metadata
   return {
     metadata: {
       name,
@@ -129,6 +128,6 @@ export function renewedSpec(
   { metadata }: Node,
   now: number,
 ): NonNullable<CoordinationLease['spec']> {
-  const { name = '' } = metadata
+  const { name } = metadata
   return { ...lease.spec, holderIdentity: name, leaseDurationSeconds: LEASE_SECONDS, renewTime: microTime(now) }
 }

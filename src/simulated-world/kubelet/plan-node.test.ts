@@ -20,7 +20,7 @@ function machine(state: MachineState | undefined, sinceMs: number, extra: Record
 
 function lease(renewedMs: number): CoordinationLease {
   const renewTime = new Date(NOW + renewedMs).toISOString().replace('Z', '000Z')
-  return { metadata: { name: 'sim-1' }, spec: { renewTime } }
+  return { metadata: { uid: 'uid-1', name: 'sim-1' }, spec: { renewTime } }
 }
 
 const OFF = { [NODE_ANNOTATIONS.power]: 'off' }

@@ -151,7 +151,7 @@ function renewLease({ node, lease, timings }: ObservedMachine, now: number): { a
 }
 
 function missingMirrors({ node, pods }: ObservedMachine): Action[] {
-  const present = new Set(pods.map(({ metadata }) => metadata.name))
+  const present = new Set<string | undefined>(pods.map(({ metadata }) => metadata.name))
   const mirrors = staticPodNames(node).map((name) => renderMirrorPod(node, name))
   const missing = mirrors.filter(({ metadata }) => !present.has(metadata.name))
   return missing.map((object) => ({ kind: 'Create', type: PODS, object }))

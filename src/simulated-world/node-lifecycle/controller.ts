@@ -30,12 +30,12 @@ export function createNodeLifecycleController(deps: WorldDeps): WorldController 
       component: 'node-controller',
       subjects: nodes,
       observe(node) {
-        const name = node.metadata.name ?? ''
+        const name = node.metadata.name
         return { node, pods: pods.byIndex(BY_NODE, name), heardAt: heardAt(name), graceMs: deps.timings.nodeGraceMs }
       },
       plan: planNodeLifecycle,
       sources: [
-        onChange(nodeLeases, ({ metadata }) => [metadata.name ?? '']),
+        onChange(nodeLeases, ({ metadata }) => [metadata.name]),
         // A new pod on a node in trouble: its tolerations decide how long it stays.
         onChange(pods, ({ spec }) => (spec.nodeName === undefined ? [] : [spec.nodeName])),
       ],
@@ -86,7 +86,7 @@ export function createPodCollector(deps: WorldDeps): WorldController {
         (controller) =>
           nodes.informer.on(({ type, object }) => {
             if (type !== 'DELETED') return
-            for (const pod of pods.byIndex(BY_NODE, object.metadata.name ?? '')) controller.enqueue(objectKey(pod))
+            for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
           }),
       ],
       forget: (key) => orphans.delete(key),

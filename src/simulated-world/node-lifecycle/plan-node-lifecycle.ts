@@ -148,7 +148,7 @@ function evictedInMs({ spec }: Pod, taints: readonly Taint[], now: number): numb
     if (matching.length === 0) return [0]
     const seconds = matching.flatMap(({ tolerationSeconds }) => tolerationSeconds ?? [])
     if (seconds.length === 0) return []
-    return [(parseTimestamp(taint.timeAdded ?? '') ?? now) + Math.min(...seconds) * 1000 - now]
+    return [(parseTimestamp(taint.timeAdded) ?? now) + Math.min(...seconds) * 1000 - now]
   })
   return earliest(...waits)
 }

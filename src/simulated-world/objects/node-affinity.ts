@@ -11,7 +11,7 @@ export function nodeMatches({ nodeSelector, affinity }: PodSpec, node: Node): bo
 /** A term without any requirement matches nothing [k8s NodeSelectorTerm]. */
 function termMatches({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm, { metadata }: Node): boolean {
   if (matchExpressions.length + matchFields.length === 0) return false
-  const fields = { 'metadata.name': metadata.name ?? '' }
+  const fields = { 'metadata.name': metadata.name }
   return (
     matchExpressions.every((one) => isMet(one, metadata.labels ?? {})) && matchFields.every((one) => isMet(one, fields))
   )

@@ -1,6 +1,6 @@
 /** What the controllers ask about pods. */
 
-import type { KubeObject, OwnerReference } from '../../api/resource.ts'
+import type { Draft, KubeObject, OwnerReference } from '../../api/resource.ts'
 import { apiVersionOf, type ResourceType } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
@@ -31,7 +31,7 @@ export function isReady({ status }: Pod): boolean {
 export function readySince({ status }: Pod): number | undefined {
   const condition = conditionOf(status?.conditions, 'Ready')
   if (condition?.status !== 'True') return undefined
-  return parseTimestamp(condition.lastTransitionTime ?? '') ?? 0
+  return parseTimestamp(condition.lastTransitionTime) ?? 0
 }
 
 /** Milliseconds until a ready pod counts as available; 0 when it does, undefined when it is not ready. */
@@ -64,7 +64,7 @@ export function controllerRef({ metadata }: KubeObject): OwnerReference | undefi
 
 /** Owns what it creates, and is its controller. */
 export function ownerReferenceTo(type: ResourceType, { metadata }: KubeObject): OwnerReference {
-  const { name = '', uid = '' } = metadata
+  const { name, uid } = metadata
   return { apiVersion: apiVersionOf(type), kind: type.kind, name, uid, controller: true, blockOwnerDeletion: true }
 }
 
@@ -81,7 +81,7 @@ export interface PodFromTemplate {
 }
 
 /** A pod as its controller makes it. */
-export function podFromTemplate(input: PodFromTemplate): Pod {
+export function podFromTemplate(input: PodFromTemplate): Draft<Pod> {
   const { template, owner, namespace, name, generateName } = input
   return {
     metadata: {

@@ -12,7 +12,7 @@ export function createReplicaSetController(deps: WorldDeps): WorldController {
     name: 'replicaset',
     component: 'replicaset-controller',
     subjects: replicaSets,
-    observe: (replicaSet) => ({ replicaSet, pods: pods.byIndex(BY_CONTROLLER, replicaSet.metadata.uid ?? '') }),
+    observe: (replicaSet) => ({ replicaSet, pods: pods.byIndex(BY_CONTROLLER, replicaSet.metadata.uid) }),
     plan: planReplicaSet,
     dependents: [pods],
     sources: [onChange(pods, ownerKeys('ReplicaSet'))],

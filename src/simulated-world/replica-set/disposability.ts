@@ -26,6 +26,6 @@ export function byDisposability(active: readonly Pod[]): (a: Pod, b: Pod) => num
       const order = rank(a) - rank(b)
       if (order !== 0 && !Number.isNaN(order)) return order
     }
-    return (a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1
+    return a.metadata.name < b.metadata.name ? -1 : 1
   }
 }

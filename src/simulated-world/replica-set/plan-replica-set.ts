@@ -43,7 +43,7 @@ function hasAllLabels({ spec }: ReplicaSet, pod: Pod): boolean {
 }
 
 function addPods(replicaSet: ReplicaSet, count: number): { actions: Action[]; notes: Note[] } {
-  const { name = '', namespace } = replicaSet.metadata
+  const { name, namespace } = replicaSet.metadata
   const owner = ownerReferenceTo(REPLICA_SETS, replicaSet)
   const { template } = replicaSet.spec
   const object = podFromTemplate({ template, owner, namespace, generateName: `${name}-` })

@@ -3,7 +3,7 @@
  * `undo` read. The present template always has the highest number: a rollback moves the old revision up.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts'
 import type { Action } from '../engine/plan.ts'
 import { CONTROLLER_REVISIONS, type ControllerRevision, type PodTemplate } from '../kinds.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
@@ -29,7 +29,7 @@ export function planRevision({ type, object, revisions }: Owner): RevisionPlan {
   const next = Math.max(0, ...revisions.map(({ revision }) => revision)) + 1
   const present = revisions.find((one) => isRevisionOf(one, template))
   const hash = present?.metadata.labels?.[REVISION_HASH_LABEL] ?? templateHash(template)
-  const name = present?.metadata.name ?? `${(object.metadata.name ?? '').slice(0, 223)}-${hash}`
+  const name = present?.metadata.name ?? `${(object.metadata.name).slice(0, 223)}-${hash}`
   if (present === undefined) {
     const created = renderRevision({ type, object, name, hash, revision: next })
     return { name, hash, actions: [{ kind: 'Create', type: CONTROLLER_REVISIONS, object: created }] }
@@ -65,7 +65,7 @@ interface Rendered {
   readonly revision: number
 }
 
-function renderRevision({ type, object, name, hash, revision }: Rendered): ControllerRevision {
+function renderRevision({ type, object, name, hash, revision }: Rendered): Draft<ControllerRevision> {
   const { template } = object.spec
   const { namespace } = object.metadata
   // Kept as the strategic merge patch that brings the template back: that is what `kubectl rollout undo` sends.
@@ -88,7 +88,7 @@ export function surplusRevisions(
   inUse: ReadonlySet<string>,
   limit: number,
 ): Action[] {
-  const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name ?? ''))
+  const idle = revisions.filter(({ metadata }) => !inUse.has(metadata.name))
   const surplus = idle.toSorted((a, b) => a.revision - b.revision).slice(0, Math.max(0, idle.length - limit))
   return surplus.map((object) => ({ kind: 'Delete', type: CONTROLLER_REVISIONS, object }))
 }

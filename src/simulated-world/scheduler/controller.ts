@@ -22,7 +22,7 @@ export function createScheduler(deps: WorldDeps): WorldController {
     if (!isPending(pod) || assumed.has(objectKey(pod))) return undefined
     const waiting = [...assumed.values()]
     const loads = nodes.list().map((node): NodeLoad => {
-      const name = node.metadata.name ?? ''
+      const name = node.metadata.name
       const bound = pods.byIndex(BY_NODE, name).filter((other) => !isFinished(other))
       const coming = waiting.filter((one) => one.node === name).map((one) => one.pod)
       return { node, pods: [...bound, ...coming] }
@@ -33,7 +33,7 @@ export function createScheduler(deps: WorldDeps): WorldController {
   /** The cache shows the binding, or the pod has gone. */
   function dropSeen(): void {
     for (const [key, { pod }] of assumed) {
-      const cached = pods.get(pod.metadata.namespace, pod.metadata.name ?? '')
+      const cached = pods.get(pod.metadata.namespace, pod.metadata.name)
       const isSeen = cached?.metadata.uid !== pod.metadata.uid || (cached?.spec.nodeName ?? '') !== ''
       if (isSeen) assumed.delete(key)
     }

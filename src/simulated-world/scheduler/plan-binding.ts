@@ -33,7 +33,7 @@ export function planBinding({ pod, nodes }: ObservedPending, now: number): Plan 
   const fitting = verdicts.filter(({ reasons }) => reasons.length === 0).map(({ load }) => load)
   const [best] = fitting.toSorted(byPreference(pod))
   if (best === undefined) return unschedulable(pod, unschedulableMessage(verdicts.map(({ reasons }) => reasons)), now)
-  const node = best.node.metadata.name ?? ''
+  const node = best.node.metadata.name
   const { namespace, name } = pod.metadata
   const message = `Successfully assigned ${namespace}/${name} to ${node}`
   return { actions: [{ kind: 'Bind', pod, node }], notes: [{ type: 'Normal', reason: 'Scheduled', message }] }
@@ -79,7 +79,7 @@ function byPreference(pod: Pod): (a: NodeLoad, b: NodeLoad) => number {
       const order = rank(a) - rank(b)
       if (order !== 0) return order
     }
-    return (a.node.metadata.name ?? '') < (b.node.metadata.name ?? '') ? -1 : 1
+    return a.node.metadata.name < b.node.metadata.name ? -1 : 1
   }
 }
 

@@ -13,7 +13,7 @@ export function createStatefulSetController(deps: WorldDeps): WorldController {
     component: 'statefulset-controller',
     subjects: statefulSets,
     observe(statefulSet) {
-      const { uid = '', namespace = '' } = statefulSet.metadata
+      const { uid, namespace = '' } = statefulSet.metadata
       const claimed = statefulSet.spec.volumeClaimTemplates === undefined ? [] : claims.byIndex(BY_NAMESPACE, namespace)
       return {
         statefulSet,

@@ -1,4 +1,6 @@
 /** Pods of a StatefulSet: stable names, host names and volume claims by ordinal. */
+
+import type { Draft } from '../../api/resource.ts'
 import { type PersistentVolumeClaim, type Pod, type PodTemplate, STATEFUL_SETS, type StatefulSet } from '../kinds.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
 import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
@@ -8,7 +10,7 @@ const INDEX_LABEL = 'apps.kubernetes.io/pod-index'
 
 /** -1 for a name that is not of this shape. */
 export function ordinalOf({ metadata }: Pod): number {
-  const digits = /-(\d+)$/.exec(metadata.name ?? '')?.[1]
+  const digits = /-(\d+)$/.exec(metadata.name)?.[1]
   return digits === undefined ? -1 : Number(digits)
 }
 
@@ -20,7 +22,7 @@ export interface PodInput {
   readonly template: PodTemplate
 }
 
-export function renderPod({ statefulSet, ordinal, revision, template }: PodInput): Pod {
+export function renderPod({ statefulSet, ordinal, revision, template }: PodInput): Draft<Pod> {
   const { namespace } = statefulSet.metadata
   const name = `${statefulSet.metadata.name}-${ordinal}`
   const claimed = renderClaims(statefulSet, ordinal).map(({ metadata }, at) => ({
@@ -45,7 +47,7 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
 }
 
 /** The claims of one pod, in the order of the templates. They outlive the pod. */
-export function renderClaims(statefulSet: StatefulSet, ordinal: number): PersistentVolumeClaim[] {
+export function renderClaims(statefulSet: StatefulSet, ordinal: number): Draft<PersistentVolumeClaim>[] {
   const { name, namespace } = statefulSet.metadata
   return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec }) => ({
     metadata: {

@@ -1,5 +1,5 @@
 /** Writes as an API server takes them: fences, names, versions, finalizers, owned objects. No schemas. */
-import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
+import type { DraftObject, KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { DeleteOptions, ListOptions, Patch, WriteOptions } from '../../../src/kube/client.ts'
@@ -33,13 +33,14 @@ export function list(world: World, { plural }: ResourceType, { labelSelector = '
   return ofKind(world.objects, plural).filter(({ metadata }) => label === '' || metadata.labels?.[label] === value)
 }
 
-export function create(world: World, { plural, kind }: ResourceType, object: KubeObject): Written {
-  const key = keyOf(plural, object.metadata.name ?? '')
+export function create(world: World, { plural, kind }: ResourceType, object: DraftObject): Written {
+  const { name = '' } = object.metadata
+  const key = keyOf(plural, name)
   if (world.objects.has(key)) throw REFUSALS.AlreadyExists
   const serial = world.serial + 1
-  const given = { uid: object.metadata.uid ?? `u${serial}`, resourceVersion: String(serial), generation: 1 }
+  const given = { name, uid: object.metadata.uid ?? `u${serial}`, resourceVersion: String(serial), generation: 1 }
   const metadata = { ...object.metadata, ...given, creationTimestamp: formatTimestamp(world.now) }
-  return stored({ ...world, serial }, key, undefined, { ...withDefaults(kind, object), metadata })
+  return stored({ ...world, serial }, key, undefined, withDefaults(kind, { ...object, metadata }))
 }
 
 const defaulted = ({ kind }: ResourceType, status: unknown): unknown =>

@@ -71,5 +71,5 @@ function policy({ caps, expires, maxExtensions = 1 }: WorldConfig, name: (typeof
     maxExtensions,
   }
   const auth = { token: { secretRef: name } }
-  return { metadata: { name, namespace: NAMESPACE }, spec: { auth, identity: name, rules: [rule] } }
+  return { metadata: { uid: `uid-${name}`, name, namespace: NAMESPACE }, spec: { auth, identity: name, rules: [rule] } }
 }

@@ -2,6 +2,8 @@
  * Writes to the API of the world, by the operator and by others. A write of the operator shows in its own view at once, unless
  * its answer is lost; a write of others shows when the watch delivers it.
  */
+
+import type { Draft } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -46,13 +48,14 @@ export function updatePool(
   return { landed: true, world: show(judged, writer, 'pool', (seen) => ({ ...seen, pool })) }
 }
 
-export function createInstance(world: World, rendered: ClusterInstance): Written {
+export function createInstance(world: World, rendered: Draft<ClusterInstance>): Written {
   if (named(world.instances, rendered.metadata.name ?? '') !== undefined) return missed(world)
   const serial = world.serial + 2
   const instance: ClusterInstance = {
     ...rendered,
     metadata: {
       ...rendered.metadata,
+      name: rendered.metadata.name!,
       uid: `u${serial - 1}`,
       resourceVersion: String(serial),
       generation: 1,

@@ -1,6 +1,8 @@
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
+import type { ManagedClusterInput } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import type { NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { API_VERSION } from '../../../src/api/v1alpha1/resources.ts'
 import { hasRealPair, type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { hasKubectl, KUBECTL, ok, type Result, ROOT, run } from '../../support/run.ts'
@@ -56,10 +58,12 @@ describe.skipIf(!hasRealPair || !hasKubectl)(
       const wanted = cluster('defaults', { healthChecks: [{ name: 'x', type: 'http', http: { url: 'https://x' } }] })
       const created = await create(wanted)
       expect(created.code, created.stderr).toBe(0)
-      expect(JSON.parse(created.stdout).spec).toEqual(withManagedClusterDefaults(wanted as never).spec)
+      expect(JSON.parse(created.stdout).spec).toEqual(
+        withManagedClusterDefaults<ManagedClusterInput>(wanted as never).spec,
+      )
       const run = operation('defaults')
       const stored = JSON.parse((await create(run)).stdout)
-      expect(stored.spec).toEqual(withNodeOperationDefaults(run as never).spec)
+      expect(stored.spec).toEqual(withNodeOperationDefaults<NodeOperationInput>(run as never).spec)
     })
 
     it.each([

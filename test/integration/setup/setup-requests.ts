@@ -24,7 +24,7 @@ export function setupRequest(kubeconfig: string, more: Partial<SetupRequest> = {
 }
 
 export function bootstrapConfig(name: string, files: Record<string, string>, job?: BootstrapJob): BootstrapConfig {
-  return { metadata: { name }, spec: { files, ...(job === undefined ? {} : { job }) } }
+  return { metadata: { uid: `uid-${name}`, name }, spec: { files, ...(job === undefined ? {} : { job }) } }
 }
 
 export function configMap(name: string, value = 'v', namespace?: string): string {

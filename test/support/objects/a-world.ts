@@ -16,7 +16,7 @@ export function aWorld(spec: Partial<PoolSpec> = {}, over: Partial<WorldOptions>
     hash: (pool) => pool.spec.cluster.version.replace(/\D/g, '').padEnd(16, '0').slice(0, 16),
     ...over,
   })
-  world.pools.create(aPool({ cluster: cluster('v1'), ...spec }, { metadata: { name: POOL_NAME } }))
+  world.pools.create(aPool({ cluster: cluster('v1'), ...spec }, { metadata: { uid: 'uid-1', name: POOL_NAME } }))
   return world
 }
 

@@ -80,6 +80,7 @@ export function anInstance(options: InstanceOptions = {}): ClusterInstance {
     ...rendered,
     metadata: {
       ...rendered.metadata,
+      name: instanceName(POOL_NAME, n),
       uid: `uid-${n}`,
       resourceVersion: `${n}`,
       generation: 1,

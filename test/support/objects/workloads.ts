@@ -1,5 +1,5 @@
 /** Objects for the tests of the planners. */
-import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
+import type { KubeObject, ObjectMeta, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { Action, Plan } from '../../../src/simulated-world/engine/plan.ts'
 import type { Node, Pod, PodSpec, PodTemplate } from '../../../src/simulated-world/kinds.ts'
@@ -12,7 +12,7 @@ export function at(ms: number): string {
   return formatTimestamp(NOW + ms)
 }
 
-export function meta(name: string, extra: KubeObject['metadata'] = {}): KubeObject['metadata'] {
+export function meta(name: string, extra: ObjectMeta = {}): KubeObject['metadata'] {
   return { name, namespace: 'default', uid: `uid-${name}`, resourceVersion: '1', generation: 1, ...extra }
 }
 

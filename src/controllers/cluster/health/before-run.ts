@@ -24,7 +24,7 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
     async of({ cluster }, now) {
       const holder = cluster.status?.operation
       if (holder === undefined) return now
-      const key = cluster.metadata.uid ?? ''
+      const key = cluster.metadata.uid
       const remembered = known.get(key)
       if (remembered?.run === holder.uid) return remembered.counts
       const ref = { name: holder.name, namespace: cluster.metadata.namespace ?? '' }

@@ -10,7 +10,7 @@ const BATCH: OperationHolder = {
 }
 const member = (name: string, healthy: boolean) => ({ name, healthy, voter: true })
 const budget = (status: DisruptionBudget['status']): DisruptionBudget => ({
-  metadata: { name: 'web', namespace: 'default', generation: 2 },
+  metadata: { uid: 'uid-1', name: 'web', namespace: 'default', generation: 2 },
   status: {
     observedGeneration: 2,
     expectedPods: 3,
@@ -151,7 +151,10 @@ describe('cel', () => {
     return CUT_OFF
   }
   const cel = (expression: string) => ({ name: 'cel', type: 'cel' as const, cel: { expression } })
-  const pod = (n: number) => ({ metadata: { name: `p${n}`, namespace: 'default' }, status: { phase: 'Running' } })
+  const pod = (n: number) => ({
+    metadata: { uid: 'uid-pod', name: `p${n}`, namespace: 'default' },
+    status: { phase: 'Running' },
+  })
 
   it.each([
     ['groups.all(g, g.ready == g.nodes) && size(machines) == 2', 'well'],

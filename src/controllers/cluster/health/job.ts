@@ -2,7 +2,7 @@
  * A Job in the cluster that has to succeed. It is deleted however it ends; should the operator die meanwhile, its own deadline ends
  * it, the cluster removes it after a while, and the next try begins with what an earlier one left.
  */
-import type { KubeObject, ResourceType } from '../../../api/resource.ts'
+import type { Draft, KubeObject, ResourceType } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { KubeClient } from '../../../kube/client.ts'
@@ -32,7 +32,7 @@ export const job: Try = async (check, { cluster, session }, attempt) => {
   const labels = labelsOf(check, cluster)
   await removeEarlier(client, block.namespace, labels)
   const { metadata } = await client.create(JOBS, jobOf(check, labels, attempt))
-  const ref = { name: metadata.name ?? '', namespace: block.namespace, uid: metadata.uid ?? '' }
+  const ref = { name: metadata.name, namespace: block.namespace, uid: metadata.uid }
   try {
     return await endOf(client, ref, attempt)
   } finally {
@@ -50,7 +50,7 @@ function labelsOf({ name }: NodeHealthCheck, { metadata }: ManagedCluster): Read
   return {
     [Label.managedBy]: OPERATOR_NAME,
     [Label.healthCheck]: name,
-    [Label.managedCluster]: metadata.uid ?? '',
+    [Label.managedCluster]: metadata.uid,
   }
 }
 
@@ -58,7 +58,7 @@ function jobOf(
   { name, job: block }: NodeHealthCheck,
   labels: Record<string, string>,
   { clock, timeoutMs }: Attempt,
-): Job {
+): Draft<Job> {
   const spec = { backoffLimit: 0, ttlSecondsAfterFinished: KEPT_SECONDS, ...block?.template }
   const pod = recordOf(recordOf(block?.template)['template'])
   const metadata = recordOf(pod['metadata'])
@@ -115,7 +115,7 @@ async function removeEarlier(client: KubeClient, namespace: string, labels: Reco
     .map(([label, value]) => `${label}=${value}`)
     .join(',')
   const { items } = await client.list(JOBS, { namespace, labelSelector })
-  await Promise.all(items.map(({ metadata: { name = '', uid = '' } }) => remove(client, { name, namespace, uid })))
+  await Promise.all(items.map(({ metadata: { name, uid } }) => remove(client, { name, namespace, uid })))
 }
 
 async function remove(client: KubeClient, { name, namespace, uid }: JobRef): Promise<void> {

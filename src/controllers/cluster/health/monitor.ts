@@ -189,7 +189,7 @@ class Monitor implements HealthMonitor {
     const now = this.#options.clock.monotonic()
     recordResult(state, wrong, now)
     this.#options.checked?.({
-      cluster: sight.cluster.metadata.name ?? '',
+      cluster: sight.cluster.metadata.name,
       check: check.name,
       type: check.type,
       passed: wrong === undefined,

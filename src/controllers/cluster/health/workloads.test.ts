@@ -8,6 +8,7 @@ import type { WorkloadPod } from '../workload-kinds.ts'
 const CHECK = { name: 'apps', type: 'workloads' as const }
 const meta = (name: string, labels: Record<string, string> = {}) => ({
   name,
+  uid: `uid-${name}`,
   namespace: 'default',
   generation: 1,
   labels,
@@ -117,7 +118,10 @@ describe('workloads', () => {
   })
 
   it.each<[string, WorkloadPod]>([
-    ['that ends', pod('a', 'Crash', { metadata: { name: 'a', deletionTimestamp: '2026-01-01T00:00:00Z' } })],
+    [
+      'that ends',
+      pod('a', 'Crash', { metadata: { uid: 'uid-1', name: 'a', deletionTimestamp: '2026-01-01T00:00:00Z' } }),
+    ],
     ['on a node that is down', pod('a', 'Crash', { spec: { nodeName: 'w9' } })],
     ['of a Job of ours', pod('a', 'Pending', { metadata: meta('a', { 'kobe.kunobi.ninja/health-check': 'x' }) })],
   ])('a pod %s is not judged', async (_, one) => {

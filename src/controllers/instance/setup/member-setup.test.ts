@@ -219,7 +219,11 @@ describe('on a server without server-side apply', () => {
   })
 
   test('an object that exists is patched', async () => {
-    guest.objects.set(`${CONFIG_MAPS}/one`, { metadata: { name: 'one' }, data: { key: 'old' }, kept: true })
+    guest.objects.set(`${CONFIG_MAPS}/one`, {
+      metadata: { uid: 'uid-1', name: 'one' },
+      data: { key: 'old' },
+      kept: true,
+    })
     expect((await setup.check(addons(configMap('one', 'new')))).passed).toBe(true)
     expect(guest.objects.get(`${CONFIG_MAPS}/one`)).toMatchObject({ data: { key: 'new' }, kept: true })
     expect(guest.server.requests.at(-1)?.headers['content-type']).toBe('application/merge-patch+json')

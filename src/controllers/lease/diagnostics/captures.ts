@@ -31,12 +31,12 @@ export function createCaptures(deps: ControllerDeps): Captures {
   const known = new Map<string, DiagnosticsSeen>()
   const listeners = new Set<(key: string) => void>()
   const finish = (lease: ClusterLease, seen: DiagnosticsSeen): void => {
-    known.set(lease.metadata.uid ?? '', seen)
+    known.set(lease.metadata.uid, seen)
     for (const listener of listeners) listener(objectKey(lease))
   }
   return {
     start(lease, instance) {
-      const uid = lease.metadata.uid ?? ''
+      const uid = lease.metadata.uid
       if (known.has(uid)) return
       known.set(uid, { state: 'running' })
       capture(deps, lease, instance).then(
@@ -47,7 +47,7 @@ export function createCaptures(deps: ControllerDeps): Captures {
         },
       )
     },
-    seen: ({ metadata }) => known.get(metadata.uid ?? '') ?? unavailable(deps),
+    seen: ({ metadata }) => known.get(metadata.uid) ?? unavailable(deps),
     forget: (uid) => {
       known.delete(uid)
     },
@@ -84,7 +84,7 @@ async function capture(deps: ControllerDeps, lease: ClusterLease, instance: Clus
     member: redact(instance),
   }
   await diagnostics?.write({
-    lease: lease.metadata.name ?? '',
+    lease: lease.metadata.name,
     owner: ownerKey(lease.spec.requester),
     capturedAt,
     keptUntil: capturedAt + retentionDays * DAY_MS,

@@ -99,7 +99,7 @@ async function collectLogs(gathering: Gathering, pods: readonly KubeObject[]): P
 
 function containersOf({ metadata, ...rest }: KubeObject): { namespace: string; pod: string; container: string }[] {
   const { spec } = rest as { spec?: { containers?: { name: string }[]; initContainers?: { name: string }[] } }
-  const { namespace = '', name: pod = '' } = metadata
+  const { namespace = '', name: pod } = metadata
   const all = [...(spec?.initContainers ?? []), ...(spec?.containers ?? [])]
   return all.map(({ name: container }) => ({ namespace, pod, container }))
 }

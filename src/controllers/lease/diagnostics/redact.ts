@@ -1,11 +1,11 @@
 /** What of an object may go into a bundle: nothing that may hold a credential, and no bookkeeping. */
-import type { KubeObject } from '../../../api/resource.ts'
+import type { DraftObject } from '../../../api/resource.ts'
 
 const LEFT_OUT = '(left out)'
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
 /** A copy. Literal values of environment variables are left out, and what kubectl keeps of the applied manifest. */
-export function redact(object: KubeObject): object {
+export function redact(object: DraftObject): object {
   const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata as Record<string, unknown>
   const kept = Object.entries((annotations ?? {}) as Record<string, string>).filter(([key]) => key !== LAST_APPLIED)
   return withoutValues({ ...object, metadata: { ...metadata, annotations: Object.fromEntries(kept) } }) as object

@@ -67,7 +67,7 @@ function refusal(reason: 'pool_exhausted' | 'capacity_blocked', pool: ClusterPoo
     ...(status?.lastFailureReason ? [`lastFailureReason=${status.lastFailureReason}`] : []),
     ...(status?.nextAttemptAt ? [`nextAttemptAt=${status.nextAttemptAt}`] : []),
   ]
-  const next = parseTimestamp(status?.nextAttemptAt ?? '')
+  const next = parseTimestamp(status?.nextAttemptAt)
   const retryAfterSeconds = next === undefined || next <= now ? DEFAULT_RETRY_SECONDS : Math.ceil((next - now) / 1000)
   return {
     reason,

@@ -119,8 +119,8 @@ function take(observed: NodesObserved, now: number): Step {
   const entry = entryOf(type, state)
   const entered = entry.allowed ? entry.entered : undefined
   const holder: OperationHolder = {
-    name: operation.metadata.name ?? '',
-    uid: operation.metadata.uid ?? '',
+    name: operation.metadata.name,
+    uid: operation.metadata.uid,
     type,
     startedAt: formatTimestamp(now),
     from: state,

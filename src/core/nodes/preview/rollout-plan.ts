@@ -59,7 +59,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   const batches = foresee(facts, work).map((batch) => plannedBatch(facts, pace, batch))
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return {
-    cluster: observed.cluster.metadata.name ?? '',
+    cluster: observed.cluster.metadata.name,
     state: stateOf(observed.cluster),
     ...field('refused', refused.length === 0 ? undefined : joined(refused)),
     groups: orderedGroups(facts).map((group) => plannedGroup(facts, work, group)),
@@ -112,11 +112,11 @@ function foreseenHealth({ cluster, health }: RolloutObserved): NodesObserved['he
 }
 
 function operationFor(
-  { name = '', namespace }: RolloutObserved['cluster']['metadata'],
+  { name, namespace }: RolloutObserved['cluster']['metadata'],
   { maxUnavailable, allowLastWorker, selector }: RolloutRequest,
 ): NodesObserved['operation'] {
   return withNodeOperationDefaults({
-    metadata: { name: '', ...field('namespace', namespace) },
+    metadata: { name: '', uid: '', ...field('namespace', namespace) },
     spec: {
       type: 'Rollout',
       clusterRef: { name },

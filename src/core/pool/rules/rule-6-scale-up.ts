@@ -75,7 +75,7 @@ function creates({ observed, members }: PoolFacts, count: number): PoolAction[] 
   const highest = Math.max(pool.status?.highestIndex ?? 0, ...members.map((member) => member.index))
   return Array.from({ length: count }, (_unused, offset) => {
     const index = highest + 1 + offset
-    const name = instanceName(pool.metadata.name ?? '', index)
+    const name = instanceName(pool.metadata.name, index)
     return { kind: 'CreateInstance', name, index, specHash: specHash.hash, specHashVersion: specHash.version }
   })
 }

@@ -98,7 +98,7 @@ export function operationsRoutes(app: FastifyInstance, services: ClusterServices
       const cluster = await visibleCluster(services, principal, asked.cluster)
       requireVerbs(principal, asked.cluster, ...verbsFor(asked.type, asked.settings !== undefined))
       const { operation, created } = await createOperation(services, asked, cluster)
-      const { name = '' } = operation.metadata
+      const { name } = operation.metadata
       if (created)
         recordChange(services, request, { ManagedCluster: asked.cluster, NodeOperation: name, change: asked.type })
       const begun = await beginOperation(services, operation, asked.settings)

@@ -120,8 +120,8 @@ export function usablePools({ deps }: RouteDeps, principal: Principal): ClusterP
   return deps.caches.pools
     .list()
     .filter(isSameNamespace(deps.namespace))
-    .filter((pool) => mayUsePool(principal.rule, pool.metadata.name ?? ''))
-    .sort((a, b) => ((a.metadata.name ?? '') < (b.metadata.name ?? '') ? -1 : 1))
+    .filter((pool) => mayUsePool(principal.rule, pool.metadata.name))
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
 /** A pool of the same name that was deleted and made again does not own the members of the old one. */
@@ -134,7 +134,7 @@ const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly Clu
     )
 
 /** A pool that was applied a moment ago is not in the cache yet: whoever asks again finds it there. */
-function observe({ deps }: RouteDeps, { metadata: { name = '' } }: ClusterPool): PoolObserved {
+function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): PoolObserved {
   const observed = deps.observePool(name)
   if (observed !== undefined) return observed
   const detail = `Pool ${name} was created a moment ago and nobody has looked at it yet`

@@ -23,7 +23,8 @@ afterEach(async () => {
 })
 
 const check = (...readinessGates: ReadinessGate[]) => setup.check(setupRequest(guest.kubeconfig, { readinessGates }))
-const put = (path: string, object: object) => guest.objects.set(path, { metadata: {}, ...object })
+const put = (path: string, object: object) =>
+  guest.objects.set(path, { metadata: { name: 'a', uid: 'uid-a' }, ...object })
 const node = (ready: string) => ({ status: { conditions: [{ type: 'Ready', status: ready }] } })
 
 const DEPLOYMENT = '/apis/apps/v1/namespaces/web/deployments/api'

@@ -1,5 +1,5 @@
 /** One object of a manifest into a member: server-side apply, or create and merge patch where the server knows no apply. */
-import type { KubeObject, ResourceType } from '../../../../api/resource.ts'
+import type { DraftObject, ResourceType } from '../../../../api/resource.ts'
 import type { WriteOptions } from '../../../../kube/client.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
 import { refOf } from '../../../../kube/request-path.ts'
@@ -29,12 +29,12 @@ export async function applyObject(guest: Guest, owner: string, manifest: Manifes
   }
 }
 
-function nameOf({ metadata: { name, namespace } }: KubeObject): string {
+function nameOf({ metadata: { name, namespace } }: DraftObject): string {
   return namespace === undefined ? `${name}` : `${namespace}/${name}`
 }
 
 /** Where the object goes. Exported objects carry what only their first server may set: that is left out. */
-function placed(manifest: ManifestObject, type: ResourceType): KubeObject {
+function placed(manifest: ManifestObject, type: ResourceType): DraftObject {
   const {
     managedFields: _fields,
     resourceVersion: _version,
@@ -46,7 +46,7 @@ function placed(manifest: ManifestObject, type: ResourceType): KubeObject {
   return { ...manifest.object, metadata: { ...metadata, ...place } }
 }
 
-async function write(guest: Guest, type: ResourceType, object: KubeObject): Promise<void> {
+async function write(guest: Guest, type: ResourceType, object: DraftObject): Promise<void> {
   if (guest.serverSideApply && (await applied(guest, type, object))) return
   try {
     await guest.client.create(type, object, WRITE)
@@ -57,7 +57,7 @@ async function write(guest: Guest, type: ResourceType, object: KubeObject): Prom
 }
 
 /** False when the object has to be written in the other way. */
-async function applied(guest: Guest, type: ResourceType, object: KubeObject): Promise<boolean> {
+async function applied(guest: Guest, type: ResourceType, object: DraftObject): Promise<boolean> {
   try {
     await guest.client.patch(type, refOf(object), { type: 'apply', body: object }, { ...WRITE, force: true })
     return true

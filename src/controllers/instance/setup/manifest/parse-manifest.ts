@@ -1,5 +1,4 @@
-/** Manifest text to objects. The first document that is no Kubernetes object makes the whole manifest invalid. */
-import type { KubeObject } from '../../../../api/resource.ts'
+import type { DraftObject } from '../../../../api/resource.ts'
 import { contentHash } from '../content-hash.ts'
 import { MAX_BODY_BYTES } from '../fetch/fetch-public.ts'
 import { readYaml } from './manifest-yaml.ts'
@@ -12,7 +11,7 @@ export interface ManifestObject {
   readonly name: string
   readonly namespace?: string
   /** Never changed: it may be shared between members. */
-  readonly object: Readonly<KubeObject>
+  readonly object: Readonly<DraftObject>
   /** Of this object and its position. */
   readonly hash: string
 }

@@ -1,0 +1,22 @@
+/** What a launcher is asked to start. */
+import type { TokenRecord } from '../../../control-plane/index.ts'
+import type { Isolation, Storage } from '../records/member-record.ts'
+
+export interface LaunchSpec {
+  /** Name of its folder; letters, digits, `-` and `.`. */
+  readonly name: string
+  /** A member of this name with another UID is somebody else's and is never touched. */
+  readonly uid: string
+  /** Default `process`. */
+  readonly isolation?: Isolation
+  readonly storage: Storage
+  /** What `/version` reports, such as `v1.36.3`. */
+  readonly version?: string
+  /** Address to listen on. Default `127.0.0.1`. */
+  readonly host?: string
+  /** Default 0: the system picks one, and the member keeps it. */
+  readonly port?: number
+  readonly tokens?: readonly TokenRecord[]
+  /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */
+  readonly extraSans?: readonly string[]
+}
