@@ -63,7 +63,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Which backend makes the clusters.
+                      description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
                       default: k3s
                     datastore:
                       description: An external datastore of the members.
@@ -923,7 +923,7 @@ spec:
                             - vkobe
                             - vcluster
                             - embedded
-                          description: Which backend makes the clusters.
+                          description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
                           default: k3s
                         datastore:
                           description: An external datastore of the members.

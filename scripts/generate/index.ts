@@ -2,9 +2,11 @@
  * Writes every file that follows from the schemas: `node scripts/generate/index.ts`.
  * With `--check` nothing is written; exit code 1 and the names of the files that differ.
  */
+
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
+import { catalogFiles } from './catalog-files.ts'
 import { cliReference } from './cli-reference.ts'
 import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
@@ -21,6 +23,7 @@ const GENERATORS: readonly Generator[] = [
   kindsReference,
   openApiFile,
   clientApi,
+  catalogFiles,
   cliReference,
   metricsReference,
   reasonsReference,

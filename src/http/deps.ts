@@ -125,6 +125,8 @@ export interface HttpDeps {
   observeLease(name: string): Promise<LeaseObserved | undefined>
   /** What can be said of standing clusters without changing them. */
   readonly insight: ClusterInsight
+  /** The machine providers that this operator can run. */
+  readonly providerTypes: readonly string[]
   /** Bundles made when leases ended. Absent: none are kept. */
   readonly diagnostics?: DiagnosticsReader
   /** Whether the backend of the pool can prove a cleanup. Absent: no backend can. */

@@ -28,6 +28,7 @@ export async function describeApi(version: string): Promise<object> {
     guestKubeconfig: async () => undefined,
     registry: new Registry(),
     observePool: () => undefined,
+    providerTypes: [],
     insight: { plan: unused, judgeSettings: unused, nodes: unused },
     observeLease: async () => undefined,
   })

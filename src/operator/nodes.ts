@@ -22,9 +22,9 @@ import { createInformer } from '../kube/informer.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import type { Log } from '../kube/log.ts'
 import type { Provider } from '../providers/provider.ts'
-import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { ownWritesOf } from './caches.ts'
+import { createProviders } from './catalog.ts'
 
 export interface NodeDepsOptions extends Pick<NodeDeps, 'recorder' | 'metrics'> {
   readonly client: KubeClient
@@ -76,7 +76,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
     log,
   })
   const meter = createNodeMeter({ registry: options.registry ?? new Registry(), clock, log })
-  const providers = options.providers ?? [createSimulatedProvider({ client, clock })]
+  const providers = options.providers ?? createProviders({ client, clock, log })
   return {
     client,
     caches,

@@ -4,10 +4,8 @@
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
-import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
-import { RENDERERS } from '../backends/renderers.ts'
 import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
@@ -25,15 +23,19 @@ import { runLeaderElection } from '../kube/leader-election.ts'
 import type { Log } from '../kube/log.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
+import { RENDERERS } from './catalog.ts'
 import { createControllerDeps, runControllers } from './controllers.ts'
 import { type DiagnosticsDirectory, openDiagnostics } from './diagnostics.ts'
+import { readHostFeatures } from './host-features.ts'
 import { createNodeCaches, createNodeDeps, runNodeControllers, startNodeCaches } from './nodes.ts'
+import { tailoredCrds } from './tailored-crds.ts'
 
 export interface OperatorOptions {
   readonly client: KubeClient
   readonly namespace: string
   /** Who this replica is in the leader election. Two living processes never share one. */
   readonly identity: string
+  /** The first one is the default of pools. */
   readonly backends: readonly Backend[]
   readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
   readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
@@ -72,7 +74,6 @@ const random = { uuid: () => randomUUID(), hex: (bytes: number) => randomBytes(b
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
   const { client, clock, log } = options
   const stopping = new AbortController()
-  if (options.installCrds) await installCustomResources(client, customResourceDefinitions(), clock)
   const registry = new Registry()
   const caches = createCaches(options)
   const nodeCaches = createNodeCaches(options)
@@ -97,6 +98,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     clock,
     log,
   })
+  if (options.installCrds) await installCrds(deps, nodes)
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
   await Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
@@ -117,6 +119,11 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       deps.recorder.close()
     },
   }
+}
+
+async function installCrds({ client, clock, backends }: ControllerDeps, { providers }: NodeDeps): Promise<void> {
+  const available = { backend: [...backends.keys()], provider: [...providers.keys()] }
+  await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), clock)
 }
 
 /** Also in a replica that does not lead: its HTTP API counts by pool as well. */
@@ -181,6 +188,7 @@ async function serve(
     random,
     caches: { ...caches, ...nodes.caches },
     insight: createClusterInsight(nodes),
+    providerTypes: [...nodes.providers.keys()],
     version: KOBE_VERSION,
     caPem: tls.ca,
     publicUrl: () => publicUrl ?? '',

@@ -1,7 +1,5 @@
 /** `kobe operator`: the operator on an existing host cluster, until SIGTERM. */
 import { hostname } from 'node:os'
-import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
-import { destroyOrphans } from '../backends/embedded/lifecycle/orphans.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { type LogLevel, processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
@@ -9,7 +7,7 @@ import { KubeconfigError } from '../kube/connection.ts'
 import { type ClosableKubeClient, createKubeClient } from '../kube/kube-client.ts'
 import { startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { compileCacheDir } from './compile-cache.ts'
+import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
 import { createOperatorLog } from './operator-log.ts'
 import { ensureServingCertificate } from './serving-certificate.ts'
@@ -36,28 +34,22 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   const { log, flush } = createOperatorLog(options.logLevel)
   const dir = openStateDir(options.stateDir)
   const client = connect(options)
-  const backend = createEmbeddedBackend({
-    stateDir: dir.path,
-    compileCacheDir: compileCacheDir(dir.path),
-    clock: systemClock,
-    log,
-  })
+  let backends: OpenBackends | undefined
   try {
+    backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log })
     const tls = await ensureServingCertificate(dir.tls, ['127.0.0.1', 'localhost', '::1'], systemClock.now())
     const operator = await startOperator({
       client,
       tls,
       log,
       clock: systemClock,
-      backends: [backend],
+      backends: backends.all,
       namespace: options.namespace,
       identity: `${hostname()}-${process.pid}-${systemClock.now()}`,
       listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
       installCrds: options.installCrds,
       ...readServing(processEnv(), dir.path),
-      onLeading: async () => {
-        await destroyOrphans({ backend, client, namespace: options.namespace, log })
-      },
+      onLeading: backends.destroyOrphans,
       ...(options.publicUrl === undefined ? {} : { publicUrl: options.publicUrl }),
       ...(options.syncImage === undefined ? {} : { syncImage: options.syncImage }),
       ...(options.nodeName === undefined ? {} : { ownNode: options.nodeName }),
@@ -74,7 +66,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   } catch (error) {
     throw listenError(error, options)
   } finally {
-    await backend.close()
+    await backends?.close()
     client.close()
     flush()
   }

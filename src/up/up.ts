@@ -3,9 +3,7 @@
  * The host runs in a process of its own; after a crash of this one it is found again, and so are the members.
  */
 import { rmSync } from 'node:fs'
-import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
-import { destroyOrphans } from '../backends/embedded/lifecycle/orphans.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import { processEnv } from '../config.ts'
@@ -13,7 +11,7 @@ import { systemClock } from '../kube/clock.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import { type RunningOperator, startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { compileCacheDir } from './compile-cache.ts'
+import { type OpenBackends, openBackends } from './backends.ts'
 import { type Storage, startHostFor, storageOf } from './host.ts'
 import { listenError } from './listen-error.ts'
 import { createOperatorLog, type OperatorLog } from './operator-log.ts'
@@ -78,23 +76,19 @@ async function runOnHost(up: Up, on: OnHost): Promise<void> {
   const { options, dir } = up
   writePrivate(dir.hostKubeconfig, on.host.kubeconfig)
   const client = createKubeClient({ kubeconfig: on.host.kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
-  const backend = createEmbeddedBackend({
-    stateDir: dir.path,
-    compileCacheDir: compileCacheDir(dir.path),
-    clock: systemClock,
-    log: on.operatorLog.log,
-  })
+  let backends: OpenBackends | undefined
   try {
+    backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log: on.operatorLog.log })
     await ensureNamespace(client, options.namespace)
-    const operator = await startOperatorFor(up, on, { client, backend })
+    const operator = await startOperatorFor(up, on, { client, backends })
     try {
       await simulateAndServe(up, { ...on, client, operator })
     } finally {
       await operator.stop()
     }
   } finally {
-    await backend.stopAll()
-    await backend.close()
+    await backends?.stopLocalMembers()
+    await backends?.close()
     client.close()
   }
 }
@@ -110,10 +104,10 @@ async function simulateAndServe(up: Up, served: Served & OnHost): Promise<void> 
 
 interface Parts {
   readonly client: ReturnType<typeof createKubeClient>
-  readonly backend: ReturnType<typeof createEmbeddedBackend>
+  readonly backends: OpenBackends
 }
 
-async function startOperatorFor(up: Up, on: OnHost, { client, backend }: Parts): Promise<RunningOperator> {
+async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts): Promise<RunningOperator> {
   const { options, dir } = up
   const tls = await ensureServingCertificate(dir.tls, certificateHosts(options.listen), systemClock.now())
   const ports = {
@@ -123,7 +117,7 @@ async function startOperatorFor(up: Up, on: OnHost, { client, backend }: Parts):
   try {
     return await startOperator({
       client,
-      backends: [backend],
+      backends: backends.all,
       namespace: options.namespace,
       // The run lock makes sure that no other living process has this name, so a restart leads again at once.
       identity: `kobe-up-${on.host.url}`,
@@ -131,9 +125,7 @@ async function startOperatorFor(up: Up, on: OnHost, { client, backend }: Parts):
       tls,
       installCrds: true,
       ...readServing(processEnv(), dir.path),
-      onLeading: async () => {
-        await destroyOrphans({ backend, client, namespace: options.namespace, log: on.operatorLog.log })
-      },
+      onLeading: backends.destroyOrphans,
       clock: systemClock,
       log: on.operatorLog.log,
       ...(options.publicUrl === undefined ? {} : { publicUrl: options.publicUrl }),

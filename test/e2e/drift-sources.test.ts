@@ -61,7 +61,9 @@ describe.skipIf(!hasKubectl)('the sources of drift', () => {
     running = await kobe.up(['--no-pool'])
     const file = join(kobe.dir, 'pools.yaml')
     writeFileSync(file, MANIFESTS)
-    await host('apply', '-f', file)
+    // The published CRDs accept a vkobe pool; those that the operator installs do not.
+    await host('replace', '-f', join(import.meta.dirname, '../../deploy/crds/kobe.kunobi.ninja_clusterpools.yaml'))
+    await eventually('the pools are accepted', 10_000, () => host('apply', '-f', file))
     await eventually('both pools are warm', 60_000, async () => {
       return (await pool('seeded')).status?.ready === 1 && (await pool('plain')).status?.ready === 1
     })
@@ -148,7 +150,7 @@ describe.skipIf(!hasKubectl)('the sources of drift', () => {
     expect(await uidsOf('virtual')).toEqual([])
     const { stderr } = await kobe.cli('pools')
     say(stderr)
-    expect(stderr).toContain('this version of Kobe cannot run clusters of backend vkobe yet')
+    expect(stderr).toContain('the operator cannot run backend vkobe; it can run:')
     expect(await host('describe', 'clusterpool', 'virtual')).toMatch(/Warning +Unsupported/)
   })
 

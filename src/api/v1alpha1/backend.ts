@@ -77,7 +77,10 @@ export const EmbeddedSchema = object(
 
 export const BackendSchema = withRules(
   object('What makes the clusters of the pool, and how.', {
-    type: defaulted(choice(BACKEND_TYPES, 'Which backend makes the clusters.'), 'k3s'),
+    type: defaulted(
+      choice(BACKEND_TYPES, 'Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.'),
+      'k3s',
+    ),
     datastore: optional(DatastoreSchema),
     capi: optional(CapiSchema),
     vkobe: optional(VkobeSchema),

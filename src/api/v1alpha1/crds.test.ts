@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { customResourceDefinitions } from './crds.ts'
 import { INSTANCE_PHASES, InstancePhase, LEASE_PHASES, LeasePhase, POOL_PHASES, PoolPhase } from './phases.ts'
-import { GATE_REQUIRED_FIELDS, GATE_TYPES } from './pool-policy.ts'
 import { KOBE_RESOURCES } from './resources.ts'
 
 const crds = customResourceDefinitions()
@@ -52,6 +51,5 @@ describe('closed sets', () => {
     expect(POOL_PHASES).toEqual(Object.values(PoolPhase))
     expect(INSTANCE_PHASES).toEqual(Object.values(InstancePhase))
     expect(LEASE_PHASES).toEqual(Object.values(LeasePhase))
-    expect(GATE_TYPES).toEqual(Object.keys(GATE_REQUIRED_FIELDS))
   })
 })

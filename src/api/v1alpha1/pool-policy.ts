@@ -2,30 +2,36 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, flag, list, name, object, optional, withRules } from '../field.ts'
 
-export const GATE_TYPES = [
-  'AddonsReady',
-  'CRDExists',
-  'NodesReady',
-  'DeploymentReady',
-  'DaemonSetReady',
-  'URLHealthy',
-  'SchedulingProbe',
-  'DNSHealthy',
-  'InClusterToken',
-] as const
-export type GateType = (typeof GATE_TYPES)[number]
+/** What a member offers, from least to most: an API, workloads that come up (perhaps simulated), real containers. */
+const MEMBER_RUNTIMES = ['api', 'workloads', 'containers'] as const
+type MemberRuntime = (typeof MEMBER_RUNTIMES)[number]
 
-/** Which fields a gate of each type must have. */
-export const GATE_REQUIRED_FIELDS: Readonly<Record<GateType, readonly ('name' | 'namespace' | 'count' | 'url')[]>> = {
-  AddonsReady: [],
-  CRDExists: ['name'],
-  NodesReady: ['count'],
-  DeploymentReady: ['name', 'namespace'],
-  DaemonSetReady: ['name', 'namespace'],
-  URLHealthy: ['url'],
-  SchedulingProbe: [],
-  DNSHealthy: [],
-  InClusterToken: [],
+interface GateDefinition {
+  readonly passes: string
+  readonly required: readonly ('name' | 'namespace' | 'count' | 'url')[]
+  readonly needs: MemberRuntime
+}
+
+/** The schema, the docs and the gates of each backend derive from this; the checks are in `controllers/instance/setup/gates`. */
+export const GATE_DEFINITIONS = {
+  AddonsReady: { passes: 'every addon is applied', required: [], needs: 'api' },
+  CRDExists: { passes: 'the CustomResourceDefinition exists', required: ['name'], needs: 'api' },
+  NodesReady: { passes: 'at least `count` nodes are Ready', required: ['count'], needs: 'workloads' },
+  DeploymentReady: { passes: 'at least one replica is ready', required: ['name', 'namespace'], needs: 'workloads' },
+  DaemonSetReady: { passes: 'all of its pods are ready', required: ['name', 'namespace'], needs: 'workloads' },
+  URLHealthy: { passes: 'the public https URL answers the operator with 2xx', required: ['url'], needs: 'api' },
+  SchedulingProbe: { passes: 'a probe pod is Running', required: [], needs: 'workloads' },
+  DNSHealthy: { passes: 'the Service `kube-dns` has a ready address', required: [], needs: 'containers' },
+  InClusterToken: { passes: 'a new ServiceAccount token is accepted', required: [], needs: 'workloads' },
+} as const satisfies Record<string, GateDefinition>
+
+export type GateType = keyof typeof GATE_DEFINITIONS
+export const GATE_TYPES = Object.keys(GATE_DEFINITIONS) as readonly GateType[]
+
+/** The gates that can pass on members with this runtime. */
+export function gatesFor(runtime: MemberRuntime): ReadonlySet<GateType> {
+  const offered = MEMBER_RUNTIMES.slice(0, MEMBER_RUNTIMES.indexOf(runtime) + 1)
+  return new Set(GATE_TYPES.filter((type) => offered.includes(GATE_DEFINITIONS[type].needs)))
 }
 
 export const ReadinessGateSchema = object(
@@ -44,7 +50,7 @@ export const ReadinessGateSchema = object(
   },
   {
     anyOf: GATE_TYPES.map((type) => {
-      const required = GATE_REQUIRED_FIELDS[type]
+      const { required } = GATE_DEFINITIONS[type]
       return { properties: { type: { enum: [type] } }, ...(required.length === 0 ? {} : { required: [...required] }) }
     }),
   },

@@ -2,9 +2,11 @@
  * Backend `embedded`: each member is an API server of our own beside the operator, without containers: in a process of its
  * own, or many in one (`isolation`). Members outlive the operator and are found again.
  */
+
 import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
+import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import {
@@ -48,8 +50,6 @@ export interface EmbeddedBackend extends Backend {
   destroyMember(member: { readonly name: string; readonly uid: string }): ReturnType<Backend['destroy']>
 }
 
-/** Gates that need no nodes. */
-const gates: ReadonlySet<string> = new Set(['AddonsReady', 'CRDExists', 'URLHealthy'])
 /** A start is half a second of one core; more at once than cores makes all of them late. */
 const startsPerCore = 2
 const maxConcurrentSharedCreates = 16
@@ -91,7 +91,7 @@ function capabilities(spec: BackendSpec): BackendCapabilities {
   const shared = settings(spec).isolation === 'shared'
   return {
     supportsVerifiedDestroy: false,
-    gates,
+    gates: gatesFor('api'),
     runsBootstrapJobs: false,
     maxConcurrentCreates: shared ? maxConcurrentSharedCreates : startsPerCore * availableParallelism(),
   }

@@ -30,7 +30,10 @@ export function observePool(
     leases: deps.caches.leases.byIndex(BY_POOL, ref.name).map((lease) => deps.own.leases.latest(lease)),
     specHash: currentHash(deps, pool),
     bootstrapJobs: jobsOf(deps, pool),
-    capabilities: backend?.capabilities(pool.spec.backend) ?? NO_CAPABILITIES,
+    capabilities: backend?.capabilities(pool.spec.backend) ?? {
+      ...NO_CAPABILITIES,
+      availableBackends: [...deps.backends.keys()],
+    },
     expectationsMet: expectations.satisfied(objectKey(pool)),
   }
 }

@@ -26,6 +26,8 @@ export interface PoolCapabilities {
   readonly installsAddons?: boolean
   /** Most members that should be Creating at once, when the pool does not say; 0: the operator does not have this backend. */
   readonly maxConcurrentCreates: number
+  /** When the operator does not have this backend: those it has. */
+  readonly availableBackends?: readonly string[]
 }
 
 export interface PoolObserved {

@@ -3,7 +3,12 @@ import { aPool, CAPABILITIES, observedPool } from '../../../test/support/objects
 import { planPool } from './plan-pool.ts'
 import { unsupportedMessage, unsupportedParts } from './unsupported.ts'
 
-const WITHOUT_BACKEND = { gates: new Set<string>(), runsBootstrapJobs: false, maxConcurrentCreates: 0 }
+const WITHOUT_BACKEND = {
+  gates: new Set<string>(),
+  runsBootstrapJobs: false,
+  maxConcurrentCreates: 0,
+  availableBackends: ['embedded'],
+}
 const withBootstrap = aPool({ bootstraps: [{ name: 'seed', params: {} }] })
 
 describe('what a backend can never give', () => {
@@ -20,7 +25,7 @@ describe('what a backend can never give', () => {
     const observed = observedPool({ pool: aPool({ backend: { type: 'k3s' } }), capabilities: WITHOUT_BACKEND })
     const { actions, notes, status } = planPool(observed, 0)
     const message =
-      'this version of Kobe cannot run clusters of backend k3s yet: nothing is created; choose another spec.backend.type'
+      'the operator cannot run backend k3s; it can run: embedded. Nothing is created: change spec.backend.type'
     expect(unsupportedMessage('k3s', unsupportedParts(observed))).toBe(message)
     expect(actions).toEqual([])
     expect(notes.filter(({ level }) => level === 'Warning')).toEqual([

@@ -1,10 +1,13 @@
 /** What a pool asks for that its backend can never give: the pool is Stalled, never silently Ready without it. */
+import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { PoolObserved } from './observed.ts'
 
 export interface Unsupported {
   /** Where it is asked for. */
   readonly path: string
   readonly what: string
+  /** Set when the backend itself is missing: those that the operator has. */
+  readonly alternatives?: readonly string[]
 }
 
 type Asked = Pick<PoolObserved, 'pool' | 'capabilities' | 'bootstrapJobs'>
@@ -14,7 +17,8 @@ const BACKEND_TYPE_PATH = 'spec.backend.type'
 export function unsupportedParts({ pool, capabilities, bootstrapJobs }: Asked): Unsupported[] {
   const { spec } = pool
   // Nothing may ever be created: this operator does not have the backend.
-  if (capabilities.maxConcurrentCreates <= 0) return [{ path: BACKEND_TYPE_PATH, what: 'clusters' }]
+  if (capabilities.maxConcurrentCreates <= 0)
+    return [{ path: BACKEND_TYPE_PATH, what: 'clusters', alternatives: capabilities.availableBackends ?? [] }]
   const gates = spec.readinessGates
     .map((gate, position) => ({
       path: `spec.readinessGates[${position}]`,
@@ -33,8 +37,9 @@ export function unsupportedParts({ pool, capabilities, bootstrapJobs }: Asked): 
 }
 
 export function unsupportedMessage(backend: string, parts: readonly Unsupported[]): string {
-  if (parts.some(({ path }) => path === BACKEND_TYPE_PATH)) {
-    return `this version of Kobe cannot run clusters of backend ${backend} yet: nothing is created; choose another ${BACKEND_TYPE_PATH}`
+  const alternatives = parts[0]?.alternatives
+  if (alternatives !== undefined) {
+    return `${unavailableMessage('backend', backend, alternatives)}. Nothing is created: change ${BACKEND_TYPE_PATH}`
   }
   const missing = parts.map(({ path, what }) => `${what} (${path})`).join(', ')
   return `backend ${backend} cannot provide ${missing}: remove it or choose another backend`

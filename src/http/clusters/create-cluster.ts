@@ -2,6 +2,7 @@
 
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
+import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -25,6 +26,9 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
     throw invalid('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
   const secretName = `${body.name}-kubeconfig-${deps.random.hex(3)}`
   const cluster = parseCluster(services, body, secretName)
+  const { type } = cluster.spec.provider
+  if (!deps.providerTypes.includes(type))
+    throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await checkConnection(services, body)
   const secret = body.kubeconfig === undefined ? undefined : await keep(services, secretName, body.kubeconfig)
   try {

@@ -154,7 +154,7 @@ describe('a backend that this operator can render but not run', () => {
     await world.quiet()
     const said = world.logs.filter(({ level, fields }) => level === 'warn' && fields['reason'] === 'Unsupported')
     expect(said.map(({ message }) => message)).toEqual([
-      'this version of Kobe cannot run clusters of backend k3s yet: nothing is created; choose another spec.backend.type',
+      'the operator cannot run backend k3s; it can run: another. Nothing is created: change spec.backend.type',
     ])
   })
 })

@@ -214,7 +214,8 @@ describe('an operator with the rights of deploy/rbac', () => {
     const rights = documents()
       .filter(({ kind }) => kind === 'Role' || kind === 'ClusterRole')
       .flatMap(rightsOf)
-    const asked = [...recorder.asked.values()]
+    // Kubernetes lets everybody read /version (system:public-info-viewer).
+    const asked = [...recorder.asked.values()].filter(({ what }) => what !== '/version')
     const covers = (right: AskedFor, one: AskedFor) =>
       right.verb === one.verb && right.what === one.what && (right.namespace ?? one.namespace) === one.namespace
     expect(asked.filter((one) => !rights.some((right) => covers(right, one)))).toEqual([])

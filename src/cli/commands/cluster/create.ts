@@ -7,13 +7,13 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
+import { PROVIDERS } from '../../generated/providers.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
-const PROVIDERS = ['simulated', 'cloudstack', 'awsAutoScaling', 'clusterApi'] as const
 type GroupType = (typeof TYPES)[number]
 
 export const createClusterCommand = defineCommand({

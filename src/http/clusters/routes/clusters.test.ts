@@ -92,6 +92,13 @@ describe('GET /v1/clusters', () => {
 })
 
 describe('POST /v1/clusters', () => {
+  it('refuses a provider that the operator cannot run, and stores nothing', async () => {
+    const { body } = await post({ ...BODY, provider: { type: 'cloudstack' } })
+    const detail = 'the operator cannot run provider cloudstack; it can run: simulated'
+    expect(body).toMatchObject({ reason: 'invalid_request', field: 'provider.type', detail })
+    expect(await secrets()).toEqual([])
+  })
+
   it('makes the cluster, and keeps the kubeconfig in a Secret that goes with it and is shown nowhere', async () => {
     const answer = await post(BODY)
     expect(answer).toMatchObject({ status: 201, body: { name: 'prod-1', state: 'Created' } })

@@ -2,7 +2,7 @@
  * Gates in listed order; the first that does not pass ends the check. A gate that has passed is a milestone: it is not asked
  * again while later ones, or bootstraps, are still on their way.
  */
-import { GATE_REQUIRED_FIELDS, type GateType, type ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
+import { GATE_DEFINITIONS, type GateType, type ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
 import type { SetupContext } from '../setup-context.ts'
 import { DONE, runStep, type StepResult } from '../step-result.ts'
 import { addonsReady } from './addons-ready.ts'
@@ -54,7 +54,7 @@ async function checkOnce(context: SetupContext, index: number, gate: ReadinessGa
 export function impossibleGate(gates: readonly ReadinessGate[], supported: ReadonlySet<string>): string | undefined {
   for (const gate of gates) {
     if (!supported.has(gate.type)) return `gate ${gate.type} can never pass on this backend`
-    const missing = GATE_REQUIRED_FIELDS[gate.type].find((field) => gate[field] === undefined)
+    const missing = GATE_DEFINITIONS[gate.type].required.find((field) => gate[field] === undefined)
     if (missing !== undefined) return `gate ${gate.type} needs the field ${missing}`
   }
   return undefined

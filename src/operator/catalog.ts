@@ -1,0 +1,86 @@
+/**
+ * Every backend and machine provider, and whether this version implements it. The operator's wiring, the default backend,
+ * admission rules, refusals, CLI choices and docs/reference/backends.md derive from here; run `npm run generate` after a change.
+ */
+import type { BackendType } from '../api/v1alpha1/backend.ts'
+import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
+import type { Backend, BackendRenderer } from '../backends/backend.ts'
+import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
+import { k3sRenderer } from '../backends/k3s/k3s-renderer.ts'
+import { vkobeRenderer } from '../backends/vkobe/vkobe-renderer.ts'
+import type { KubeClient } from '../kube/client.ts'
+import type { Clock } from '../kube/clock.ts'
+import type { Log } from '../kube/log.ts'
+import type { Provider } from '../providers/provider.ts'
+import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
+
+export interface ProviderContext {
+  /** Client of the host cluster. */
+  readonly client: KubeClient
+  readonly clock: Clock
+  readonly log: Log
+}
+
+export interface BackendContext extends ProviderContext {
+  readonly namespace: string
+  readonly stateDir: string
+  readonly compileCacheDir: string
+}
+
+interface BackendEntry {
+  readonly summary: string
+  /** Its members run as pods, which the embedded API server cannot host. */
+  readonly needsRealHost: boolean
+  /** Hashes stored pools where the backend cannot run (docs/adr/0004-render-before-run.md). */
+  readonly renderer?: BackendRenderer
+  /** Absent: not implemented. */
+  readonly create?: (context: BackendContext) => Backend | Promise<Backend>
+}
+
+interface ProviderEntry {
+  readonly summary: string
+  /** Absent: not implemented. */
+  readonly create?: (context: ProviderContext) => Provider
+}
+
+/** In order of preference: a pool without a backend gets the first one that its host can run. */
+export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
+  k3s: {
+    summary: 'k3s servers and agents in privileged pods of the host cluster.',
+    needsRealHost: true,
+    renderer: k3sRenderer,
+  },
+  embedded: {
+    summary: 'An API server beside the operator. It runs no containers.',
+    needsRealHost: false,
+    create: createEmbeddedBackend,
+  },
+  vkobe: {
+    summary: 'A virtual control plane whose pods run on the host cluster.',
+    needsRealHost: true,
+    renderer: vkobeRenderer,
+  },
+  k0s: { summary: 'k0s in pods of the host cluster.', needsRealHost: true },
+  capi: { summary: 'A cluster provisioned by Cluster API.', needsRealHost: true },
+  vcluster: { summary: 'A virtual cluster installed by its Helm chart.', needsRealHost: true },
+}
+
+export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
+  simulated: {
+    summary: 'Machines that exist only in a ConfigMap, under simulated nodes.',
+    create: createSimulatedProvider,
+  },
+  cloudstack: { summary: 'Virtual machines of Apache CloudStack.' },
+  awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.' },
+  clusterApi: { summary: 'Machines of Cluster API.' },
+}
+
+export const RENDERERS: readonly BackendRenderer[] = Object.values(BACKENDS).flatMap(({ renderer }) => renderer ?? [])
+
+export async function createBackends(host: { readonly real: boolean }, context: BackendContext): Promise<Backend[]> {
+  const usable = Object.values(BACKENDS).filter(({ needsRealHost }) => host.real || !needsRealHost)
+  return await Promise.all(usable.flatMap(({ create }) => create?.(context) ?? []))
+}
+
+export const createProviders = (context: ProviderContext): Provider[] =>
+  Object.values(PROVIDERS).flatMap(({ create }) => create?.(context) ?? [])

@@ -1,0 +1,50 @@
+/** The CRDs as the operator installs them: the published ones, narrowed to the backends and providers it can run. */
+import type { CustomResourceDefinition } from '../api/core-resources.ts'
+import { type AdapterKind, unavailableMessage } from '../api/v1alpha1/availability.ts'
+import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
+import { isRecord } from '../base/is-record.ts'
+import type { HostFeatures } from './host-features.ts'
+
+type Schema = Record<string, unknown>
+
+/** @param available types by kind; the first backend is the default */
+export function tailoredCrds(
+  available: Readonly<Record<AdapterKind, readonly string[]>>,
+  host: Pick<HostFeatures, 'optionalOldSelf'>,
+): CustomResourceDefinition[] {
+  const definitions = customResourceDefinitions()
+  const backend = property(specOf(definitions, 'ClusterPool'), 'backend')
+  const [preferred] = available.backend
+  if (preferred !== undefined) {
+    backend['default'] = { type: preferred }
+    property(backend, 'type')['default'] = preferred
+  }
+  if (host.optionalOldSelf) {
+    admitOnly(backend, 'backend', available.backend)
+    admitOnly(property(specOf(definitions, 'ManagedCluster'), 'provider'), 'provider', available.provider)
+  }
+  return definitions
+}
+
+/** An object that is already stored with another type stays writable; otherwise it could not even lose its finalizer. */
+function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): void {
+  property(block, 'type')['x-kubernetes-validations'] = [
+    {
+      rule: `self in ${JSON.stringify(types)} || (oldSelf.hasValue() && oldSelf.value() == self)`,
+      optionalOldSelf: true,
+      message: unavailableMessage(kind, undefined, types),
+    },
+  ]
+}
+
+function specOf(definitions: readonly CustomResourceDefinition[], kind: string): Schema {
+  const definition = definitions.find(({ spec }) => spec.names.kind === kind)
+  return property(definition?.spec.versions[0]?.schema?.openAPIV3Schema, 'spec')
+}
+
+function property(schema: Schema | undefined, name: string): Schema {
+  const properties = schema?.['properties']
+  const child = isRecord(properties) ? properties[name] : undefined
+  if (!isRecord(child)) throw new Error(`the schema has no property ${name}`)
+  return child
+}

@@ -1,0 +1,35 @@
+/** The backends of `kobe up` and `kobe operator`, with the housekeeping that members on this machine need. */
+import type { Backend } from '../backends/backend.ts'
+import type { EmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
+import { destroyOrphans } from '../backends/embedded/lifecycle/orphans.ts'
+import { systemClock } from '../kube/clock.ts'
+import { type BackendContext, createBackends } from '../operator/catalog.ts'
+import { readHostFeatures } from '../operator/host-features.ts'
+import { compileCacheDir } from './compile-cache.ts'
+
+export interface OpenBackends {
+  readonly all: readonly Backend[]
+  /** Removes members on this machine whose ClusterInstance is gone. */
+  destroyOrphans(): Promise<void>
+  /** Ends the members on this machine and keeps their data. */
+  stopLocalMembers(): Promise<void>
+  close(): Promise<void>
+}
+
+export async function openBackends(options: Omit<BackendContext, 'clock' | 'compileCacheDir'>): Promise<OpenBackends> {
+  const context = { ...options, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
+  const all = await createBackends(await readHostFeatures(options.client), context)
+  const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')
+  return {
+    all,
+    async destroyOrphans() {
+      if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
+    },
+    async stopLocalMembers() {
+      await embedded?.stopAll()
+    },
+    async close() {
+      await Promise.all(all.map((backend) => backend.close()))
+    },
+  }
+}
