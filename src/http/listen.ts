@@ -90,16 +90,20 @@ export async function startHttp(
 
 function withConnect(app: FastifyInstance): RequestListener {
   return (incoming, outgoing) => {
-    if (!app.connectProxy.owns(incoming.url)) return app.routing(incoming, outgoing)
+    const route = app.connectProxy.route(incoming)
+    if (route === undefined) return app.routing(incoming, outgoing)
     // Everything that can go wrong is answered inside; what is left is a defect, and a socket must not stay open for it.
-    app.connectProxy.handle(incoming, outgoing).catch((error: unknown) => outgoing.destroy(asError(error)))
+    app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(asError(error)))
   }
 }
 
 function acceptUpgrades(app: FastifyInstance, server: Server): void {
   server.on('upgrade', (incoming, socket, head) => {
-    if (app.connectProxy.owns(incoming.url)) {
-      app.connectProxy.handleUpgrade(incoming, socket, head).catch((error: unknown) => socket.destroy(asError(error)))
+    const route = app.connectProxy.route(incoming)
+    if (route !== undefined) {
+      app.connectProxy
+        .handleUpgrade(route, incoming, socket, head)
+        .catch((error: unknown) => socket.destroy(asError(error)))
     } else {
       socket.end('HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n')
     }

@@ -67,9 +67,21 @@ describe.skipIf(!hasKubectl)('kubectl through /connect', () => {
     expect((await guest('get', 'configmap', 'big', '-o', 'jsonpath={.data.text}')).length).toBe(text.length)
   })
 
+  test('a ServiceAccount token has the rights of its account in its own cluster, until the account is deleted', async () => {
+    const other = await kobe.json<Lease>('lease', 'ci-small')
+    await guest('create', 'serviceaccount', 'reader')
+    const token = `--token=${(await guest('create', 'token', 'reader')).trim()}`
+    expect(await guest(token, 'auth', 'whoami')).toContain('system:serviceaccount:default:reader')
+    expect(await guest(token, 'get', '--raw', '/apis')).toContain('APIGroupList')
+    await expect(guest(token, 'get', 'secrets')).rejects.toThrow('Forbidden')
+    await expect(kubectl(other.kubeconfigPath, [token, 'get', 'pods'], { env: kobe.env })).rejects.toThrow('logged in')
+    await guest('delete', 'serviceaccount', 'reader')
+    await expect(guest(token, 'get', '--raw', '/apis')).rejects.toThrow('logged in')
+    await kobe.cliOk('release', other.id)
+  })
+
   test('serves a `kubectl proxy`', async () => {
-    // The server of a lease has a path; kubectl leaves it out unless it is told not to.
-    const proxy = running(lease, 'proxy', '--port=0', '--append-server-path')
+    const proxy = running(lease, 'proxy', '--port=0')
     const address = await eventually(
       'kubectl proxy listens',
       20_000,

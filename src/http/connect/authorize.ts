@@ -1,72 +1,109 @@
 /**
- * Who may pass: `Authorization: Bearer <token of the lease>`, while the lease is Bound and unexpired and both sides of its
- * binding agree. A wrong token and an unknown lease get the same answer; what state a lease is in is told to its holder only.
+ * Who may pass: the token of the lease, as the cluster's administrator, or a ServiceAccount token that the cluster accepts, as that
+ * account. Both only while the lease is Bound and unexpired and both sides of its binding agree. A wrong token and an unknown lease
+ * get the same answer; only the holder of a lease is told what state it is in.
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { isActive, phaseOf, usableUntil } from '../../core/lease/lease-state.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { bearerOf } from '../auth/bearer.ts'
 import type { ConnectTokens } from '../leases/connect-token.ts'
 import type { LeaseAccess } from '../leases/lease-access.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
+import { type Guest, withCallerToken } from './guest.ts'
+import type { ConnectRoute } from './route.ts'
+import { keyIdOf, type ServiceAccounts } from './service-accounts.ts'
 import { ConnectError } from './status-body.ts'
 
 export interface Passage {
   readonly leaseName: string
-  readonly instanceName: string
-  /** For the audit line. */
+  /** The cluster, with the credential that this caller gets. */
+  readonly guest: Guest
+  /** For the audit line: who holds the lease, and as which ServiceAccount the request goes on. */
   readonly identity: string
+  readonly serviceAccount?: string
 }
 
-export type Authorize = (leaseName: string, authorization: string | undefined) => Promise<Passage>
+export type Authorize = (route: ConnectRoute) => Promise<Passage>
 
 export interface AuthorizeDeps {
   readonly store: LeaseStore
   readonly tokens: ConnectTokens
   readonly access: LeaseAccess
+  readonly accounts: ServiceAccounts
   readonly clock: Clock
+  connect(leaseName: string, instanceName: string): Promise<Guest>
+  /** Set while the caches are still filling. */
+  notReady(): string | undefined
 }
 
 const WRONG_TOKEN =
   'the token is not valid for this lease: the lease has ended, or the kubeconfig is not the one made for it. `kobe list` shows your leases, `kobe lease <pool>` gets a new cluster'
 
+const wrongToken = (outcome: 'lease_not_found' | 'invalid_token'): ConnectError =>
+  new ConnectError({ status: 401, message: WRONG_TOKEN, outcome })
+
+const tryAgain = (why: string, reason: 'binding_resolution' | 'lease_lookup'): ConnectError =>
+  new ConnectError({
+    status: 503,
+    message: `${why}; try again in a moment`,
+    outcome: 'backend_error',
+    reason,
+    retryAfterSeconds: 1,
+  })
+
 /** Throws `ConnectError`, or `KubeError` when the API server is needed and does not answer. */
 export function createAuthorize(deps: AuthorizeDeps): Authorize {
-  return async (leaseName, authorization) => {
-    const lease = await leaseOfToken(deps, leaseName, authorization)
-    refuseUnusable(lease, deps.clock.now())
-    const bound = await deps.access.resolve(lease)
-    if (!bound.ok) {
-      const message = `the binding of ${leaseName} cannot be verified (${bound.code}); try again in a moment`
-      throw new ConnectError({
-        status: 503,
-        message,
-        outcome: 'backend_error',
-        reason: 'binding_resolution',
-        retryAfterSeconds: 1,
-      })
+  return async ({ leaseName, token }) => {
+    if (token === undefined) {
+      const message = 'no bearer token in the request: use the kubeconfig that `kobe lease` wrote'
+      throw new ConnectError({ status: 401, message, outcome: 'missing_token' })
     }
-    return { leaseName, instanceName: bound.instance.metadata.name, identity: lease.spec.requester.identity }
+    const lease = leaseName === undefined ? await findIssuer(deps, token) : await deps.store.find(leaseName)
+    if (lease === undefined) throw wrongToken('lease_not_found')
+    // An ended lease may have lost its Secret already; then its token is as wrong as any.
+    if (!equals(token, await deps.tokens.find(lease))) return await asServiceAccount(deps, lease, token)
+    refuseUnusable(lease, deps.clock.now())
+    return await asAdministrator(deps, lease)
   }
 }
 
-async function leaseOfToken(
-  { store, tokens }: AuthorizeDeps,
-  leaseName: string,
-  authorization: string | undefined,
-): Promise<ClusterLease> {
-  const presented = bearerOf(authorization)
-  if (presented === undefined) {
-    const message = 'no bearer token in the request: use the kubeconfig that `kobe lease` wrote'
-    throw new ConnectError({ status: 401, message, outcome: 'missing_token' })
+async function asAdministrator({ access, connect }: AuthorizeDeps, lease: ClusterLease): Promise<Passage> {
+  const leaseName = lease.metadata.name
+  const bound = await access.resolve(lease)
+  if (!bound.ok) throw tryAgain(`the binding of ${leaseName} cannot be verified (${bound.code})`, 'binding_resolution')
+  return {
+    leaseName,
+    guest: await connect(leaseName, bound.instance.metadata.name),
+    identity: lease.spec.requester.identity,
   }
-  const lease = await store.find(leaseName)
-  // An ended lease may have lost its Secret already; then its token is as wrong as any.
-  const expected = lease === undefined ? undefined : await tokens.find(lease)
-  if (equals(presented, expected) && lease !== undefined) return lease
-  const outcome = lease === undefined ? 'lease_not_found' : 'invalid_token'
-  throw new ConnectError({ status: 401, message: WRONG_TOKEN, outcome })
+}
+
+/** The review comes first: a cluster that allows anonymous requests must not be reachable with a made-up token. */
+async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<Passage> {
+  if (keyIdOf(token) === undefined || usableUntil(lease, deps.clock.now()) === undefined)
+    throw wrongToken('invalid_token')
+  const admin = await asAdministrator(deps, lease)
+  const serviceAccount = await deps.accounts.review(admin.guest, token)
+  if (serviceAccount === undefined) throw wrongToken('invalid_token')
+  return { ...admin, guest: withCallerToken(admin.guest, token), serviceAccount }
+}
+
+/**
+ * The lease whose cluster signed a ServiceAccount token. It is found by the ID of the key, so that the token is not shown to other
+ * tenants' clusters; when two of them claim the key, it is shown to neither.
+ */
+async function findIssuer(deps: AuthorizeDeps, token: string): Promise<ClusterLease | undefined> {
+  if (deps.notReady() !== undefined) throw tryAgain('the operator is starting', 'lease_lookup')
+  const keyId = keyIdOf(token)
+  if (keyId === undefined) return undefined
+  const leases = deps.store.list().filter((lease) => usableUntil(lease, deps.clock.now()) !== undefined)
+  // One cluster that is down must not fail the requests for another.
+  const keys = await Promise.allSettled(
+    leases.map(async (lease) => deps.accounts.keyIds((await asAdministrator(deps, lease)).guest)),
+  )
+  const issuers = leases.filter((_, at) => keys[at]?.status === 'fulfilled' && keys[at].value.includes(keyId))
+  return issuers.length === 1 ? issuers[0] : undefined
 }
 
 function refuseUnusable(lease: ClusterLease, now: number): void {

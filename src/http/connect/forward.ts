@@ -3,7 +3,7 @@ import type { IncomingMessage, ServerResponse } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
-import type { Guest } from './guest.ts'
+import { type Guest, requestOptions } from './guest.ts'
 import { requestHeaders, responseHeaders, valuesOf } from './headers.ts'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 
@@ -57,23 +57,9 @@ async function passOn(answer: IncomingMessage, { outgoing, requestId, signal }: 
 
 function openUpstream({ incoming, guest, target, signal }: ForwardRequest) {
   const headers = requestHeaders(incoming.rawHeaders)
-  headers.push(
-    'Host',
-    guest.hostname.includes(':') ? `[${guest.hostname}]:${guest.port}` : `${guest.hostname}:${guest.port}`,
-  )
-  if (guest.token !== undefined) headers.push('Authorization', `Bearer ${guest.token}`)
   // Without a length the body came in chunks; a DELETE would otherwise be sent without one.
   if (valuesOf(incoming.rawHeaders, 'transfer-encoding').length > 0) headers.push('Transfer-Encoding', 'chunked')
-  return httpsRequest({
-    host: guest.hostname,
-    port: guest.port,
-    method: incoming.method,
-    path: guest.basePath + target,
-    headers,
-    agent: guest.agent,
-    setHost: false,
-    signal,
-  })
+  return httpsRequest({ ...requestOptions(guest, target, headers), method: incoming.method, signal })
 }
 
 function answerOf(upstream: ReturnType<typeof httpsRequest>, dialTimeoutMs: number): Promise<IncomingMessage> {

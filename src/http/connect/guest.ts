@@ -1,8 +1,8 @@
 /**
  * The way to a leased cluster: its address, its CA and our client credential, read from the admin kubeconfig of the instance.
- * The credential stays here; a caller only ever holds the token of its lease.
+ * The credential stays here; callers only hold tokens.
  */
-import { Agent } from 'node:https'
+import { Agent, type RequestOptions } from 'node:https'
 import { parse } from 'yaml'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 
@@ -16,6 +16,30 @@ export interface Guest {
   readonly token?: string
   /** Kept-alive connections; destroyed when the lease ends. */
   readonly agent: Agent
+  /** Connections that present no client certificate. */
+  readonly tokenAgent: Agent
+}
+
+/** IMPORTANT: drops our client certificate. The cluster would prefer it to the token and make the caller an administrator. */
+export function withCallerToken(guest: Guest, token: string): Guest {
+  return { ...guest, tls: withoutCertificate(guest.tls), token, agent: guest.tokenAgent }
+}
+
+const withoutCertificate = ({ cert: _cert, key: _key, ...tls }: GuestTls): GuestTls => tls
+
+/** @param headers a raw list, to which the host and the credential are added */
+export function requestOptions(guest: Guest, target: string, headers: readonly string[]): RequestOptions {
+  const { hostname, port, token, agent } = guest
+  const host = hostname.includes(':') ? `[${hostname}]:${port}` : `${hostname}:${port}`
+  const credential = token === undefined ? [] : ['Authorization', `Bearer ${token}`]
+  return {
+    host: hostname,
+    port,
+    path: guest.basePath + target,
+    headers: [...headers, 'Host', host, ...credential],
+    agent,
+    setHost: false,
+  }
 }
 
 export interface GuestTls {
@@ -40,6 +64,7 @@ export function createGuests(kubeconfigOf: GuestKubeconfig): Guests {
   const known = new Map<string, { text: string; guest: Guest }>()
   const drop = (instanceName: string): void => {
     known.get(instanceName)?.guest.agent.destroy()
+    known.get(instanceName)?.guest.tokenAgent.destroy()
     known.delete(instanceName)
   }
   return {
@@ -94,6 +119,7 @@ export function parseGuest(text: string): Guest {
     tls,
     ...(token === undefined ? {} : { token }),
     agent: new Agent({ ...tls, keepAlive: true, maxFreeSockets: 16 }),
+    tokenAgent: new Agent({ ...withoutCertificate(tls), keepAlive: true, maxFreeSockets: 16 }),
   }
 }
 

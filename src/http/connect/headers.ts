@@ -24,12 +24,17 @@ const IDENTITY_PREFIXES = ['x-remote-', 'x-forwarded-']
 /** A WebSocket subprotocol that carries a bearer token, as browsers send it to Kubernetes. */
 const TOKEN_SUBPROTOCOL = 'base64url.bearer.authorization.k8s.io.'
 
+export function subprotocolToken(protocols: string | undefined): string | undefined {
+  const carrier = protocols?.split(',').find((protocol) => protocol.trim().startsWith(TOKEN_SUBPROTOCOL))
+  return carrier && Buffer.from(carrier.trim().slice(TOKEN_SUBPROTOCOL.length), 'base64url').toString()
+}
+
 export type RawHeaders = readonly string[]
 
 /** What a leased cluster gets of a request. */
 export function requestHeaders(raw: RawHeaders): string[] {
   const dropped = named(raw)
-  return filter(raw, (name) => !dropped.has(name) && !isIdentity(name))
+  return filter(raw, (name) => !dropped.has(name) && !isIdentity(name)).map(withoutToken)
 }
 
 /** The same for a request that asks to upgrade: `Connection` and `Upgrade` are what it is about. */

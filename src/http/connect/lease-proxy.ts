@@ -4,14 +4,24 @@ import { createLeaseUse } from '../leases/lease-use.ts'
 import { createAuthorize } from './authorize.ts'
 import { createGuests } from './guest.ts'
 import { type ConnectProxy, createConnectProxy } from './proxy.ts'
+import { createServiceAccounts } from './service-accounts.ts'
 import { createConnectSessions } from './sessions.ts'
 
 export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
-  const { deps, store, writes, tokens, access, limits, metrics } = leases
+  const { deps, store, writes, tokens, limits, metrics } = leases
   const { clock, log, random } = deps
   const guests = createGuests(deps.guestKubeconfig)
-  const authorize = createAuthorize({ store, tokens, access, clock })
   const instances = new Map<string, string>()
+  const authorize = createAuthorize({
+    ...leases,
+    clock,
+    accounts: createServiceAccounts(clock, limits.dialTimeoutMs),
+    notReady: () => deps.notReady?.(),
+    connect(leaseName, instanceName) {
+      instances.set(leaseName, instanceName)
+      return guests.get(instanceName)
+    },
+  })
   const sessions = createConnectSessions(clock, {
     usableUntil(name) {
       const lease = store.peek(name)
@@ -33,11 +43,8 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     use: createLeaseUse({ clock, log, store, writes }),
     metrics,
     limits,
-    async authorize(leaseName, authorization) {
-      const passage = await authorize(leaseName, authorization)
-      instances.set(leaseName, passage.instanceName)
-      return passage
-    },
+    authorize,
+    leaseOfToken: tokens.leaseOf,
   })
   return {
     ...proxy,

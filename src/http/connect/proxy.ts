@@ -1,7 +1,8 @@
 /**
- * `/connect/<lease>/...`: the API server of a leased cluster, reached with the token of the lease. Requests and tunnels are
+ * `/connect/<lease>/...`: the API server of a leased cluster, for callers that `authorize.ts` lets pass. Requests and tunnels are
  * cut at once when the lease ends. One audit line for each, without query (it may hold a command) and without secrets.
  */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
@@ -12,21 +13,23 @@ import type { Authorize, Passage } from './authorize.ts'
 import { forward } from './forward.ts'
 import type { Guests } from './guest.ts'
 import { refusalOf } from './refusal.ts'
+import { type ConnectRoute, routeOf } from './route.ts'
 import type { ConnectSessions } from './sessions.ts'
 import { ConnectError, type Refusal, rawRefusal, refusalHeaders, statusBody } from './status-body.ts'
 import { tunnel } from './upgrade.ts'
 
 export interface ConnectProxy {
-  /** Whether the URL is one of this proxy. */
-  owns(url: string | undefined): boolean
-  handle(incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
-  handleUpgrade(incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
+  /** Undefined: the request is not for a leased cluster. */
+  route(incoming: IncomingMessage): ConnectRoute | undefined
+  handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
+  handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
   /** Cuts everything that is open. */
   close(): void
 }
 
 export interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
   readonly authorize: Authorize
+  readonly leaseOfToken: (token: string) => string | undefined
   readonly guests: Guests
   readonly sessions: ConnectSessions
   readonly use: LeaseUse
@@ -39,6 +42,7 @@ type Kind = 'buffered' | 'upgrade'
 /** One request on its way. */
 interface Visit {
   readonly kind: Kind
+  readonly route: ConnectRoute
   readonly incoming: IncomingMessage
   readonly requestId: string
   readonly abort: AbortController
@@ -52,27 +56,28 @@ interface Visit {
 const LONGEST_NAME = 253
 const LONGEST_PATH = 2000
 
+/** Only these count against the limit of tunnels. Java clients open a WebSocket for every watch, and plain watches have no limit. */
+const STREAM_INTO_CLUSTER = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(?:exec|attach|portforward|proxy)(?:[/?]|$)/
+
 const LEASE_ENDED: Refusal = { status: 410, message: 'the lease has ended', outcome: 'expired' }
 
 export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
-  let tunnels = 0
+  const tunnels = new Set<Visit>()
   return {
-    owns: (url) => targetOf(url) !== undefined,
-    async handle(incoming, outgoing) {
-      const visit = visitOf(deps, 'buffered', incoming)
+    route: (incoming) => routeOf(incoming, deps.leaseOfToken),
+    async handle(route, incoming, outgoing) {
+      const visit = visitOf(deps, 'buffered', route, incoming)
       outgoing.once('close', () => {
         if (!outgoing.writableFinished) visit.abort.abort()
       })
       await run(deps, visit, requestHandler(deps, visit, outgoing))
     },
-    async handleUpgrade(incoming, client, head) {
-      const visit = visitOf(deps, 'upgrade', incoming)
+    async handleUpgrade(route, incoming, client, head) {
+      const visit = visitOf(deps, 'upgrade', route, incoming)
       client.on('error', () => client.destroy())
       client.once('close', () => visit.abort.abort())
-      tunnels += 1
-      const handler = tunnelHandler(deps, visit, { client, head, full: tunnels > deps.limits.tunnels })
-      await run(deps, visit, handler)
-      tunnels -= 1
+      await run(deps, visit, tunnelHandler(deps, visit, { client, head, tunnels }))
+      tunnels.delete(visit)
     },
     close() {
       deps.sessions.closeAll()
@@ -85,8 +90,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
 function requestHandler(deps: ConnectProxyDeps, visit: Visit, outgoing: ServerResponse): Handler {
   const { incoming, requestId, abort } = visit
   return {
-    async pass(passage, target) {
-      const guest = await deps.guests.get(passage.instanceName)
+    async pass({ guest }, target) {
       await forward({
         incoming,
         outgoing,
@@ -107,16 +111,18 @@ function requestHandler(deps: ConnectProxyDeps, visit: Visit, outgoing: ServerRe
 interface TunnelEnd {
   readonly client: Duplex
   readonly head: Buffer
-  /** As many tunnels as allowed are open without this one. */
-  readonly full: boolean
+  /** Those that count against the limit. */
+  readonly tunnels: Set<Visit>
 }
 
-function tunnelHandler(deps: ConnectProxyDeps, visit: Visit, { client, head, full }: TunnelEnd): Handler {
+function tunnelHandler(deps: ConnectProxyDeps, visit: Visit, { client, head, tunnels }: TunnelEnd): Handler {
   const { incoming, requestId, abort } = visit
   return {
-    async pass(passage, target) {
-      if (full) throw tooManyTunnels()
-      const guest = await deps.guests.get(passage.instanceName)
+    async pass({ guest }, target) {
+      if (STREAM_INTO_CLUSTER.test(target)) {
+        if (tunnels.size >= deps.limits.tunnels) throw tooManyTunnels()
+        tunnels.add(visit)
+      }
       return await tunnel({
         incoming,
         client,
@@ -152,17 +158,14 @@ async function run(deps: ConnectProxyDeps, visit: Visit, handler: Handler): Prom
   open.inc()
   const ends: (() => void)[] = []
   try {
-    const target = targetOf(visit.incoming.url)
-    if (target === undefined)
-      throw new ConnectError({ status: 404, message: 'no such path', outcome: 'lease_not_found' })
-    const passage = await deps.authorize(target.leaseName, visit.incoming.headers.authorization)
+    const passage = await deps.authorize(visit.route)
     visit.passage = passage
     const cut = (): void => {
       visit.ended = true
       visit.abort.abort()
     }
     ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName))
-    const status = await handler.pass(passage, target.rest)
+    const status = await handler.pass(passage, visit.route.target)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
     audit(deps, visit, visit.ended ? { status, cut: true } : { status })
   } catch (error) {
@@ -184,7 +187,7 @@ function fail(deps: ConnectProxyDeps, visit: Visit, handler: Handler, error: unk
   if (outcome === 'backend_error') {
     deps.metrics.connectErrors.inc({ reason: refusal.reason ?? 'other' })
     deps.log.warn(
-      { requestId: visit.requestId, lease: visit.passage?.leaseName, reason: refusal.reason, err: causeOf(error) },
+      { requestId: visit.requestId, lease: leaseOf(visit), reason: refusal.reason, err: causeOf(error) },
       'connect failed',
     )
   }
@@ -205,16 +208,16 @@ function causeOf(error: unknown): string {
 }
 
 function audit({ log, clock }: ConnectProxyDeps, visit: Visit, result: object): void {
-  const { kind, incoming, requestId, passage } = visit
-  const target = targetOf(incoming.url)
+  const { kind, incoming, requestId, passage, route } = visit
   log.info(
     {
       requestId,
       kind,
-      lease: target?.leaseName.slice(0, LONGEST_NAME),
+      lease: leaseOf(visit),
       identity: passage?.identity,
+      serviceAccount: passage?.serviceAccount,
       method: incoming.method,
-      path: target?.rest.split('?', 1)[0]?.slice(0, LONGEST_PATH),
+      path: route.target.split('?', 1)[0]?.slice(0, LONGEST_PATH),
       ...result,
       durationMs: Math.round(clock.monotonic() - visit.startedAt),
     },
@@ -222,9 +225,19 @@ function audit({ log, clock }: ConnectProxyDeps, visit: Visit, result: object): 
   )
 }
 
-function visitOf(deps: ConnectProxyDeps, kind: Kind, incoming: IncomingMessage): Visit {
+const leaseOf = ({ passage, route }: Visit): string | undefined => (passage ?? route).leaseName?.slice(0, LONGEST_NAME)
+
+function visitOf(deps: ConnectProxyDeps, kind: Kind, route: ConnectRoute, incoming: IncomingMessage): Visit {
   const requestId = requestIdOf(incoming.headers['x-request-id'], deps.random)
-  return { kind, incoming, requestId, abort: new AbortController(), startedAt: deps.clock.monotonic(), ended: false }
+  return {
+    kind,
+    route,
+    incoming,
+    requestId,
+    abort: new AbortController(),
+    startedAt: deps.clock.monotonic(),
+    ended: false,
+  }
 }
 
 function answerRefusal(outgoing: ServerResponse, refusal: Refusal, requestId: string): boolean {
@@ -244,12 +257,4 @@ function tooManyTunnels(): ConnectError {
     reason: 'upgrade_capacity',
     retryAfterSeconds: 5,
   })
-}
-
-/** The path and query after the lease go on exactly as they were sent: decoding them would change what they mean. */
-function targetOf(url: string | undefined): { leaseName: string; rest: string } | undefined {
-  const match = /^\/+connect\/([^/?#]+)([^#]*)$/.exec(url ?? '')
-  if (match === null) return undefined
-  const rest = match[2] ?? ''
-  return { leaseName: match[1] ?? '', rest: rest.startsWith('/') ? rest : `/${rest}` }
 }

@@ -1,10 +1,12 @@
-/** exec, attach and port-forward: after the handshake the proxy is two pipes and looks at no byte. WebSocket and SPDY alike. */
+/** exec, attach, port-forward, watches: after the handshake the proxy is two pipes and looks at no byte. WebSocket and SPDY alike. */
+
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
+import { pipeline } from 'node:stream/promises'
 import { dialTimeout, unreachable } from './forward.ts'
-import type { Guest } from './guest.ts'
+import { type Guest, requestOptions } from './guest.ts'
 import { responseHeaders, upgradeHeaders, valuesOf } from './headers.ts'
 import { ConnectError } from './status-body.ts'
 
@@ -26,7 +28,7 @@ export interface UpgradeRequest {
 export async function tunnel(request: UpgradeRequest): Promise<number> {
   const handshake = await shakeHands(request)
   request.onAnswered()
-  if (handshake.kind === 'refused') return await passRefusal(request, handshake.answer)
+  if (handshake.kind === 'refused') return await passPlainAnswer(request, handshake.answer)
   const { answer, socket, head } = handshake
   request.client.write(headOf(answer, [...tunnelHeaders(answer), 'x-request-id', request.requestId]))
   if (head.length > 0) request.client.write(head)
@@ -40,21 +42,11 @@ type Handshake =
   | { kind: 'refused'; answer: IncomingMessage }
 
 function shakeHands({ incoming, guest, target, timeoutMs, signal }: UpgradeRequest): Promise<Handshake> {
-  const headers = upgradeHeaders(incoming.rawHeaders)
-  headers.push(
-    'Host',
-    guest.hostname.includes(':') ? `[${guest.hostname}]:${guest.port}` : `${guest.hostname}:${guest.port}`,
-  )
-  if (guest.token !== undefined) headers.push('Authorization', `Bearer ${guest.token}`)
   const upstream = httpsRequest({
     ...guest.tls,
-    host: guest.hostname,
-    port: guest.port,
+    ...requestOptions(guest, target, upgradeHeaders(incoming.rawHeaders)),
     method: incoming.method,
-    path: guest.basePath + target,
-    headers,
     agent: false,
-    setHost: false,
     signal,
   })
   return new Promise((resolve, reject) => {
@@ -67,7 +59,7 @@ function shakeHands({ incoming, guest, target, timeoutMs, signal }: UpgradeReque
       clearTimeout(timer)
       resolve({ kind: 'refused', answer })
     })
-    upstream.once('error', (error: Error) => {
+    upstream.on('error', (error: Error) => {
       clearTimeout(timer)
       reject(error instanceof ConnectError ? error : unreachable(error, 'upgrade_dial'))
     })
@@ -75,34 +67,20 @@ function shakeHands({ incoming, guest, target, timeoutMs, signal }: UpgradeReque
   })
 }
 
-/** The cluster did not switch protocols (no such pod, forbidden): its own answer says why. */
-async function passRefusal({ client, requestId }: UpgradeRequest, answer: IncomingMessage): Promise<number> {
-  const chunks: Buffer[] = []
-  let length = 0
-  for await (const chunk of answer) {
-    length += chunk.length
-    if (length <= LONGEST_REFUSAL) chunks.push(chunk)
-  }
-  const body = Buffer.concat(chunks)
-  const kept = responseHeaders(answer.rawHeaders)
-  const headers = kept.filter((_, index) => kept[index - (index % 2)]?.toLowerCase() !== 'content-length')
+/** The cluster did not switch protocols. Its answer is streamed: it may be a refusal, or a watch that never ends. */
+async function passPlainAnswer({ client, requestId }: UpgradeRequest, answer: IncomingMessage): Promise<number> {
   client.write(
-    headOf(answer, [
-      ...headers,
-      'content-length',
-      String(body.length),
-      'connection',
-      'close',
-      'x-request-id',
-      requestId,
-    ]),
+    headOf(answer, [...responseHeaders(answer.rawHeaders), 'connection', 'close', 'x-request-id', requestId]),
   )
-  client.end(body)
+  // Only a socket that is read notices that its client has gone.
+  client.once('end', () => client.destroy()).resume()
+  try {
+    await pipeline(answer, client)
+  } finally {
+    client.destroy()
+  }
   return answer.statusCode ?? 502
 }
-
-/** A refusal is a Status object of a few hundred bytes; more than this is cut. */
-const LONGEST_REFUSAL = 1 << 20
 
 function tunnelHeaders(answer: IncomingMessage): string[] {
   return [

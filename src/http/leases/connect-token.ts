@@ -2,6 +2,7 @@
  * The token of a bound lease: Secret `<lease>-connect-token`, made when it is first asked for, owned by the lease (so it goes
  * with it). Of two replicas that make it at once the API server keeps one; the other takes that one.
  */
+import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import type { Draft } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -15,6 +16,8 @@ export interface ConnectTokens {
   find(lease: ClusterLease): Promise<string | undefined>
   /** The token of the lease; makes it when there is none. Throws `KubeError`. */
   ensure(lease: ClusterLease): Promise<string>
+  /** The name of the lease that this token was made for. A hint for routing: `find` decides. */
+  leaseOf(token: string): string | undefined
   close(): void
 }
 
@@ -23,7 +26,11 @@ type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'random'> & { readonly cache
 export function createConnectTokens({ client, cache, namespace, random }: Deps): ConnectTokens {
   /** Secrets this replica made or read itself, by name, until the cache shows them. */
   const own = new Map<string, Secret>()
-  const unsubscribe = cache.on(({ object }) => own.delete(object.metadata.name))
+  const index = createTokenIndex()
+  const unsubscribe = cache.on(({ type, object }) => {
+    own.delete(object.metadata.name)
+    index.update(object, type !== 'DELETED')
+  })
 
   const known = (lease: ClusterLease): Secret | undefined => {
     const name = connectTokenSecretName(lease.metadata.name)
@@ -45,6 +52,7 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
     try {
       const secret = await client.create(SECRETS, newSecret(lease, namespace, random.hex(32)))
       own.set(secret.metadata.name, secret)
+      index.update(secret, true)
       return secret
     } catch (error) {
       if (isKubeError(error, 'AlreadyExists')) return await read(lease)
@@ -61,9 +69,25 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
         )
       return token
     },
+    leaseOf: index.leaseOf,
     close() {
       unsubscribe()
       own.clear()
+    },
+  }
+}
+
+/** Keyed by digest, so that the time of a lookup reveals nothing about a token. */
+function createTokenIndex() {
+  const leases = new Map<string, string>()
+  return {
+    leaseOf: (token: string) => leases.get(hash('sha256', token)),
+    update(secret: Secret, exists: boolean): void {
+      const lease = secret.metadata.ownerReferences?.find(({ kind }) => kind === 'ClusterLease')?.name
+      const token = tokenIn(secret)
+      if (lease === undefined || token === undefined) return
+      if (exists) leases.set(hash('sha256', token), lease)
+      else leases.delete(hash('sha256', token))
     },
   }
 }

@@ -1,4 +1,4 @@
-/** A scripted guest API server that wants a client certificate, and the HTTP app over real TLS in front of it. */
+/** A scripted guest API server that asks for a client certificate, and the HTTP app over real TLS in front of it. */
 import { once } from 'node:events'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer as createHttpsServer, request as httpsRequest, type Server } from 'node:https'
@@ -32,6 +32,8 @@ export interface SendOptions {
   readonly token?: string
   readonly headers?: Record<string, string | string[]>
   readonly body?: Buffer
+  /** Leaves out `/connect/<lease>`, as some clients do. */
+  readonly dropPath?: boolean
   /** Default: the first replica. */
   readonly via?: RunningHttp
 }
@@ -99,7 +101,11 @@ export async function startConnect(
       return other
     },
     send: (lease, path, options = {}) =>
-      send(`${(options.via ?? running).httpsUrl}/connect/${lease.id}${path}`, lease, options),
+      send(
+        `${(options.via ?? running).httpsUrl}${options.dropPath ? '' : `/connect/${lease.id}`}${path}`,
+        lease,
+        options,
+      ),
     async close() {
       for (const replica of replicas) await replica.close()
       await running.close()
@@ -112,7 +118,7 @@ export async function startConnect(
 }
 
 async function startGuest(pki: TestCertificates): Promise<Guest> {
-  const server = createHttpsServer({ ...pki.server, ca: pki.ca, requestCert: true, rejectUnauthorized: true })
+  const server = createHttpsServer({ ...pki.server, ca: pki.ca, requestCert: true, rejectUnauthorized: false })
   const guest: Guest = {
     server,
     url: '',

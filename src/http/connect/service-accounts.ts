@@ -1,0 +1,136 @@
+/** What a leased cluster says about the tokens of its ServiceAccounts. Its answers are a tenant's input: bounded in size and time. */
+import { hash } from 'node:crypto'
+import { once } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { request } from 'node:https'
+import { isRecord } from '../../base/is-record.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { unreachable } from './forward.ts'
+import { type Guest, requestOptions } from './guest.ts'
+import { ConnectError } from './status-body.ts'
+
+export interface ServiceAccounts {
+  /** The user name under which the cluster accepts the token; undefined when it does not. @throws ConnectError */
+  review(guest: Guest, token: string): Promise<string | undefined>
+  /** IDs of the keys that the cluster signs tokens with. @throws ConnectError */
+  keyIds(guest: Guest): Promise<readonly unknown[]>
+}
+
+/** Delays no revocation: the cluster authenticates every forwarded request again. */
+const REVIEW_TTL_MS = 10_000
+const KEYS_TTL_MS = 60_000
+/** Short, because a request that dropped the path waits for the keys of every leased cluster. */
+const KEYS_TIMEOUT_MS = 3_000
+/** Anybody who knows the name of a lease can cause a review. */
+const MAX_PENDING_REVIEWS = 32
+const MAX_ACCEPTED_TOKENS = 1000
+const MAX_TOKEN_LENGTH = 16_384
+const MAX_ANSWER_BYTES = 1 << 16
+
+/** The `kid` of a JWT, unverified; undefined for any other token. */
+export function keyIdOf(token: string): string | undefined {
+  const header = token.length > MAX_TOKEN_LENGTH ? undefined : /^([\w-]+)\.[\w-]+\.[\w-]+$/.exec(token)?.[1]
+  if (header === undefined) return undefined
+  const kid = member(parseJson(Buffer.from(header, 'base64url')), 'kid')
+  return typeof kid === 'string' ? kid : undefined
+}
+
+interface GuestState {
+  /** Both by the digest of the token. */
+  readonly pending: Map<string, Promise<string | undefined>>
+  readonly accepted: Map<string, { readonly user: string; readonly until: number }>
+  keys?: { readonly ids: Promise<readonly unknown[]>; until: number }
+}
+
+export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceAccounts {
+  const states = new WeakMap<Guest, GuestState>()
+  const stateOf = (guest: Guest): GuestState => {
+    const state = states.get(guest) ?? { pending: new Map(), accepted: new Map() }
+    states.set(guest, state)
+    return state
+  }
+  return {
+    async review(guest, token) {
+      const { pending, accepted } = stateOf(guest)
+      const digest = hash('sha256', token)
+      const cached = accepted.get(digest)
+      if (cached !== undefined && cached.until > clock.monotonic()) return cached.user
+      const user = await (pending.get(digest) ?? track(pending, digest, () => reviewToken(guest, token, timeoutMs)))
+      if (accepted.size >= MAX_ACCEPTED_TOKENS) accepted.clear()
+      if (user !== undefined) accepted.set(digest, { user, until: clock.monotonic() + REVIEW_TTL_MS })
+      return user
+    },
+    async keyIds(guest) {
+      const state = stateOf(guest)
+      if (state.keys !== undefined && state.keys.until > clock.monotonic()) return await state.keys.ids
+      // A failure is remembered too, but not for long.
+      const keys = { ids: readKeyIds(guest), until: clock.monotonic() + REVIEW_TTL_MS }
+      state.keys = keys
+      const ids = await keys.ids
+      keys.until = clock.monotonic() + KEYS_TTL_MS
+      return ids
+    },
+  }
+}
+
+function track(pending: GuestState['pending'], digest: string, start: () => Promise<string | undefined>) {
+  if (pending.size >= MAX_PENDING_REVIEWS) throw tooManyReviews()
+  const review = start().finally(() => pending.delete(digest))
+  pending.set(digest, review)
+  return review
+}
+
+async function reviewToken(guest: Guest, token: string, timeoutMs: number): Promise<string | undefined> {
+  const body = { apiVersion: 'authentication.k8s.io/v1', kind: 'TokenReview', spec: { token } }
+  const status = member(await ask(guest, '/apis/authentication.k8s.io/v1/tokenreviews', timeoutMs, body), 'status')
+  const user = member(member(status, 'user'), 'username')
+  const isServiceAccount = typeof user === 'string' && user.startsWith('system:serviceaccount:')
+  return member(status, 'authenticated') === true && isServiceAccount ? user : undefined
+}
+
+async function readKeyIds(guest: Guest): Promise<readonly unknown[]> {
+  const keys = member(await ask(guest, '/openid/v1/jwks', KEYS_TIMEOUT_MS), 'keys')
+  return Array.isArray(keys) ? keys.map((key) => member(key, 'kid')) : []
+}
+
+async function ask(guest: Guest, path: string, timeoutMs: number, body?: object): Promise<unknown> {
+  const upstream = request({
+    ...requestOptions(guest, path, ['Content-Type', 'application/json']),
+    method: body === undefined ? 'GET' : 'POST',
+    signal: AbortSignal.timeout(timeoutMs),
+  })
+  try {
+    const [response]: IncomingMessage[] = await once(upstream.end(JSON.stringify(body)), 'response')
+    upstream.on('error', (error) => response?.destroy(error))
+    const content = await readBounded(response ?? [])
+    if ((response?.statusCode ?? 500) >= 300) throw new Error(`${path} answered ${response?.statusCode}`)
+    return parseJson(content)
+  } catch (error) {
+    throw unreachable(error, 'upstream_response')
+  }
+}
+
+async function readBounded(body: AsyncIterable<Buffer> | Iterable<Buffer>): Promise<Buffer> {
+  let content = Buffer.alloc(0)
+  for await (const chunk of body) {
+    content = Buffer.concat([content, chunk])
+    if (content.length > MAX_ANSWER_BYTES) throw new Error(`the answer is longer than ${MAX_ANSWER_BYTES} bytes`)
+  }
+  return content
+}
+
+function parseJson(content: Buffer): unknown {
+  try {
+    return JSON.parse(content.toString())
+  } catch {
+    // The error would quote the text, which may hold the token.
+    return undefined
+  }
+}
+
+const member = (value: unknown, key: string): unknown => (isRecord(value) ? value[key] : undefined)
+
+function tooManyReviews(): ConnectError {
+  const message = 'too many ServiceAccount tokens are being verified for this lease; try again in a moment'
+  return new ConnectError({ status: 503, message, outcome: 'backend_error', retryAfterSeconds: 1 })
+}
