@@ -1,5 +1,6 @@
 /** The CRDs as the operator installs them: the published ones, narrowed to the backends and providers it can run. */
 import type { CustomResourceDefinition } from '../api/core-resources.ts'
+import type { Draft } from '../api/resource.ts'
 import { type AdapterKind, unavailableMessage } from '../api/v1alpha1/availability.ts'
 import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'
 import { isRecord } from '../base/is-record.ts'
@@ -11,7 +12,7 @@ type Schema = Record<string, unknown>
 export function tailoredCrds(
   available: Readonly<Record<AdapterKind, readonly string[]>>,
   host: Pick<HostFeatures, 'optionalOldSelf'>,
-): CustomResourceDefinition[] {
+): Draft<CustomResourceDefinition>[] {
   const definitions = customResourceDefinitions()
   const backend = property(specOf(definitions, 'ClusterPool'), 'backend')
   const [preferred] = available.backend
@@ -37,7 +38,7 @@ function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): 
   ]
 }
 
-function specOf(definitions: readonly CustomResourceDefinition[], kind: string): Schema {
+function specOf(definitions: readonly Draft<CustomResourceDefinition>[], kind: string): Schema {
   const definition = definitions.find(({ spec }) => spec.names.kind === kind)
   return property(definition?.spec.versions[0]?.schema?.openAPIV3Schema, 'spec')
 }
