@@ -10,8 +10,8 @@ export interface Reply {
 }
 
 export interface Sent {
-  readonly body?: string | Buffer
-  readonly headers?: Readonly<Record<string, string>>
+  readonly body?: string | Buffer | undefined
+  readonly headers?: Readonly<Record<string, string>> | undefined
 }
 
 export type Method = 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
@@ -33,6 +33,21 @@ export class StormClient {
   async send(method: Method, path: string, sent: Sent = {}): Promise<Reply> {
     const { statusCode, body } = await this.#request(method, path, sent)
     return { status: statusCode, text: await body.text() }
+  }
+
+  /** Reads the answer without keeping it. Resolves to its status and size. */
+  async discard(method: Method, path: string, sent: Sent): Promise<{ status: number; bytes: number }> {
+    const { statusCode, body } = await this.#request(method, path, sent)
+    let bytes = 0
+    for await (const chunk of body) bytes += (chunk as Buffer).length
+    return { status: statusCode, bytes }
+  }
+
+  /** @throws unless the request succeeds. */
+  async require(method: Method, path: string, sent: Sent = {}): Promise<string> {
+    const { status, text } = await this.send(method, path, sent)
+    if (status >= 300) throw new Error(`${method} ${path} was answered ${status}: ${text.slice(0, 300)}`)
+    return text
   }
 
   /** The lines of a watch until it ends. @throws when its connection is cut. */

@@ -6,15 +6,20 @@
  *   --only PART  kills, damage, readers or heavy; may be given more than once
  * Exit code 1 when something was lost or a bound is broken.
  */
+
 import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createPki } from '../../src/control-plane/index.ts'
+import { heavy } from './heavy.ts'
 import { kills } from './kills.ts'
 import type { Outcome, Part, Surroundings } from './part.ts'
 
-const PARTS: ReadonlyMap<string, Part> = new Map([['kills', kills]])
+const PARTS: ReadonlyMap<string, Part> = new Map([
+  ['kills', kills],
+  ['heavy', heavy],
+])
 const MOST_SHOWN = 20
 
 const say = (line: string): void => {

@@ -65,6 +65,13 @@ export class ServerProcess {
     return 'url' in answer || 'refused' in answer ? answer : { refused: 'it answered something else', code: 'none' }
   }
 
+  /** Resolves to its URL. @throws when it refuses to start. */
+  async start(options: ServerOptions): Promise<string> {
+    const opening = await this.open(options)
+    if ('refused' in opening) throw new Error(`the API server did not start: ${opening.refused}`)
+    return opening.url
+  }
+
   /** As a user stops it. */
   async close(): Promise<void> {
     await this.#ask({ do: 'close' }, 30_000)
