@@ -122,6 +122,34 @@ test('a process that hangs is ended when one of its members must go', async () =
   expect(await isAlive(identity)).toBe(false)
 })
 
+test('a silent process that holds another member in memory is ended only after ten minutes', async () => {
+  await launcher.close()
+  let [skippedMs, unanswered] = [0, 0]
+  const clock = { ...systemClock, monotonic: () => systemClock.monotonic() + skippedMs }
+  const log = {
+    ...silentLog,
+    debug: (fields: object) => {
+      if ('path' in fields) unanswered += 1
+    },
+  }
+  launcher = open({ sharedRequestTimeoutMs: 100, clock, log })
+  for (const name of ['a', 'b']) await untilState('Running', shared(name, 'memory'))
+  const identity = await processOf('a')
+  process.kill(identity.pid, 'SIGSTOP')
+  await launcher.destroy('a', 'uid-a')
+  unanswered = 0
+  skippedMs = 60_000
+  await untilTrue(
+    async () => (await launcher.destroy('a', 'uid-a')).gone || unanswered > 4,
+    'requests time out',
+    deadlineMs,
+  )
+  expect(await isAlive(identity)).toBe(true)
+  skippedMs = 12 * 60_000
+  await untilGone(shared('a'))
+  expect(await isAlive(identity)).toBe(false)
+})
+
 test('a folder whose path is too long for a socket works too', async () => {
   await launcher.close()
   const sharedDir = join(root, 'x'.repeat(120))

@@ -26,13 +26,15 @@ export interface SharedRunnerOptions {
 
 /** A host that left so many requests without an answer hangs, and its members with it. */
 const maxUnanswered = 2
+/** A silent host may only be busy, swapped out or paused. Members in memory would die with it, so they get this long. */
+const graceForMemoryMs = 10 * 60_000
 
 export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
   const client = createSharedControlClient(options.sharedRequestTimeoutMs)
-  /** Names of members that the host has, or is asked to have. */
-  const hosted = new Set<string>()
+  /** Members that the host has, or is asked to have: whether each would lose data that is still wanted if it were killed. */
+  const hosted = new Map<string, boolean>()
   const onHostExit = () => {
-    const names = [...hosted]
+    const names = [...hosted.keys()]
     hosted.clear()
     for (const name of names) options.onChange(name)
   }
@@ -41,14 +43,14 @@ export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
   return {
     async start(folder, record) {
       const identity = await host.ensure()
-      hosted.add(record.name)
+      hosted.set(record.name, record.storage === 'memory')
       requests.send('/start', folder, record)
       return identity
     },
     async observe(folder, record) {
       const identity = await livingHost(host, folder, record)
       if (identity === undefined) return describeEnd(folder, record)
-      hosted.add(record.name)
+      hosted.set(record.name, record.storage === 'memory')
       host.watch(identity)
       const ready = await folder.readReady(record.launch.id)
       if (ready !== undefined) return { liveness: 'Ready', ready }
@@ -64,9 +66,10 @@ export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
         hosted.delete(record.name)
         return []
       }
-      hosted.add(record.name)
+      hosted.set(record.name, false)
       host.watch(identity)
-      if (force && requests.unanswered() >= maxUnanswered) await signalProcess(identity, 'SIGKILL')
+      const graceMs = [...hosted.values()].includes(true) ? graceForMemoryMs : 0
+      if (force && requests.isSilent(identity, graceMs)) await signalProcess(identity, 'SIGKILL')
       requests.send('/stop', folder, record)
       return [`member in process ${identity.pid}`]
     },
@@ -92,8 +95,8 @@ interface Requests {
   send(path: '/start' | '/stop', folder: MemberFolder, record: LaunchedRecord): void
   /** The host answered that nothing of this launch is left. */
   wasStopped(record: LaunchedRecord): boolean
-  /** How many requests in a row had no answer. */
-  unanswered(): number
+  /** Several requests in a row to this process had no answer, the first of them at least `forMs` ago. */
+  isSilent(process: ProcessIdentity, forMs: number): boolean
   close(): Promise<void>
 }
 
@@ -102,17 +105,19 @@ interface RequestsOptions extends SharedRunnerOptions {
   readonly host: HostProcess
 }
 
-function createRequests({ client, host, onChange, log }: RequestsOptions): Requests {
+function createRequests({ client, host, onChange, clock, log }: RequestsOptions): Requests {
   const pending = new Map<string, Promise<void>>()
   const stopped = new Set<string>()
-  let unanswered = 0
+  let silence: { pid: number | undefined; since: number; requests: number } | undefined
   const ask = async (path: '/start' | '/stop', folder: MemberFolder, { name, launch }: LaunchedRecord) => {
     try {
       const status = await client.post(await host.socket(), path, { folder: folder.path, launch: launch.id })
-      unanswered = 0
+      silence = undefined
       if (path === '/stop' && status === 200) stopped.add(launch.id)
     } catch (error) {
-      unanswered += 1
+      const pid = launch.process?.pid
+      if (silence === undefined || silence.pid !== pid) silence = { pid, since: clock.monotonic(), requests: 0 }
+      silence.requests += 1
       log.debug({ err: error, member: name, path }, 'no answer from the process of the shared members')
     }
   }
@@ -131,7 +136,11 @@ function createRequests({ client, host, onChange, log }: RequestsOptions): Reque
       pending.set(key, done)
     },
     wasStopped: ({ launch }) => stopped.delete(launch.id),
-    unanswered: () => unanswered,
+    isSilent: ({ pid }, forMs) =>
+      silence !== undefined &&
+      (silence.pid ?? pid) === pid &&
+      silence.requests >= maxUnanswered &&
+      clock.monotonic() - silence.since >= forMs,
     async close() {
       await Promise.allSettled(pending.values())
     },
