@@ -2,6 +2,7 @@
  * Puts the operator together: clients, caches, the flat list of controllers, HTTP. Every replica serves HTTP; one of them leads
  * and runs the controllers.
  */
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
@@ -29,8 +30,9 @@ import { type DiagnosticsDirectory, openDiagnostics } from './diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
 import { createNodeCaches, createNodeDeps, runNodeControllers, startNodeCaches } from './nodes.ts'
 import { tailoredCrds } from './tailored-crds.ts'
+import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 
-export interface OperatorOptions {
+export interface OperatorOptions extends StartLimits {
   readonly client: KubeClient
   readonly namespace: string
   /** Who this replica is in the leader election. Two living processes never share one. */
@@ -101,9 +103,10 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   if (options.installCrds) await installCrds(deps, nodes)
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
-  await Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
-  const leading = lead(options, { pools: deps, nodes }, stopping.signal)
-  return {
+  const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
+  const started = waitForCaches(synced, { ...caches, ...nodeCaches }, options)
+  const leading = started.then(() => lead(options, { pools: deps, nodes }, stopping.signal))
+  return await onceStarted(started, {
     httpsUrl: http.httpsUrl,
     httpUrl: http.httpUrl ?? '',
     caches,
@@ -118,6 +121,16 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       await deps.recorder.flush()
       deps.recorder.close()
     },
+  })
+}
+
+async function onceStarted(started: Promise<void>, operator: RunningOperator): Promise<RunningOperator> {
+  try {
+    await started
+    return operator
+  } catch (error) {
+    await operator.stop()
+    throw error
   }
 }
 

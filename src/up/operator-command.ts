@@ -41,6 +41,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
     const operator = await startOperator({
       client,
       tls,
+      signal,
       log,
       clock: systemClock,
       backends: backends.all,

@@ -124,6 +124,8 @@ async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts)
       listen: { host: options.listen, ...ports },
       tls,
       installCrds: true,
+      signal: up.context.signal,
+      cacheTimeoutMs: 60_000,
       ...readServing(processEnv(), dir.path),
       onLeading: backends.destroyOrphans,
       clock: systemClock,
