@@ -75,7 +75,11 @@ describe.each(HOST_KINDS)('$name', (kind) => {
     const open = (options: WatchOptions) => collect(client.watch(SECRETS, options))
     const all = open(from)
     const selected = open({ ...from, labelSelector: 'on=yes' })
-    const initial = open({ namespace, sendInitialEvents: true, allowBookmarks: true })
+    const initial = open({ namespace, sendInitialEvents: true, allowBookmarks: true }).catch((error: unknown) => {
+      // On an etcd without progress requests, a real server has no streaming lists. A plain watch begins with the state too.
+      if (!String(error).includes('RequestWatchProgress is disabled')) throw error
+      return open({ namespace })
+    })
     await Promise.all([
       ...Array.from({ length: WRITERS }, (_, writer) => write(client, namespace, writer)),
       write(client, 'law-other', 0),
