@@ -4,6 +4,7 @@ import type { Core } from './registry/core.ts'
 import { createObject } from './registry/create-object.ts'
 import { FieldFindings } from './registry/field-findings.ts'
 import { keyOf } from './store/entry.ts'
+import { atOnce } from './turns.ts'
 
 const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
@@ -59,5 +60,5 @@ function isFurniture(resource: string, key: string): boolean {
 function create(core: Core, plural: string, namespace: string | undefined, body: object): void {
   const definition = core.registry.find('', 'v1', plural)
   if (definition === undefined) return
-  createObject(core, { definition, namespace, findings: new FieldFindings('Ignore'), dryRun: false }, body)
+  atOnce(createObject(core, { definition, namespace, findings: new FieldFindings('Ignore'), dryRun: false }, body))
 }

@@ -1,35 +1,53 @@
-/** Work that would keep the event loop from everybody else is done in parts, and others get their turn in between. */
-import { setImmediate as nextTurn } from 'node:timers/promises'
+/** Long work is split into steps, so that the event loop can serve other clients in between. */
+import { setImmediate } from 'node:timers/promises'
 
-/** How long others wait when many ask for something large at once is this times their number. */
-const TURN_MS = 20
+/** Work that may be paused at each `yield`. What it read before a pause may have changed after it. */
+export type Steps<T = void> = Generator<void, T>
 
-/** Resolves in a later turn of the event loop when the present one has lasted long enough; answers when that began. */
-export async function takeTurns(since: number): Promise<number> {
-  if (performance.now() - since < TURN_MS) return since
-  await nextTurn()
-  return performance.now()
+/** When many clients ask for something large at once, others wait this long times their number. */
+const TURN_MS = 10
+
+/** Starts a time slice. The returned function says whether it is used up. */
+export function startTurn(): () => boolean {
+  const end = performance.now() + TURN_MS
+  return () => performance.now() >= end
 }
 
-/**
- * Runs steps to their end: at once when that is quick, else over several turns. What they read in one turn may have
- * changed in the next.
- */
-export async function inTurns<T>(steps: Generator<void, T>): Promise<T> {
-  let since = performance.now()
+/** Resolves after pending I/O has been served. */
+export async function nextTurn(): Promise<void> {
+  // An immediate that is set from an I/O callback runs before the loop polls again; the second one cannot.
+  await setImmediate()
+  await setImmediate()
+}
+
+/** Runs the steps without a pause when they are quick, else over several turns. `onResume` may throw to abandon them. */
+export async function inTurns<T>(steps: Steps<T>, onResume?: () => void): Promise<T> {
   for (;;) {
-    const step = steps.next()
+    const step = advance(steps, startTurn())
     if (step.done === true) return step.value
-    if (performance.now() - since < TURN_MS) continue
     await nextTurn()
-    since = performance.now()
+    onResume?.()
   }
 }
 
-/** Runs steps to their end in one go: nothing else happens in between. */
-export function atOnce<T>(steps: Generator<void, T>): T {
+/** Runs at least one step, and more until they end or the turn is over. */
+export function advance<T>(steps: Steps<T>, isOver: () => boolean): IteratorResult<void, T> {
+  for (;;) {
+    const step = steps.next()
+    if (step.done === true || isOver()) return step
+  }
+}
+
+/** Runs the steps in one go: nothing else happens in between. */
+export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value
   }
+}
+
+/** Ends a step: `const result = yield* step(work())`. */
+export function* step<T>(result: T): Steps<T> {
+  yield
+  return result
 }

@@ -2,11 +2,13 @@
  * Server-side apply: lays what a manager wants over the live object, takes away what it wanted before and wants no more,
  * and refuses to change what others own unless it is told to take it over.
  */
+
 import { ApiError, badRequest } from '../errors.ts'
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { cloneJson, equalJson, isObject, type JsonObject } from '../schema/json.ts'
+import { type Steps, step } from '../turns.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'
 import { misfitsOf } from './check-applied.ts'
 import type { Conflict } from './conflict-error.ts'
@@ -52,7 +54,7 @@ export type ApplyOutcome =
 const BEFORE_FIRST_APPLY = 'before-first-apply'
 
 /** @throws ApiError 400 (another kind, owners in the body), 500 (fields that do not fit the schema); FieldsError */
-export function applyServerSide(request: ApplyRequest): ApplyOutcome {
+export function* applyServerSide(request: ApplyRequest): Steps<ApplyOutcome> {
   const { definition, live, applied, registry, subresource } = request
   checkKind(definition, applied)
   const apiVersion = apiVersionOf(definition.group, definition.version)
@@ -60,9 +62,10 @@ export function applyServerSide(request: ApplyRequest): ApplyOutcome {
   const version = versions(apiVersion)
   if (version === undefined) throw new Error(`${apiVersion} ${definition.plural} is applied to, so it is served`)
   checkFit(version.type, applied)
+  yield
   const before = live === undefined ? cloneJson(emptyObject(definition)) : comparable(live)
-  const managers = followSchema(managersOf(request), versions)
-  return new Application({ request, versions, version, apiVersion, before, managers }).run()
+  const managers = yield* step(followSchema(yield* managersOf(request), versions))
+  return yield* new Application({ request, versions, version, apiVersion, before, managers }).run()
 }
 
 function checkKind({ group, version, kind }: ResourceDefinition, applied: JsonObject): void {
@@ -98,10 +101,13 @@ function checkFit(type: KindVersion['type'], applied: JsonObject): void {
 }
 
 /** All of an object that nobody has applied, nor is tracked, belongs to whoever wrote it before. */
-function managersOf({ registry, definition, live, subresource, now }: ApplyRequest): Managers {
+function* managersOf({ registry, definition, live, subresource, now }: ApplyRequest): Steps<Managers> {
   const managers = readManagedFields(live?.metadata.managedFields, 'stored') ?? new Map()
   if (managers.size > 0 || live === undefined) return managers
-  const list = updateOwnership({ registry, definition, manager: BEFORE_FIRST_APPLY, subresource, now }, { next: live })
+  const list = yield* updateOwnership(
+    { registry, definition, manager: BEFORE_FIRST_APPLY, subresource, now },
+    { next: live },
+  )
   return readManagedFields(list, 'stored') ?? new Map()
 }
 
@@ -126,20 +132,22 @@ class Application {
     this.#self = managerKey(this.#id)
   }
 
-  run(): ApplyOutcome {
+  *run(): Steps<ApplyOutcome> {
     const { request, versions, version, apiVersion, before } = this.#prepared
-    const stated = this.#statedFields()
+    const stated = yield* step(this.#statedFields())
     const managers = new Map(this.#prepared.managers)
     const last = managers.get(this.#self)
     managers.set(this.#self, new Manager(this.#id, last?.time, stated))
-    const after = version.convert(pruneFields({ merged: this.#merge(), managers, last, versions }))
-    const effects = effectsOf(new Comparisons({ before, after, apiVersion, versions, self: this.#self }), managers)
+    const merged = yield* step(this.#merge())
+    const after = yield* step(version.convert(pruneFields({ merged, managers, last, versions })))
+    const comparisons = yield* step(new Comparisons({ before, after, apiVersion, versions, self: this.#self }))
+    const effects = yield* step(effectsOf(comparisons, managers))
     if (!request.force && effects.conflicts.size > 0) {
       return { kind: 'conflict', conflicts: conflictsOf(effects.conflicts, managers) }
     }
     const keepsTime = request.subresource === TIMELESS || equalJson(before, after)
     this.#own(effects.remaining, stated, keepsTime ? last?.time : request.now)
-    return { kind: 'applied', object: after, managedFields: writeManagedFields(effects.remaining) }
+    return { kind: 'applied', object: after, managedFields: yield* step(writeManagedFields(effects.remaining)) }
   }
 
   #statedFields(): FieldSet {

@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
 import { Registry } from '../registry/registry.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { atOnce } from '../turns.ts'
 import { applyForManager } from './last-applied.ts'
 import { updateOwnership } from './update-ownership.ts'
 
@@ -26,21 +27,23 @@ function appliedByClient(data: Record<string, string>, last: object | string): S
   const metadata = { ...object.metadata, uid: 'u', resourceVersion: '1', creationTimestamp: now }
   const next: StoredObject = { ...object, metadata }
   const updater = { registry, definition, manager: 'kubectl-client-side-apply', subresource: '', now }
-  const managedFields = updateOwnership(updater, { next })
+  const managedFields = atOnce(updateOwnership(updater, { next }))
   return { ...next, metadata: { ...metadata, ...(managedFields === undefined ? {} : { managedFields }) } }
 }
 
 const applyAs = (manager: string, live: StoredObject, data: Record<string, string>) =>
-  applyForManager({
-    registry,
-    definition,
-    live,
-    applied: configMap(data),
-    manager,
-    force: false,
-    subresource: '',
-    now,
-  })
+  atOnce(
+    applyForManager({
+      registry,
+      definition,
+      live,
+      applied: configMap(data),
+      manager,
+      force: false,
+      subresource: '',
+      now,
+    }),
+  )
 
 describe('who goes from client-side to server-side apply', () => {
   const live = appliedByClient({ a: '1' }, configMap({ a: '1' }))

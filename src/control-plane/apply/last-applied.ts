@@ -2,9 +2,11 @@
  * The way from client-side to server-side apply. `kubectl apply` keeps what it applied in an annotation; when the same
  * fields are then applied server-side by the manager `kubectl`, what the annotation states is no one else's to defend.
  */
+
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { canonicalJson, isObject, type JsonObject, own } from '../schema/json.ts'
+import type { Steps } from '../turns.ts'
 import { type ApplyOutcome, type ApplyRequest, applyServerSide } from './apply.ts'
 import { compareObjects } from './compare-objects.ts'
 import { differenceOf, type FieldSet, hasPath } from './field-set.ts'
@@ -19,21 +21,21 @@ const ANNOTATION = 'kubectl.kubernetes.io/last-applied-configuration'
 const MAX_ANNOTATIONS_BYTES = 256 * 1024
 
 /** `applyServerSide`, and for the manager `kubectl` also what keeps the annotation in step. @throws as that does */
-export function applyForManager(request: ApplyRequest): ApplyOutcome {
-  const outcome = applyServerSide(request)
+export function* applyForManager(request: ApplyRequest): Steps<ApplyOutcome> {
+  const outcome = yield* applyServerSide(request)
   if (request.manager !== 'kubectl') return outcome
-  const settled = outcome.kind === 'conflict' ? settleConflicts(request, outcome) : outcome
+  const settled = outcome.kind === 'conflict' ? yield* settleConflicts(request, outcome) : outcome
   if (settled.kind === 'applied') refreshAnnotation(settled.object, request.applied)
   return settled
 }
 
 type ConflictOutcome = Extract<ApplyOutcome, { kind: 'conflict' }>
 
-function settleConflicts(request: ApplyRequest, outcome: ConflictOutcome): ApplyOutcome {
+function* settleConflicts(request: ApplyRequest, outcome: ConflictOutcome): Steps<ApplyOutcome> {
   const allowed = request.live === undefined ? undefined : fieldsLastApplied(request, request.live)
   if (allowed === undefined) return outcome
   const conflicts = outcome.conflicts.filter(({ path }) => !hasPath(allowed, path))
-  return conflicts.length > 0 ? { kind: 'conflict', conflicts } : applyServerSide({ ...request, force: true })
+  return conflicts.length > 0 ? { kind: 'conflict', conflicts } : yield* applyServerSide({ ...request, force: true })
 }
 
 /** What the annotation states and the live object still has so. */

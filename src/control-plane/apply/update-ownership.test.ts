@@ -2,6 +2,7 @@ import { expect, it } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
 import { Registry } from '../registry/registry.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { atOnce } from '../turns.ts'
 import { updateOwnership } from './update-ownership.ts'
 
 const registry = new Registry(builtinResources())
@@ -28,7 +29,7 @@ const by = (manager: string, now = '2026-01-01T00:00:00Z') => ({
   subresource: '',
   now,
 })
-const created = updateOwnership(by('a'), { next: object({ x: '1' }) }) ?? []
+const created = atOnce(updateOwnership(by('a'), { next: object({ x: '1' }) })) ?? []
 
 it('a created object is owned by its creator, its name by nobody', () => {
   expect(created).toEqual([
@@ -45,18 +46,18 @@ it('a created object is owned by its creator, its name by nobody', () => {
 
 it('a write that changes nothing keeps the very list', () => {
   const live = object({ x: '1' }, created)
-  expect(updateOwnership(by('b', 'later'), { live, next: object({ x: '1' }) })).toBe(created)
+  expect(atOnce(updateOwnership(by('b', 'later'), { live, next: object({ x: '1' }) }))).toBe(created)
 })
 
 it('what is changed changes hands, and who has nothing left goes', () => {
   const live = object({ x: '1' }, created)
-  const owners = updateOwnership(by('b'), { live, next: object({ x: '2', y: '1' }) })
+  const owners = atOnce(updateOwnership(by('b'), { live, next: object({ x: '2', y: '1' }) }))
   expect(owners).toMatchObject([
     { manager: 'a', fieldsV1: { 'f:data': {} } },
     { manager: 'b', fieldsV1: { 'f:data': { 'f:x': {}, 'f:y': {} } } },
   ])
   const { data: _all, ...empty } = object({})
-  expect(updateOwnership(by('c'), { live, next: empty as StoredObject })).toBeUndefined()
+  expect(atOnce(updateOwnership(by('c'), { live, next: empty as StoredObject }))).toBeUndefined()
 })
 
 it.each<[string, unknown, 'reset' | 'kept' | 'taken']>([
@@ -83,12 +84,12 @@ it.each<[string, unknown, 'reset' | 'kept' | 'taken']>([
     'taken',
   ],
 ])('managedFields in the body: %s', (_rule, sent, effect) => {
-  const owners = updateOwnership(by('a'), { live: object({ x: '1' }, created), next: object({ x: '1' }), sent })
+  const owners = atOnce(updateOwnership(by('a'), { live: object({ x: '1' }, created), next: object({ x: '1' }), sent }))
   if (effect === 'reset') expect(owners).toBeUndefined()
   else if (effect === 'kept') expect(owners).toBe(created)
   else expect(owners).toMatchObject([{ manager: 'z', operation: 'Apply' }])
 })
 
 it('an object of which nothing is tracked stays so', () => {
-  expect(updateOwnership(by('a'), { live: object({ x: '1' }), next: object({ x: '2' }) })).toBeUndefined()
+  expect(atOnce(updateOwnership(by('a'), { live: object({ x: '1' }), next: object({ x: '2' }) }))).toBeUndefined()
 })

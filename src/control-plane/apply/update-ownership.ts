@@ -2,10 +2,12 @@
  * Who owns what after a create, a PUT or a patch: what the write changed is its manager's, and nobody else's any more; what
  * it removed is nobody's. A write that changes nothing moves nothing.
  */
+
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { equalJson, type JsonObject } from '../schema/json.ts'
+import { type Steps, step } from '../turns.ts'
 import { capUpdaters } from './cap-updaters.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'
 import { isSame, writtenFields } from './compare-objects.ts'
@@ -47,9 +49,9 @@ export interface UpdatedObject {
 }
 
 /** The `managedFields` of `next`; undefined for none. An object of which nothing is tracked stays so until it is applied. */
-export function updateOwnership(updater: Updater, object: UpdatedObject): unknown[] | undefined {
+export function* updateOwnership(updater: Updater, object: UpdatedObject): Steps<unknown[] | undefined> {
   try {
-    return ownersAfter(updater, object)
+    return yield* ownersAfter(updater, object)
   } catch (error) {
     // The object breaks its own schema in a way that an update lets pass: then nobody can be said to own its parts.
     if (error instanceof FieldsError) return undefined
@@ -57,7 +59,7 @@ export function updateOwnership(updater: Updater, object: UpdatedObject): unknow
   }
 }
 
-function ownersAfter(updater: Updater, object: UpdatedObject): unknown[] | undefined {
+function* ownersAfter(updater: Updater, object: UpdatedObject): Steps<unknown[] | undefined> {
   const { live, next } = object
   const start = managersBefore(updater, object)
   if (start.managers.size === 0 && live !== undefined) return undefined
@@ -66,13 +68,17 @@ function ownersAfter(updater: Updater, object: UpdatedObject): unknown[] | undef
   const versions = versionsOf(registry, definition, subresource)
   const before = live === undefined ? emptyObject(definition) : comparable(live)
   const comparisons = new Comparisons({ before, after: comparable(next), apiVersion, versions, self: '' })
+  yield
   if (isSame(comparisons.own) && start.stored !== undefined) return start.stored
   // The schemas of built-in kinds do not change.
   const managers = definition.origin === 'custom' ? followSchema(start.managers, versions) : start.managers
+  yield
   const effects = effectsOf(comparisons, managers)
+  yield
   const written = differenceOf(writtenFields(effects.comparison), UNOWNED)
   if (!isEmptySet(written)) addWritten(effects.remaining, updater, apiVersion, written)
-  return writeManagedFields(capUpdaters(effects.remaining))
+  yield
+  return yield* step(writeManagedFields(capUpdaters(effects.remaining)))
 }
 
 function addWritten(managers: Managers, updater: Updater, apiVersion: string, written: FieldSet): void {

@@ -1,8 +1,10 @@
 /** Tells who sent a request: client certificate first, then bearer token. */
+
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { TokenRecord } from '../options.ts'
+import { webSocketToken } from '../server/websocket.ts'
 import type { TokenService } from '../tokens/token-service.ts'
 import { ISSUER, NOT_A_TOKEN, type TokenVerdict } from '../tokens/verdict.ts'
 import { ANONYMOUS, AUTHENTICATED_GROUP, type UserInfo } from './user.ts'
@@ -34,7 +36,7 @@ export function createAuthenticator(tokens: readonly TokenRecord[], accounts: To
     ofToken,
     ofRequest: (request) => {
       const certified = userOfCertificate(request)
-      const token = bearerToken(request)
+      const token = bearerToken(request) ?? webSocketToken(request)
       if (token === undefined || (certified !== undefined && certified !== ANONYMOUS)) return certified
       const verdict = ofToken(token, OWN_AUDIENCES)
       return verdict instanceof Promise ? verdict.then(({ user }) => user) : verdict.user

@@ -1,4 +1,5 @@
 /** Every recorded write of a real kube-apiserver has the same outcome here. */
+
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
@@ -9,8 +10,10 @@ import { FieldFindings } from '../registry/field-findings.ts'
 import { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { updateObject } from '../registry/update-object.ts'
+import type { Written } from '../registry/write-request.ts'
 import { createMemoryPersistence } from '../store/persistence.ts'
 import { Store } from '../store/store.ts'
+import { atOnce } from '../turns.ts'
 import { builtinResources } from './index.ts'
 
 interface WriteCase {
@@ -50,12 +53,14 @@ function replay({ create, patches = [] }: WriteCase): Outcome[] {
   const definition = definitionOf(create)
   const request = () => ({ findings: new FieldFindings('Ignore'), dryRun: false })
   const inDefault = { ...request(), definition, ...(definition.namespaced && { namespace: 'default' }) }
-  createObject(
-    core,
-    { ...request(), definition: definitionOf({ apiVersion: 'v1', kind: 'Namespace' }) },
-    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } },
+  atOnce(
+    createObject(
+      core,
+      { ...request(), definition: definitionOf({ apiVersion: 'v1', kind: 'Namespace' }) },
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: 'default' } },
+    ),
   )
-  let written = attempt(() => createObject(core, inDefault, create))
+  let written = attempt(() => atOnce(createObject(core, inDefault, create)))
   const outcomes = [written.outcome]
   let entry = written.entry
   for (const patch of patches) {
@@ -63,10 +68,12 @@ function replay({ create, patches = [] }: WriteCase): Outcome[] {
     const current = entry
     written = attempt(() => {
       const body = applyMergePatch(current.copy(), patch)
-      return updateObject(
-        core,
-        { ...inDefault, findings: new FieldFindings('Ignore'), current, target: 'object', isPatch: true },
-        body,
+      return atOnce(
+        updateObject(
+          core,
+          { ...inDefault, findings: new FieldFindings('Ignore'), current, target: 'object', isPatch: true },
+          body,
+        ),
       )
     })
     outcomes.push(written.outcome)
@@ -75,9 +82,9 @@ function replay({ create, patches = [] }: WriteCase): Outcome[] {
   return outcomes
 }
 
-function attempt(write: () => ReturnType<typeof createObject>): {
+function attempt(write: () => Written): {
   outcome: Outcome
-  entry?: ReturnType<typeof createObject>['entry']
+  entry?: Written['entry']
 } {
   try {
     const { object, entry } = write()

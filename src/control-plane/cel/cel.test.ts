@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Schema } from '../schema/schema.ts'
+import { atOnce } from '../turns.ts'
 import { CelCostError, CelError } from './cel-error.ts'
 import { compileExpression } from './compile-expression.ts'
 import { CostMeter } from './cost.ts'
@@ -67,7 +68,7 @@ describe('rules', () => {
       type: 'object',
       properties: { text: { type: 'string', 'x-kubernetes-validations': rules } },
     }
-    const errors = evaluateRules({ schema, value: { text: 'a'.repeat(9400) } })
+    const errors = atOnce(evaluateRules({ schema, value: { text: 'a'.repeat(9400) } }))
     expect(errors).toHaveLength(1)
     expect(errors[0]?.message).toContain('no further validation rules will be run')
   })
@@ -78,7 +79,7 @@ describe('rules', () => {
       properties: { metadata: { type: 'object' } },
       'x-kubernetes-validations': [{ rule: "self.metadata.name == 'a'" }, { rule: "self.metadata.labels.a == 'b'" }],
     }
-    const errors = evaluateRules({ schema, value: { metadata: { name: 'a', labels: { a: 'b' } } } })
+    const errors = atOnce(evaluateRules({ schema, value: { metadata: { name: 'a', labels: { a: 'b' } } } }))
     expect(errors.map(({ message }) => message)).toEqual([expect.stringContaining('compilation failed')])
   })
 
@@ -89,7 +90,7 @@ describe('rules', () => {
       properties: Object.fromEntries(names.map((name) => [name, rule('self > 1')])),
       'x-kubernetes-validations': names.map((name) => ({ rule: `!has(self.${name}) || self.${name} > 1` })),
     }
-    expect(evaluateRules({ schema, value: {} })).toEqual([])
-    expect(evaluateRules({ schema, value: { constructor: 1, toString: 2 } })).toHaveLength(2)
+    expect(atOnce(evaluateRules({ schema, value: {} }))).toEqual([])
+    expect(atOnce(evaluateRules({ schema, value: { constructor: 1, toString: 2 } }))).toHaveLength(2)
   })
 })

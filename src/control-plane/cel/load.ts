@@ -1,9 +1,11 @@
 /** Where rules meet the rest: what they need is loaded when the first of them is. A server without rules never does. */
+
 import { createRequire } from 'node:module'
 import { extname } from 'node:path'
 import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
+import type { Steps } from '../turns.ts'
 import { hasRulesBelow } from './has-rules.ts'
 import type * as Cel from './index.ts'
 
@@ -34,15 +36,15 @@ const UNCHECKED =
  * What the rules say of `value`, a whole resource in which `found` was found already; `old`: what an update replaces.
  * Empty for a schema without rules.
  */
-export function validateRules(
+export function* validateRules(
   schema: Schema,
   value: unknown,
   found: readonly FieldError[],
   old?: unknown,
-): readonly FieldError[] {
+): Steps<readonly FieldError[]> {
   if (!hasRulesBelow(schema)) return []
   if (found.some(({ reason }) => BLOCKING.has(reason))) return [invalidError('<nil>', null, UNCHECKED)]
-  return loadCel().evaluateRules({ schema, value, old })
+  return yield* loadCel().evaluateRules({ schema, value, old })
 }
 
 /**

@@ -3,10 +3,12 @@
  * the schema. A rule with `oldSelf` runs where the value that was before can be told; what an update has left as it
  * was need not satisfy other rules. [doc: CRD validation rules, transition rules, validation ratcheting]
  */
+
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from '../schema/correlate.ts'
 import { childPath, indexPath, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
+import type { Steps } from '../turns.ts'
 import type { CelValue } from './cel-value.ts'
 import { CALL_COST_LIMIT, CostMeter, REQUEST_COST_LIMIT, REQUEST_TIME_LIMIT_MS } from './cost.ts'
 import { hasRulesBelow } from './has-rules.ts'
@@ -23,7 +25,7 @@ export interface RuleRequest {
 }
 
 /** Findings of every rule. After one that ran out of budget there are no more. */
-export function evaluateRules({ schema, value, old }: RuleRequest): FieldError[] {
+export function* evaluateRules({ schema, value, old }: RuleRequest): Steps<FieldError[]> {
   if (!hasRulesBelow(schema)) return []
   const walk: Walk = {
     errors: [],
@@ -31,7 +33,7 @@ export function evaluateRules({ schema, value, old }: RuleRequest): FieldError[]
     deadline: performance.now() + REQUEST_TIME_LIMIT_MS,
   }
   const correlated = old === undefined ? undefined : { value: old, schema }
-  visit(walk, { schema, value, old: correlated, path: '', isRoot: true, depth: 0, isKept: false })
+  yield* visit(walk, { schema, value, old: correlated, path: '', isRoot: true, depth: 0, isKept: false })
   return walk.errors
 }
 
@@ -39,7 +41,8 @@ interface Walk {
   readonly errors: FieldError[]
   /** Budget left for the request; negative: exhausted. */
   remaining: number
-  readonly deadline: number
+  /** Time spent on other requests does not count. */
+  deadline: number
 }
 
 interface Place {
@@ -53,22 +56,25 @@ interface Place {
   readonly isKept: boolean
 }
 
-function visit(walk: Walk, place: Place): void {
+function* visit(walk: Walk, place: Place): Steps {
   if (place.value === null || place.value === undefined || place.depth > MAX_DEPTH) return
   if (!hasRulesBelow(place.schema)) return
   const isKept = place.old === undefined ? place.isKept : isUnchanged(place.value, place.old)
-  applyRules(walk, place, isKept)
+  yield* applyRules(walk, place, isKept)
   if (walk.remaining < 0) return
-  if (Array.isArray(place.value)) visitItems(walk, { ...place, isKept }, place.value)
-  else if (isObject(place.value)) visitFields(walk, { ...place, isKept }, place.value)
+  if (Array.isArray(place.value)) yield* visitItems(walk, { ...place, isKept }, place.value)
+  else if (isObject(place.value)) yield* visitFields(walk, { ...place, isKept }, place.value)
 }
 
-function applyRules(walk: Walk, place: Place, isKept: boolean): void {
+function* applyRules(walk: Walk, place: Place, isKept: boolean): Steps {
   const rules = compiledRules(place.schema, place.isRoot)
   if (rules.length === 0) return
   const subject = subjectAt(place)
   for (const rule of rules) {
     if (!isSkipped(rule, subject)) applyRule(walk, rule, subject, isKept)
+    const pausedAt = performance.now()
+    yield
+    walk.deadline += performance.now() - pausedAt
     if (walk.remaining < 0) return
   }
 }
@@ -91,19 +97,19 @@ function isSkipped(rule: CompiledRule, { oldSelf }: Subject): boolean {
   return rule.usesOldSelf && oldSelf === undefined && !rule.isOldSelfOptional
 }
 
-function visitItems(walk: Walk, place: Place, value: readonly unknown[]): void {
+function* visitItems(walk: Walk, place: Place, value: readonly unknown[]): Steps {
   const { items } = place.schema
   if (items === undefined) return
   const correlate = itemCorrelator(place.old)
   for (const [index, item] of value.entries()) {
-    visit(walk, inside(place, items, { value: item, old: correlate(item), path: indexPath(place.path, index) }))
+    yield* visit(walk, inside(place, items, { value: item, old: correlate(item), path: indexPath(place.path, index) }))
     if (walk.remaining < 0) return
   }
 }
 
-function visitFields(walk: Walk, place: Place, value: JsonObject): void {
+function* visitFields(walk: Walk, place: Place, value: JsonObject): Steps {
   for (const { key, schema, path } of fieldsOf(place, value)) {
-    visit(walk, inside(place, schema, { value: value[key], old: correlateField(place.old, key), path }))
+    yield* visit(walk, inside(place, schema, { value: value[key], old: correlateField(place.old, key), path }))
     if (walk.remaining < 0) return
   }
 }

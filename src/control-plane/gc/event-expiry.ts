@@ -3,6 +3,8 @@ import type { Core } from '../registry/core.ts'
 import type { Entry } from '../store/entry.ts'
 
 const LIFETIME_MS = 3_600_000
+/** After a long stop all events are due at once; requests are served between batches. */
+const BATCH = 200
 const EVENTS = 'events'
 
 interface Expiring {
@@ -53,7 +55,7 @@ export class EventExpiry {
     this.#timer = undefined
     const now = this.#core.now()
     const due = this.#pending.findIndex(({ at }) => at > now)
-    const expired = this.#pending.splice(0, due < 0 ? this.#pending.length : due)
+    const expired = this.#pending.splice(0, due < 0 ? BATCH : Math.min(due, BATCH))
     for (const { key, revision } of expired) this.#remove(key, revision)
     this.#schedule()
   }

@@ -7,12 +7,14 @@
  *
  * An owner is the same only if its UID is: one of the same name that came later is another object.
  */
+
 import { ApiError } from '../errors.ts'
 import type { Core } from '../registry/core.ts'
 import { deleteObject, FOREGROUND, isReadyToGo, ORPHAN } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { type Entry, keyOf, type StoreEvent } from '../store/entry.ts'
+import type { Steps } from '../turns.ts'
 import { type Address, addressOf, OwnerGraph, type OwnerReference, ownersOf, splitAddress } from './owner-graph.ts'
 import { TaskQueue } from './task-queue.ts'
 
@@ -68,13 +70,13 @@ export class GarbageCollector {
     if (found !== undefined && isHeld(found.entry)) this.#queue.add(addressOf(found.resource, found.entry.key))
   }
 
-  #examine(address: Address): void {
+  *#examine(address: Address): Steps {
     const { resource, key } = splitAddress(address)
     const definition = this.#core.registry.findStored(resource)
     const entry = this.#core.store.get(resource, key)
     if (definition === undefined || entry === undefined) return
     if (entry.object.metadata.deletionTimestamp !== undefined) {
-      if (hasFinalizer(entry, ORPHAN)) this.#orphanDependents(definition, entry)
+      if (hasFinalizer(entry, ORPHAN)) yield* this.#orphanDependents(definition, entry)
       else if (hasFinalizer(entry, FOREGROUND)) this.#deleteDependents(definition, entry)
       return
     }
@@ -157,15 +159,23 @@ export class GarbageCollector {
     if (!blocked) this.#removeFinalizer(definition, owner, FOREGROUND)
   }
 
-  #orphanDependents(definition: ResourceDefinition, owner: Entry): void {
+  *#orphanDependents(definition: ResourceDefinition, owner: Entry): Steps {
     const { uid } = owner.object.metadata
-    for (const address of this.#graph.dependentsOf(uid)) {
+    const dependents = new Set(this.#graph.dependentsOf(uid))
+    for (const address of dependents) {
       const { resource, key } = splitAddress(address)
       const dependent = this.#core.store.get(resource, key)
       const kind = this.#core.registry.findStored(resource)
       if (dependent !== undefined && kind !== undefined) this.#dropOwners(kind, dependent, (ref) => ref.uid === uid)
+      yield
     }
-    this.#removeFinalizer(definition, owner, ORPHAN)
+    const resource = storageName(definition)
+    // Between two steps the owner may have changed, or gained a dependent that would be deleted with it.
+    const isSettled =
+      this.#core.store.get(resource, owner.key) === owner &&
+      this.#graph.dependentsOf(uid).every((address) => dependents.has(address))
+    if (isSettled) this.#removeFinalizer(definition, owner, ORPHAN)
+    else this.#queue.add(addressOf(resource, owner.key))
   }
 
   #dropOwners(

@@ -2,12 +2,15 @@
  * The end of a namespace: its content is deleted, pods first; when nothing is left the `kubernetes` finalizer goes, and
  * the namespace with it. Until then its conditions say what still holds it.
  */
+
 import type { Core } from '../registry/core.ts'
 import { formatTime } from '../registry/core.ts'
-import { deleteObject, isReadyToGo } from '../registry/delete-object.ts'
+import { isReadyToGo } from '../registry/delete-object.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import type { Entry } from '../store/entry.ts'
+import type { Steps } from '../turns.ts'
+import { deleteAll } from './delete-all.ts'
 import { remainingConditions } from './namespace-conditions.ts'
 import { TaskQueue } from './task-queue.ts'
 
@@ -48,17 +51,18 @@ export class NamespaceCleaner {
     this.#queue.add(entry.key)
   }
 
-  #clean(name: string): void {
+  *#clean(name: string): Steps {
     const entry = this.#core.store.get('namespaces', name)
     const definition = this.#core.registry.findStored('namespaces')
     if (entry === undefined || definition === undefined) return
     if (entry.object.metadata.deletionTimestamp === undefined) return
     const kinds = this.#contentKinds()
     const pods = kinds.filter((kind) => storageName(kind) === 'pods')
-    this.#deleteAll(pods, name)
+    yield* this.#deleteAll(pods, name)
     // Pods end first: what they use stays until then `[k8s OrderedNamespaceDeletion]`.
-    if (this.#left(pods, name).length === 0) this.#deleteAll(kinds, name)
-    const left = this.#left(kinds, name)
+    if ((yield* this.#left(pods, name)).length === 0) yield* this.#deleteAll(kinds, name)
+    const left = yield* this.#left(kinds, name)
+    if (!this.#terminating.has(name)) return
     if (left.length === 0) this.#finalize(definition, name)
     else this.#report(name, left)
   }
@@ -67,21 +71,23 @@ export class NamespaceCleaner {
     return [...this.#core.registry.stored()].filter(({ namespaced }) => namespaced)
   }
 
-  #deleteAll(kinds: readonly ResourceDefinition[], namespace: string): void {
+  *#deleteAll(kinds: readonly ResourceDefinition[], namespace: string): Steps {
     for (const definition of kinds) {
-      const entries = this.#core.store.collection(storageName(definition)).entries(`${namespace}/`)
-      for (const entry of [...entries]) {
-        if (entry.object.metadata.deletionTimestamp === undefined) {
-          deleteObject(this.#core, definition, entry, { propagationPolicy: 'Background' })
-        }
-      }
+      // Between two steps the namespace may have been finalized by hand and created again.
+      if (!this.#terminating.has(namespace)) return
+      yield* deleteAll(this.#core, definition, { prefix: `${namespace}/`, propagationPolicy: 'Background' })
     }
   }
 
-  #left(kinds: readonly ResourceDefinition[], namespace: string): StoredObject[] {
-    return kinds.flatMap((definition) =>
-      [...this.#core.store.collection(storageName(definition)).entries(`${namespace}/`)].map((entry) => entry.object),
-    )
+  *#left(kinds: readonly ResourceDefinition[], namespace: string): Steps<StoredObject[]> {
+    const left: StoredObject[] = []
+    for (const definition of kinds) {
+      for (const { object } of this.#core.store.collection(storageName(definition)).entries(`${namespace}/`)) {
+        left.push(object)
+        yield
+      }
+    }
+    return left
   }
 
   #finalize(definition: ResourceDefinition, name: string): void {

@@ -1,44 +1,54 @@
-/** Keys to work on, each once, a few per turn of the event loop so that requests are not held up. */
-
-const BATCH = 64
+/** Keys to work on, each once, in time slices so that requests are not held up. Long tasks take turns with the others. */
+import { advance, type Steps, startTurn } from '../turns.ts'
 
 export class TaskQueue {
-  readonly #work: (key: string) => void
+  readonly #work: (key: string) => Steps
   readonly #onError: (error: unknown, key: string) => void
-  #keys = new Set<string>()
+  /** In the order in which they get a turn; without steps until the first one. */
+  readonly #tasks = new Map<string, Steps | undefined>()
+  /** Added again after their task began. */
+  readonly #dirty = new Set<string>()
   #scheduled: NodeJS.Immediate | undefined
   #stopped = false
 
-  constructor(work: (key: string) => void, onError: (error: unknown, key: string) => void) {
+  constructor(work: (key: string) => Steps, onError: (error: unknown, key: string) => void) {
     this.#work = work
     this.#onError = onError
   }
 
   add(key: string): void {
     if (this.#stopped) return
-    this.#keys.add(key)
+    if (this.#tasks.get(key) === undefined) this.#tasks.set(key, undefined)
+    else this.#dirty.add(key)
     this.#scheduled ??= setImmediate(() => this.#run())
   }
 
   stop(): void {
     this.#stopped = true
-    this.#keys.clear()
+    this.#tasks.clear()
     clearImmediate(this.#scheduled)
   }
 
   #run(): void {
     this.#scheduled = undefined
-    let left = BATCH
-    for (const key of this.#keys) {
-      if (left === 0) break
-      left -= 1
-      this.#keys.delete(key)
-      try {
-        this.#work(key)
-      } catch (error) {
-        this.#onError(error, key)
-      }
+    const isOver = startTurn()
+    for (const [key, steps = this.#work(key)] of this.#tasks) {
+      this.#tasks.set(key, steps)
+      const done = this.#advance(key, steps, isOver)
+      this.#tasks.delete(key)
+      if (!done) this.#tasks.set(key, steps)
+      else if (this.#dirty.delete(key)) this.add(key)
+      if (isOver()) break
     }
-    if (this.#keys.size > 0 && !this.#stopped) this.#scheduled ??= setImmediate(() => this.#run())
+    if (this.#tasks.size > 0 && !this.#stopped) this.#scheduled ??= setImmediate(() => this.#run())
+  }
+
+  #advance(key: string, steps: Steps, isOver: () => boolean): boolean {
+    try {
+      return advance(steps, isOver).done === true
+    } catch (error) {
+      this.#onError(error, key)
+      return true
+    }
   }
 }

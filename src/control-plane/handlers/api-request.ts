@@ -33,7 +33,8 @@ export interface ApiRequest {
 export interface Answer {
   readonly status: number
   readonly contentType: string
-  readonly body: string | Buffer
+  /** Parts are asked for only as fast as the client reads them. */
+  readonly body: string | Buffer | Generator<string> | AsyncGenerator<string>
   /** Default: `no-cache, private`. */
   readonly cacheControl?: string
   /** When a client that was refused may come back. */

@@ -1,4 +1,5 @@
 /** `PATCH` with `application/apply-patch+yaml`: server-side apply. Creates what is not there. */
+
 import { conflictError } from '../apply/conflict-error.ts'
 import { applyForManager } from '../apply/last-applied.ts'
 import { nullErrors } from '../apply/null-fields.ts'
@@ -14,9 +15,11 @@ import type { Written } from '../registry/write-request.ts'
 import { requiredError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { type Entry, keyOf } from '../store/entry.ts'
+import { type Steps, step } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
 import { checkFieldManager } from './field-manager.ts'
 import { parseJson, parseYaml, readBody } from './read-body.ts'
+import type { RunWrite } from './write-in-turns.ts'
 import { answerWritten, targetOf } from './write-object.ts'
 
 interface ApplyOptions {
@@ -26,14 +29,13 @@ interface ApplyOptions {
   readonly dryRun: boolean
 }
 
-export async function handleApply(request: ApiRequest): Promise<Answer> {
+export async function handleApply(request: ApiRequest, run: RunWrite): Promise<Answer> {
   const { core, definition, namespace, name = '' } = request
   const options = applyOptionsOf(request)
   const applied = await readApplied(request, options.findings)
-  // From here on nothing is awaited: no other write comes between the read and the write.
   const current = core.store.get(storageName(definition), keyOf(namespace, name))
   if (current === undefined && targetOf(request) !== 'object') throw notFound(definition, name)
-  const written = writeApplied(request, { ...options, applied, current })
+  const written = await run(writeApplied(request, { ...options, applied, current }))
   const answer = await answerWritten(request, current === undefined ? 201 : 200, written)
   return { ...answer, warnings: options.findings.warnings() }
 }
@@ -55,7 +57,7 @@ function isForced(text: string | null): boolean {
 /** The body is YAML, of which JSON is a part. @throws ApiError 400, 413 */
 export async function readApplied({ http }: ApiRequest, findings: FieldFindings): Promise<JsonObject> {
   const text = (await readBody(http)).toString('utf8')
-  const applied = /^\s*\{/.test(text) ? parseJson(text, findings) : await parseYaml(text)
+  const applied = /^\s*\{/.test(text) ? await parseJson(text, findings) : await parseYaml(text)
   if (!isObject(applied)) throw badRequest('error decoding YAML: the body of an apply is an object, and this is none')
   return applied
 }
@@ -65,19 +67,19 @@ interface Apply extends ApplyOptions {
   readonly current: Entry | undefined
 }
 
-function writeApplied(request: ApiRequest, apply: Apply): Written {
+function* writeApplied(request: ApiRequest, apply: Apply): Steps<Written> {
   const { core, definition, namespace, subresource = '' } = request
   const { applied, manager, force, current, findings, dryRun } = apply
-  const live = current && viewOf(definition, current).copy()
+  const live = yield* step(current && viewOf(definition, current).copy())
   const now = formatTime(core.now())
   const { registry } = core
-  const outcome = applyForManager({ registry, definition, live, applied, manager, force, subresource, now })
+  const outcome = yield* applyForManager({ registry, definition, live, applied, manager, force, subresource, now })
   if (outcome.kind === 'conflict') throw conflictError(outcome.conflicts)
-  const owners: FieldOwners = () => outcome.managedFields
+  const owners: FieldOwners = () => step(outcome.managedFields)
   const write = { definition, namespace, findings, dryRun, owners }
   refuseNulls(request, outcome.object)
-  if (current === undefined) return createObject(core, write, newObject(request, outcome.object))
-  return updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, outcome.object)
+  if (current === undefined) return yield* createObject(core, write, newObject(request, outcome.object))
+  return yield* updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, outcome.object)
 }
 
 /** What is created. @throws ApiError 400 (another name), 409 (the caller expects an object that is gone) */

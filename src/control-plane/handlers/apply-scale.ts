@@ -2,6 +2,7 @@
  * Server-side apply through `/scale`: whoever applies a `Scale` wants one field of the object, and meets others there as if
  * it had applied that field alone.
  */
+
 import { applyServerSide, checkApplied } from '../apply/apply.ts'
 import { type Conflict, conflictError } from '../apply/conflict-error.ts'
 import { fieldElement } from '../apply/path-element.ts'
@@ -10,6 +11,7 @@ import { formatTime } from '../registry/core.ts'
 import type { FieldOwners } from '../registry/field-owners.ts'
 import { viewOf } from '../registry/view.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
+import { atOnce, step } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { applyOptionsOf, readApplied } from './apply-object.ts'
 import { currentEntry } from './current-entry.ts'
@@ -24,18 +26,20 @@ export async function applyScale(request: ApiRequest): Promise<Answer> {
   // From here on nothing is awaited: no other write comes between the read and the write.
   const current = currentEntry(request)
   const live = viewOf(definition, current).copy()
-  const outcome = applyServerSide({
-    registry: core.registry,
-    definition,
-    live,
-    applied: wantedOf(request, applied),
-    manager,
-    force,
-    subresource: 'scale',
-    now: formatTime(core.now()),
-  })
+  const outcome = atOnce(
+    applyServerSide({
+      registry: core.registry,
+      definition,
+      live,
+      applied: wantedOf(request, applied),
+      manager,
+      force,
+      subresource: 'scale',
+      now: formatTime(core.now()),
+    }),
+  )
   if (outcome.kind === 'conflict') throw conflictError(outcome.conflicts.map(inScale))
-  const owners: FieldOwners = () => outcome.managedFields
+  const owners: FieldOwners = () => step(outcome.managedFields)
   const path = pathsOf(definition).specReplicasPath
   // What is left out is not touched.
   const replicas = getAt(outcome.object, path) ?? getAt(live, path)

@@ -1,14 +1,16 @@
 /** `DELETE` of one object and of a selection. */
+
 import { type DeleteOptions, deleteObject } from '../registry/delete-object.ts'
 import { isAnsweredWhenDeleted, storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
 import { Entry, keyOf } from '../store/entry.ts'
+import { inTurns, type Steps } from '../turns.ts'
 import { type Answer, type ApiRequest, jsonAnswer } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 import { readDeleteOptions } from './delete-options.ts'
 import { answerList, answerObject } from './encode.ts'
-import { selectionOf } from './selection.ts'
+import { entryFilter, selectionOf } from './selection.ts'
 
 export async function handleDelete(request: ApiRequest): Promise<Answer> {
   const { core, definition } = request
@@ -46,12 +48,23 @@ function isGivenUp({ core, definition, namespace, name = '' }: ApiRequest, optio
 export async function handleDeleteCollection(request: ApiRequest): Promise<Answer> {
   const { core, definition, namespace, query } = request
   const options = await readDeleteOptions(request)
-  const matches = selectionOf(definition, query)
+  const matches = entryFilter(definition, selectionOf(definition, query))
   const collection = core.store.collection(storageName(definition))
-  const chosen = [...collection.entries(namespace === undefined ? '' : `${namespace}/`)].filter(
-    (entry) => matches === undefined || matches(viewOf(definition, entry).object),
-  )
-  for (const entry of chosen) viewOf(definition, entry)
-  for (const entry of chosen) deleteObject(core, definition, entry, options)
-  return await answerList(request, chosen, { resourceVersion: String(core.store.revision) })
+  function* deleteMatching(): Steps<Entry[]> {
+    const { entries } = yield* collection.pageAt(core.store.revision, {
+      prefix: keyOf(namespace, ''),
+      limit: 0,
+      matches,
+    })
+    for (const { key, object } of entries) {
+      yield
+      // It may have been deleted, replaced or relabelled since it was listed.
+      const current = collection.get(key)
+      if (current?.object.metadata.uid === object.metadata.uid && matches(current))
+        deleteObject(core, definition, current, options)
+    }
+    return entries
+  }
+  const deleted = await inTurns(deleteMatching())
+  return await answerList(request, deleted, { resourceVersion: String(core.store.revision) })
 }

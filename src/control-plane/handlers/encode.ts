@@ -1,11 +1,15 @@
 /** Writes objects and lists in the form that was asked for. */
+
 import { ApiError, badRequest } from '../errors.ts'
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
 import type { Entry } from '../store/entry.ts'
+import { convertYaml } from '../yaml/convert-yaml.ts'
 import { type Answer, type ApiRequest, JSON_TYPE } from './api-request.ts'
 import type { MediaChoice } from './negotiate.ts'
+
+const YAML_TYPE = 'application/yaml'
 
 export interface ListMeta {
   readonly resourceVersion: string
@@ -17,16 +21,78 @@ export interface ListMeta {
 export async function answerObject(request: ApiRequest, status: number, entry: Entry): Promise<Answer> {
   const { definition, media } = request
   const view = viewOf(definition, entry)
-  if (media.form === 'table') return encodeAnswer(media, status, await tableText(request, [view], {}))
+  if (media.form === 'table') return encodeAnswer(media, status, await tableText(request, view))
   return encodeAnswer(media, status, media.form === 'metadata' ? metadataText(view, media) : view.text)
+}
+
+/** Larger lists are encoded while they are sent, so that a connection never holds more than a part. */
+const PART_LENGTH = 128 * 1024
+
+/** A list without its items, and how to write those. */
+interface ListForm {
+  readonly envelope: object
+  readonly field: 'items' | 'rows'
+  readonly itemTexts: (views: readonly Entry[]) => string[]
 }
 
 export async function answerList(request: ApiRequest, entries: readonly Entry[], meta: ListMeta): Promise<Answer> {
   const { definition, media } = request
-  const views = entries.map((entry) => viewOf(definition, entry))
-  if (media.form === 'table') return encodeAnswer(media, 200, await tableText(request, views, meta))
-  if (media.of === 'object') throw isAList(definition)
-  return encodeAnswer(media, 200, listText(definition, media, views, meta))
+  const form = media.form === 'table' ? await tableForm(request, meta) : listForm(request, meta)
+  const views = viewsOf(definition, entries)
+  const isLarge = entries.reduce((sum, { text }) => sum + text.length, 0) > PART_LENGTH
+  if (!isLarge) return await encodeAnswer(media, 200, [...jsonParts(form, views)].join(''))
+  if (media.encoding === 'json') return { status: 200, contentType: JSON_TYPE, body: jsonParts(form, views) }
+  return { status: 200, contentType: YAML_TYPE, body: yamlParts(form, views) }
+}
+
+function* viewsOf(definition: ResourceDefinition, entries: readonly Entry[]): Generator<Entry> {
+  for (const entry of entries) yield viewOf(definition, entry)
+}
+
+function* jsonParts({ envelope, field, itemTexts }: ListForm, views: Iterable<Entry>): Generator<string> {
+  yield `${JSON.stringify(envelope).slice(0, -1)},"${field}":[`
+  let separator = ''
+  for (const batch of batches(views, PART_LENGTH)) {
+    yield separator + itemTexts(batch).join(',')
+    separator = ','
+  }
+  yield ']}'
+}
+
+async function* yamlParts({ envelope, field, itemTexts }: ListForm, views: Iterable<Entry>): AsyncGenerator<string> {
+  yield `${await convertYaml('fromJson', JSON.stringify(envelope))}${field}:\n`
+  for (const batch of batches(views, PART_LENGTH / 8))
+    yield await convertYaml('fromJson', `[${itemTexts(batch).join(',')}]`)
+}
+
+function* batches(views: Iterable<Entry>, maxLength: number): Generator<Entry[]> {
+  let batch: Entry[] = []
+  let length = 0
+  for (const view of views) {
+    batch.push(view)
+    length += view.text.length
+    if (length < maxLength) continue
+    yield batch
+    batch = []
+    length = 0
+  }
+  if (batch.length > 0) yield batch
+}
+
+async function tableForm({ definition, core, query, media }: ApiRequest, meta: ListMeta): Promise<ListForm> {
+  const { renderTable } = await import('../table/table.ts')
+  const options = { includeObject: includeObjectOf(query), now: core.now(), listMeta: { ...meta }, withColumns: true }
+  const render = (views: readonly Entry[]) =>
+    renderTable(
+      definition,
+      views.map(({ object }) => object),
+      options,
+    )
+  return {
+    envelope: { ...render([]), apiVersion: `meta.k8s.io/${media.version}`, rows: undefined },
+    field: 'rows',
+    itemTexts: (views) => render(views).rows.map((row) => JSON.stringify(row)),
+  }
 }
 
 function isAList({ group, listKind }: ResourceDefinition): ApiError {
@@ -35,13 +101,14 @@ function isAList({ group, listKind }: ResourceDefinition): ApiError {
   return new ApiError(406, 'NotAcceptable', message)
 }
 
-function listText(definition: ResourceDefinition, media: MediaChoice, views: readonly Entry[], meta: ListMeta): string {
+function listForm({ definition, media }: ApiRequest, meta: ListMeta): ListForm {
+  if (media.of === 'object') throw isAList(definition)
   const metadata = media.form === 'metadata'
   const kind = metadata ? 'PartialObjectMetadataList' : definition.listKind
   const apiVersion = metadata ? `meta.k8s.io/${media.version}` : apiVersionOf(definition.group, definition.version)
   const itemText = metadata ? (view: Entry) => metadataText(view, media) : itemTextOf(definition)
-  const items = views.map(itemText)
-  return `{"kind":"${kind}","apiVersion":"${apiVersion}","metadata":${JSON.stringify(metadata ? meta : listMeta(definition, meta))},"items":[${items.join(',')}]}`
+  const envelope = { kind, apiVersion, metadata: metadata ? meta : listMeta(definition, meta) }
+  return { envelope, field: 'items', itemTexts: (views) => views.map(itemText) }
 }
 
 /** Lists of custom kinds always name where to go on, be it nowhere. */
@@ -71,31 +138,13 @@ export function includeObjectOf(query: URLSearchParams): IncludeObject {
   throw badRequest(`Unable to convert to Table as requested: includeObject: Invalid value: "${value}": ${rule}`)
 }
 
-export async function tableText(
-  request: ApiRequest,
-  views: readonly Entry[],
-  listMeta: Partial<ListMeta>,
-  withColumns = true,
-): Promise<string> {
-  const { renderTable } = await import('../table/table.ts')
-  const { definition, core, query, media } = request
-  const first = views.length === 1 ? views[0]?.object.metadata.resourceVersion : undefined
-  const table = renderTable(
-    definition,
-    views.map((view) => view.object),
-    {
-      includeObject: includeObjectOf(query),
-      now: core.now(),
-      listMeta: listMeta.resourceVersion === undefined && first !== undefined ? { resourceVersion: first } : listMeta,
-      withColumns,
-    },
-  )
-  return JSON.stringify({ ...table, apiVersion: `meta.k8s.io/${media.version}` })
+export async function tableText(request: ApiRequest, view: Entry): Promise<string> {
+  const form = await tableForm(request, { resourceVersion: view.object.metadata.resourceVersion })
+  return [...jsonParts(form, [view])].join('')
 }
 
 /** @param text JSON */
 export async function encodeAnswer(media: MediaChoice, status: number, text: string): Promise<Answer> {
   if (media.encoding === 'json') return { status, contentType: JSON_TYPE, body: text }
-  const { stringify } = await import('yaml')
-  return { status, contentType: 'application/yaml', body: stringify(JSON.parse(text)) }
+  return { status, contentType: YAML_TYPE, body: await convertYaml('fromJson', text) }
 }

@@ -1,15 +1,19 @@
 /** `PATCH`: JSON patch, merge patch, strategic merge patch; server-side apply is handed on. */
+
 import { ApiError, badRequest, invalidOptions, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { updateObject } from '../registry/update-object.ts'
 import { viewOf } from '../registry/view.ts'
+import type { Written } from '../registry/write-request.ts'
 import { forbiddenError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
+import { type Steps, step } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 import { ownersOf } from './field-manager.ts'
 import { contentTypeOf, parseJson, readBody, SyntaxProblem } from './read-body.ts'
+import { type RunWrite, writeInTurns } from './write-in-turns.ts'
 import { answerWritten, targetOf } from './write-object.ts'
 
 export interface ApplyPatch {
@@ -25,22 +29,27 @@ const MERGE_PATCH = 'application/merge-patch+json'
 const STRATEGIC_PATCH = 'application/strategic-merge-patch+json'
 const APPLY_PATCH = 'application/apply-patch+yaml'
 
-export async function handlePatch(request: ApiRequest): Promise<Answer> {
-  if (isApply(request)) return await (await import('./apply-object.ts')).handleApply(request)
+export const handlePatch = writeInTurns(patchObject)
+
+async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> {
+  if (isApply(request)) return await (await import('./apply-object.ts')).handleApply(request, run)
   const { core, definition, namespace, query } = request
   refuseForce(query)
   const findings = findingsOf(query, 'PatchOptions')
   const dryRun = isDryRun(query, 'PatchOptions')
   const apply = await readPatch(request, definition, findings)
   const owners = await ownersOf(request, 'PatchOptions')
-  // From here on nothing is awaited: no other write comes between the read and the write.
-  const current = currentEntry(request)
-  const view = viewOf(definition, current)
-  const body = patched(apply, apply.copies === true ? view.object : view.copy())
-  const target = targetOf(request)
-  const print = apply.print === undefined ? {} : { printPatch: apply.print }
-  const write = { definition, namespace, findings, dryRun, owners, ...print }
-  const written = updateObject(core, { ...write, current, target, isPatch: true }, body)
+  function* steps(): Steps<Written> {
+    const current = currentEntry(request)
+    const view = viewOf(definition, current)
+    const document = yield* step(apply.copies === true ? view.object : view.copy())
+    const body = yield* step(patched(apply, document))
+    const target = targetOf(request)
+    const print = apply.print === undefined ? {} : { printPatch: apply.print }
+    const write = { definition, namespace, findings, dryRun, owners, ...print }
+    return yield* updateObject(core, { ...write, current, target, isPatch: true }, body)
+  }
+  const written = await run(steps())
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 
@@ -62,13 +71,13 @@ export async function readPatch(
 ): Promise<ApplyPatch> {
   const type = contentTypeOf(http)
   requirePatchType(type, definition)
-  const patch = parsePatch((await readBody(http)).toString('utf8'), findings)
+  const patch = await parsePatch((await readBody(http)).toString('utf8'), findings)
   return await applierOf(type, patch, definition)
 }
 
-function parsePatch(text: string, findings: FieldFindings): unknown {
+async function parsePatch(text: string, findings: FieldFindings): Promise<unknown> {
   try {
-    return parseJson(text, findings)
+    return await parseJson(text, findings)
   } catch (error) {
     throw error instanceof SyntaxProblem ? badRequest(`error decoding patch: ${error.problem}`, error) : error
   }

@@ -1,8 +1,11 @@
 /** Reads and decodes request bodies: JSON, YAML, protobuf. */
+
 import type { IncomingMessage } from 'node:http'
 import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import { isDeeperThan, isObject, MAX_DEPTH } from '../schema/json.ts'
+import { inTurns, type Steps } from '../turns.ts'
+import { convertYaml } from '../yaml/convert-yaml.ts'
 import { findDuplicateFields } from './duplicate-fields.ts'
 import { jsonProblem, notAnObject, unrecognised } from './unrecognised.ts'
 
@@ -13,8 +16,17 @@ const DRAIN_LIMIT_BYTES = 4 * BODY_LIMIT_BYTES
 
 const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
+/** A write that has to start again reads its body a second time. */
+const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
+
 /** @throws ApiError 413, 400 (the client went away) */
 export function readBody(http: IncomingMessage): Promise<Buffer> {
+  const body = bodies.get(http) ?? receive(http)
+  bodies.set(http, body)
+  return body
+}
+
+function receive(http: IncomingMessage): Promise<Buffer> {
   const chunks: Buffer[] = []
   let size = 0
   return new Promise((resolve, reject) => {
@@ -60,7 +72,7 @@ async function parseBody(contentType: string, body: Buffer, findings?: FieldFind
   switch (contentType) {
     case '':
     case 'application/json':
-      return parseJson(body.toString('utf8'), findings)
+      return await parseJson(body.toString('utf8'), findings)
     case 'application/yaml':
     case 'application/x-yaml':
     case 'text/yaml':
@@ -73,7 +85,11 @@ async function parseBody(contentType: string, body: Buffer, findings?: FieldFind
 }
 
 /** @throws ApiError 400 */
-export function parseJson(text: string, findings?: FieldFindings): unknown {
+export function parseJson(text: string, findings?: FieldFindings): Promise<unknown> {
+  return inTurns(jsonSteps(text, findings))
+}
+
+function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
   let value: unknown
   try {
     value = JSON.parse(text)
@@ -81,24 +97,24 @@ export function parseJson(text: string, findings?: FieldFindings): unknown {
     const problem = jsonProblem(text, error)
     throw new SyntaxProblem('JSON', problem, `couldn't get version/kind; json parse error: ${problem}`, error)
   }
+  yield
   checkDepth(value)
+  yield
   if (findings !== undefined && findings.mode !== 'Ignore') {
     for (const path of findDuplicateFields(text)) findings.duplicate(path)
+    yield
   }
   return value
 }
 
 /** @throws ApiError 400 */
 export async function parseYaml(text: string): Promise<unknown> {
-  const { readYaml } = await import('./read-yaml.ts')
-  let value: unknown
-  try {
-    value = await readYaml(text)
-  } catch (error) {
+  const json = await convertYaml('toJson', text).catch((error: unknown) => {
     throw new SyntaxProblem('YAML', messageOf(error), `yaml: ${messageOf(error)}`, error)
-  }
-  checkDepth(value)
-  return value
+  })
+  // Aliases and quotes make the JSON longer than the text that was sent.
+  if (json.length > 2 * BODY_LIMIT_BYTES) throw tooLarge(BODY_LIMIT_BYTES)
+  return await parseJson(json)
 }
 
 async function parseProtobuf(body: Buffer): Promise<unknown> {

@@ -1,15 +1,17 @@
 /** `GET` of one object, and of lists, page by page. */
+
 import { badRequest, expired, invalidOptions } from '../errors.ts'
 import { storageName } from '../registry/kind-traits.ts'
-import { viewOf } from '../registry/view.ts'
 import { forbiddenError } from '../schema/field-error.ts'
 import type { Collection, Page } from '../store/collection.ts'
 import { type ContinueToken, decodeContinue, encodeContinue } from '../store/continue-token.ts'
+import { keyOf } from '../store/entry.ts'
+import { inTurns } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 import { answerList, answerObject } from './encode.ts'
 import { requireReached, revisionParameter } from './revision-parameter.ts'
-import { selectionOf } from './selection.ts'
+import { entryFilter, selectionOf } from './selection.ts'
 
 export function getObject(request: ApiRequest): Promise<Answer> {
   const { revision } = revisionParameter(request.query, 'get')
@@ -23,7 +25,7 @@ const TOO_OLD =
   'Continuing with the provided token results in an inconsistent list - objects that were created, modified, or ' +
   'deleted between the time the first chunk was returned and now may show up in the list.'
 
-export function listObjects(request: ApiRequest): Promise<Answer> {
+export async function listObjects(request: ApiRequest): Promise<Answer> {
   const { core, definition, query, namespace } = request
   const collection = core.store.collection(storageName(definition))
   const limit = limitOf(query)
@@ -35,15 +37,13 @@ export function listObjects(request: ApiRequest): Promise<Answer> {
   }
   const start = startOf(request, collection)
   const wanted = {
-    prefix: namespace === undefined ? '' : `${namespace}/`,
+    prefix: keyOf(namespace, ''),
     limit,
-    ...(start.lastKey === '' ? {} : { after: start.lastKey }),
-    ...(matches === undefined
-      ? {}
-      : { matches: (entry: Parameters<typeof viewOf>[1]) => matches(viewOf(definition, entry).object) }),
+    after: start.lastKey,
+    matches: entryFilter(definition, matches),
   }
-  const page = start.past ? collection.pageAt(start.revision, wanted) : collection.page(wanted)
-  return answerPage(request, page, start.revision, matches === undefined)
+  const page = await inTurns(collection.pageAt(start.revision, wanted))
+  return await answerPage(request, page, start.revision, matches === undefined)
 }
 
 /** 0: no limit. A list of any state is answered whole, as from the real server's cache. @throws ApiError 400 */
@@ -56,8 +56,6 @@ function limitOf(query: URLSearchParams): number {
 
 interface Start {
   readonly revision: number
-  /** The state is not the present one. */
-  readonly past: boolean
   readonly lastKey: string
 }
 
@@ -70,9 +68,9 @@ function startOf({ core, query }: ApiRequest, collection: Collection): Start {
   const paged = match === undefined && limitOf(query) > 0
   if (revision !== undefined && revision > 0 && (match === 'Exact' || paged)) {
     if (revision < collection.compacted) throw expired(`The resourceVersion for the provided list is too old.`)
-    return { revision, past: true, lastKey: '' }
+    return { revision, lastKey: '' }
   }
-  return { revision: core.store.revision, past: false, lastKey: '' }
+  return { revision: core.store.revision, lastKey: '' }
 }
 
 function readToken(text: string, revision: number | undefined): ContinueToken {
@@ -86,11 +84,11 @@ function readToken(text: string, revision: number | undefined): ContinueToken {
 }
 
 function continued(present: number, collection: Collection, token: ContinueToken): Start {
-  if (token.revision < 0) return { revision: present, past: false, lastKey: token.lastKey }
+  if (token.revision < 0) return { revision: present, lastKey: token.lastKey }
   if (token.revision < collection.compacted || token.revision > present) {
     throw expired(TOO_OLD, encodeContinue({ revision: -1, lastKey: token.lastKey }))
   }
-  return { revision: token.revision, past: true, lastKey: token.lastKey }
+  return { revision: token.revision, lastKey: token.lastKey }
 }
 
 function answerPage(request: ApiRequest, page: Page, revision: number, countRest: boolean): Promise<Answer> {

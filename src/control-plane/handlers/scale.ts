@@ -1,4 +1,5 @@
 /** The `scale` subresource: replicas of any kind as `autoscaling/v1 Scale`. */
+
 import { badRequest, conflict, internalError, invalid, MODIFIED, noSuchPath } from '../errors.ts'
 import { FieldFindings } from '../registry/field-findings.ts'
 import type { FieldOwners } from '../registry/field-owners.ts'
@@ -8,6 +9,7 @@ import { viewOf } from '../registry/view.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { Entry } from '../store/entry.ts'
+import { atOnce } from '../turns.ts'
 import { type Answer, type ApiRequest, isDryRun, jsonAnswer } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 import { encodeAnswer, tableText } from './encode.ts'
@@ -28,7 +30,7 @@ export async function getScale(request: ApiRequest): Promise<Answer> {
   const scale = scaleOf(definition, viewOf(definition, currentEntry(request)).object)
   if (media.form !== 'table') return jsonAnswer(200, scale)
   const entry = new Entry(currentEntry(request).key, 0, JSON.stringify(scale))
-  return encodeAnswer(media, 200, await tableText({ ...request, definition: scaleDefinition(definition) }, [entry], {}))
+  return encodeAnswer(media, 200, await tableText({ ...request, definition: scaleDefinition(definition) }, entry))
 }
 
 export async function updateScale(request: ApiRequest): Promise<Answer> {
@@ -62,19 +64,21 @@ export function writeReplicas(request: ApiRequest, { current, owners, scale }: S
   const { core, definition, namespace, query } = request
   const object = scalable(definition, current)
   setAt(object, pathsOf(definition).specReplicasPath, wantedReplicas(definition, object, scale))
-  const written = updateObject(
-    core,
-    {
-      definition,
-      namespace,
-      findings: new FieldFindings('Ignore'),
-      dryRun: isDryRun(query, 'UpdateOptions'),
-      owners,
-      current,
-      target: 'object',
-      isPatch: true,
-    },
-    object,
+  const written = atOnce(
+    updateObject(
+      core,
+      {
+        definition,
+        namespace,
+        findings: new FieldFindings('Ignore'),
+        dryRun: isDryRun(query, 'UpdateOptions'),
+        owners,
+        current,
+        target: 'object',
+        isPatch: true,
+      },
+      object,
+    ),
   )
   return jsonAnswer(200, scaleOf(definition, written.object))
 }

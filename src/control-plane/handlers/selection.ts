@@ -1,9 +1,12 @@
 /** Label and field selectors of a list or watch as one test of an object. */
+
 import { badRequest } from '../errors.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { viewOf } from '../registry/view.ts'
 import { type FieldRequirement, parseFieldSelector } from '../selectors/field-selector.ts'
 import { parseLabelSelector } from '../selectors/label-selector.ts'
 import { SelectorError } from '../selectors/selector-error.ts'
+import type { Entry } from '../store/entry.ts'
 
 export type Matches = (object: StoredObject) => boolean
 
@@ -18,6 +21,14 @@ export function selectionOf(definition: ResourceDefinition, query: URLSearchPara
   return (object) =>
     (labels === undefined || labels.matches(object.metadata.labels ?? {})) &&
     fields.every((requirement) => meets(definition, object, requirement))
+}
+
+/** The filter throws for an entry that this version cannot show, so that a list fails before any of it is sent or deleted. */
+export function entryFilter(definition: ResourceDefinition, matches: Matches | undefined): (entry: Entry) => boolean {
+  return (entry) => {
+    const view = viewOf(definition, entry)
+    return matches === undefined || matches(view.object)
+  }
 }
 
 /** Evaluated anew for each request: an object's name in a field selector narrows a watch like `get -w NAME`. */

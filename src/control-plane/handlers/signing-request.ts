@@ -2,6 +2,7 @@
  * CertificateSigningRequests: the server says who asks, and whoever may approve writes the conditions through a
  * subresource of its own, which leaves everything else as it is `[k8s certificates strategy]`.
  */
+
 import { describeUser, type UserInfo } from '../auth/user.ts'
 import { formatTime } from '../registry/core.ts'
 import { createObject } from '../registry/create-object.ts'
@@ -9,6 +10,7 @@ import type { StoredObject } from '../registry/resource-definition.ts'
 import { updateObject } from '../registry/update-object.ts'
 import { viewOf } from '../registry/view.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
+import { atOnce } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun, type OptionsKind } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 import { ownersOf } from './field-manager.ts'
@@ -22,7 +24,7 @@ export async function createSigningRequest(request: ApiRequest): Promise<Answer>
   const dryRun = isDryRun(query, 'CreateOptions')
   const body = askedBy(user, await readObject(http, findings, definition.kind))
   const owners = await ownersOf(request, 'CreateOptions')
-  const written = createObject(core, { definition, namespace, findings, dryRun, owners }, body)
+  const written = atOnce(createObject(core, { definition, namespace, findings, dryRun, owners }, body))
   return { ...(await answerWritten(request, 201, written)), warnings: findings.warnings() }
 }
 
@@ -60,7 +62,7 @@ async function writeApproval(
   const body = onlyConditions(change(view.copy()), view.object, formatTime(core.now()))
   const write = { definition, namespace, findings, dryRun, owners }
   const isPatch = options === 'PatchOptions'
-  const written = updateObject(core, { ...write, current, target: 'status', isPatch }, body)
+  const written = atOnce(updateObject(core, { ...write, current, target: 'status', isPatch }, body))
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 

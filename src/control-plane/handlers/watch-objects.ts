@@ -1,14 +1,16 @@
 /** `?watch=true`: what happened to the objects of a list since a revision, and goes on happening. */
+
 import { randomInt } from 'node:crypto'
 import { ApiError, expired, invalid, notAcceptable } from '../errors.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import { viewOf } from '../registry/view.ts'
 import { forbiddenError, notSupportedError } from '../schema/field-error.ts'
-import type { Entry, StoreEvent } from '../store/entry.ts'
+import { type Entry, keyOf, type StoreEvent } from '../store/entry.ts'
 import { type ApiRequest, isTrue, JSON_TYPE, wholeNumber } from './api-request.ts'
 import { type RevisionParameter, requireReached, revisionParameter } from './revision-parameter.ts'
 import { selectionOf } from './selection.ts'
 import { bookmarkEntry, errorLine, watchEncoder, withRevision } from './watch-encoder.ts'
+import { openWatchOutput } from './watch-output.ts'
 import { type Line, WatchStream } from './watch-stream.ts'
 
 /** Without a wish a watch ends after 30 to 60 minutes, spread so that clients do not come back all at once. */
@@ -21,11 +23,10 @@ interface Scope {
   readonly storage: string
   /** The event as this client sees it; undefined when it concerns none of its objects. */
   readonly see: (event: StoreEvent) => Line | undefined
-  readonly selects: (entry: Entry) => boolean
 }
 
 export async function watchObjects(request: ApiRequest): Promise<undefined> {
-  const { core, definition, query, response } = request
+  const { core, definition, query } = request
   if (request.media.encoding !== 'json') throw notAcceptable([`${JSON_TYPE};stream=watch`])
   const revision = revisionParameter(query, 'watch')
   const sendInitial = sendInitialEvents(query, revision)
@@ -33,6 +34,8 @@ export async function watchObjects(request: ApiRequest): Promise<undefined> {
   const timeoutSeconds = wholeNumber(query, 'timeoutSeconds') || MIN_TIMEOUT_SECONDS + randomInt(MIN_TIMEOUT_SECONDS)
   const scope = scopeOf(request)
   const encode = await watchEncoder(request)
+  const response = await openWatchOutput(request)
+  if (response === undefined) return undefined
   const stream = new WatchStream({
     core,
     storage: storageName(definition),
@@ -41,7 +44,7 @@ export async function watchObjects(request: ApiRequest): Promise<undefined> {
     timeoutMs: Math.min(timeoutSeconds, MAX_TIMEOUT_SECONDS) * 1000,
     makeBookmark: isTrue(query.get('allowWatchBookmarks')) ? () => bookmarkEntry(request, false) : undefined,
   })
-  shown(stream, () => start(stream, scope, revision.revision, sendInitial))
+  start(stream, scope, revision.revision, sendInitial)
   return undefined
 }
 
@@ -66,29 +69,30 @@ function start(stream: WatchStream, scope: Scope, from: number | undefined, send
     })
   const fromState = sendInitial ?? (from === undefined || from === 0)
   if (fromState) {
-    stream.start(initialLines(scope, sendInitial === true), subscribe)
+    stream.start(initialLines(stream, scope, sendInitial === true), subscribe)
   } else if (from !== undefined && from !== 0 && from < collection.compacted) {
     stream.fail(errorLine(expired(`too old resource version: ${from} (${collection.compacted})`).toStatus()))
   } else {
     const events = from === undefined || from === 0 ? [] : collection.eventsAfter(from)
-    const lines = events.map((event) => scope.see(event)).filter((line) => line !== undefined)
-    stream.start(lines, subscribe)
+    stream.start(pastLines(stream, scope, events), subscribe)
   }
 }
 
-/** The state now; taken at once, since it is written bit by bit. */
-function initialLines(scope: Scope, watchList: boolean): Line[] {
-  const { request } = scope
-  const { core, definition, namespace, query } = request
-  const entries = core.store.collection(scope.storage).entries(namespace === undefined ? '' : `${namespace}/`)
-  const lines: Line[] = []
-  for (const entry of entries) {
-    if (scope.selects(entry)) lines.push({ type: 'ADDED', view: viewOf(definition, entry) })
+function* pastLines(stream: WatchStream, scope: Scope, events: readonly StoreEvent[]): Generator<Line | undefined> {
+  for (const event of events) yield shown(stream, () => scope.see(event))
+}
+
+/** A snapshot of the state now, selected and converted while it is sent. */
+function initialLines(stream: WatchStream, scope: Scope, watchList: boolean): Iterable<Line | undefined> {
+  const { request, storage: resource } = scope
+  const { core, namespace, query } = request
+  const entries = core.store.collection(resource).entries(keyOf(namespace, ''))
+  const end = watchList && isTrue(query.get('allowWatchBookmarks')) ? bookmarkEntry(request, true) : undefined
+  function* lines(): Generator<Line | undefined> {
+    for (const entry of entries) yield shown(stream, () => scope.see({ type: 'ADDED', resource, entry }))
+    if (end !== undefined) yield { type: 'BOOKMARK', view: end }
   }
-  if (watchList && isTrue(query.get('allowWatchBookmarks'))) {
-    lines.push({ type: 'BOOKMARK', view: bookmarkEntry(request, true) })
-  }
-  return lines
+  return lines()
 }
 
 function scopeOf(request: ApiRequest): Scope {
@@ -102,7 +106,6 @@ function scopeOf(request: ApiRequest): Scope {
   return {
     request,
     storage: storageName(definition),
-    selects,
     see: (event) => (inScope(event.entry) ? seenAs(request, event, selects) : undefined),
   }
 }

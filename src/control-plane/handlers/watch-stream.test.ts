@@ -13,8 +13,6 @@ class StuckResponse extends EventEmitter {
   writableNeedDrain = true
   destroyed = false
   readonly written: string[] = []
-  writeHead = () => this
-  flushHeaders = () => undefined
   cork = () => undefined
   uncork = () => undefined
   write = (bytes: Buffer) => this.written.push(bytes.toString())

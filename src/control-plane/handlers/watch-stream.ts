@@ -2,11 +2,13 @@
  * One open watch. Events are queued as references and written while the connection takes them; a client that falls
  * too far behind loses its watch, not the server its memory (it comes back with the last revision it saw).
  */
-import type { ServerResponse } from 'node:http'
+
 import type { Core } from '../registry/core.ts'
 import type { OpenWatch } from '../registry/watch-hub.ts'
 import type { Entry } from '../store/entry.ts'
+import { startTurn } from '../turns.ts'
 import type { WatchEncoder, WatchEventType } from './watch-encoder.ts'
+import type { WatchOutput } from './watch-output.ts'
 
 export interface Line {
   readonly type: WatchEventType
@@ -16,7 +18,7 @@ export interface Line {
 export interface WatchStreamOptions {
   readonly core: Core
   readonly storage: string
-  readonly response: ServerResponse
+  readonly response: WatchOutput
   readonly encode: WatchEncoder
   readonly timeoutMs: number
   /** Absent: the client did not ask for bookmarks. */
@@ -35,19 +37,18 @@ export class WatchStream implements OpenWatch {
   readonly storage: string
   readonly #options: WatchStreamOptions
   readonly #timer: NodeJS.Timeout
-  #initial: Iterator<Line> | undefined
+  #initial: Iterator<Line | undefined> | undefined
   #queue: Line[] = []
   #queuedLength = 0
   #unsubscribe: (() => void) | undefined
   #ended = false
   #corked = false
+  #resumption: NodeJS.Immediate | undefined
 
   constructor(options: WatchStreamOptions) {
     this.#options = options
     this.storage = options.storage
     const { response } = options
-    response.writeHead(200, { 'Content-Type': 'application/json', 'Cache-Control': 'no-cache, private' })
-    response.flushHeaders()
     // The socket's own: that of a response is not told what is held back after it was corked.
     response.socket?.on('drain', this.#pump)
     response.on('drain', this.#pump)
@@ -55,8 +56,8 @@ export class WatchStream implements OpenWatch {
     this.#timer = setTimeout(() => this.end(), options.timeoutMs).unref()
   }
 
-  /** Sends `initial`, then what `subscribe` brings. Nothing may happen between the two: both are synchronous. */
-  start(initial: Iterable<Line>, subscribe: () => () => void): void {
+  /** Sends `initial` (undefined: an object that is not selected), then what `subscribe` brings. Nothing may happen between the two: both are synchronous. */
+  start(initial: Iterable<Line | undefined>, subscribe: () => () => void): void {
     this.#initial = initial[Symbol.iterator]()
     this.#unsubscribe = subscribe()
     this.#options.core.watches.add(this)
@@ -119,13 +120,25 @@ export class WatchStream implements OpenWatch {
 
   readonly #pump = (): void => {
     const { response, encode } = this.#options
-    if (this.#ended) return
+    if (this.#ended || this.#resumption !== undefined) return
     this.#cork()
-    while (!response.writableNeedDrain && response.socket?.writableNeedDrain !== true) {
+    const isOver = startTurn()
+    while (this.#canSend()) {
       const next = this.#next()
-      if (next === undefined) return
-      response.write(encode(next.type, next.view))
+      if (next !== undefined) response.write(encode(next.type, next.view))
+      if (this.#initial !== undefined && isOver()) this.#resumption = setImmediate(this.#resume)
     }
+  }
+
+  readonly #resume = (): void => {
+    this.#resumption = undefined
+    this.#pump()
+  }
+
+  #canSend(): boolean {
+    const { response } = this.#options
+    const isFull = response.writableNeedDrain || response.socket?.writableNeedDrain === true
+    return !isFull && this.#resumption === undefined && (this.#initial !== undefined || this.#queue.length > 0)
   }
 
   #next(): Line | undefined {

@@ -1,4 +1,5 @@
 /** `POST` and `PUT`. */
+
 import { notFound } from '../errors.ts'
 import { createObject } from '../registry/create-object.ts'
 import { isCreatedByUpdate, storageName } from '../registry/kind-traits.ts'
@@ -9,18 +10,22 @@ import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-reques
 import { answerObject } from './encode.ts'
 import { ownersOf } from './field-manager.ts'
 import { readObject } from './read-body.ts'
+import { type RunWrite, writeInTurns } from './write-in-turns.ts'
 
-export async function handleCreate(request: ApiRequest): Promise<Answer> {
+export const handleCreate = writeInTurns(create)
+export const handleUpdate = writeInTurns(update)
+
+async function create(request: ApiRequest, run: RunWrite): Promise<Answer> {
   const { core, definition, namespace, query, http } = request
   const findings = findingsOf(query, 'CreateOptions')
   const dryRun = isDryRun(query, 'CreateOptions')
   const body = await readObject(http, findings, definition.kind)
   const owners = await ownersOf(request, 'CreateOptions')
-  const written = createObject(core, { definition, namespace, findings, dryRun, owners }, body)
+  const written = await run(createObject(core, { definition, namespace, findings, dryRun, owners }, body))
   return { ...(await answerWritten(request, 201, written)), warnings: findings.warnings() }
 }
 
-export async function handleUpdate(request: ApiRequest): Promise<Answer> {
+async function update(request: ApiRequest, run: RunWrite): Promise<Answer> {
   const { core, definition, namespace, name = '', query, http } = request
   const findings = findingsOf(query, 'UpdateOptions')
   const dryRun = isDryRun(query, 'UpdateOptions')
@@ -30,10 +35,10 @@ export async function handleUpdate(request: ApiRequest): Promise<Answer> {
   const target = targetOf(request)
   if (current === undefined) {
     if (target !== 'object' || !isCreatedByUpdate(definition)) throw notFound(definition, name)
-    const created = createObject(core, write, body)
+    const created = await run(createObject(core, write, body))
     return { ...(await answerWritten(request, 201, created)), warnings: findings.warnings() }
   }
-  const written = updateObject(core, { ...write, current, target, isPatch: false }, body)
+  const written = await run(updateObject(core, { ...write, current, target, isPatch: false }, body))
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 

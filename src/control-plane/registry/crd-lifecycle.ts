@@ -4,18 +4,22 @@
  * Deletion: `deletionTimestamp` is set and the cleanup finalizer added (delete-object.ts); here the instances are
  * deleted; when the last one is gone the finalizer goes, and the CRD with it. Every step follows an event of the store.
  */
+
+import { deleteAll } from '../gc/delete-all.ts'
+import { TaskQueue } from '../gc/task-queue.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { Entry, StoreEvent } from '../store/entry.ts'
+import type { Steps } from '../turns.ts'
 import { type Core, formatTime } from './core.ts'
 import { CRD_CLEANUP, CRD_RESOURCE, type CrdCondition, setCrdCondition } from './crd-conditions.ts'
 import { type CrdModules, loadCrdModules } from './crd-modules.ts'
-import { deleteObject } from './delete-object.ts'
 import { storageName } from './kind-traits.ts'
-import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
+import type { StoredObject } from './resource-definition.ts'
 
 export class CrdLifecycle {
   #modules: CrdModules | undefined
   #loading: Promise<CrdModules> | undefined
+  #deletions: TaskQueue | undefined
   /** Text of the spec that is being served, by name of the CRD. */
   readonly #served = new Map<string, string>()
 
@@ -34,8 +38,16 @@ export class CrdLifecycle {
   async start(core: Core): Promise<void> {
     const crds = [...core.store.collection(CRD_RESOURCE).entries()]
     if (crds.length > 0) await this.load()
+    this.#deletions = new TaskQueue(
+      (name) => this.#deleteInstances(core, name),
+      (error, name) => core.onError(error, `deletion of all ${name}`),
+    )
     core.store.onEvent((event) => this.#onEvent(core, event))
     for (const entry of crds) this.#sync(core, entry.key)
+  }
+
+  stop(): void {
+    this.#deletions?.stop()
   }
 
   #onEvent(core: Core, event: StoreEvent): void {
@@ -57,7 +69,7 @@ export class CrdLifecycle {
     if (JSON.stringify(crd['status']) !== JSON.stringify(entry.object['status'])) {
       core.store.put(CRD_RESOURCE, name, crd, entry)
     }
-    if (crd.metadata.deletionTimestamp !== undefined) this.#deleteInstances(core, name)
+    if (crd.metadata.deletionTimestamp !== undefined) this.#deletions?.add(name)
   }
 
   #serve(core: Core, crd: StoredObject): void {
@@ -80,17 +92,12 @@ export class CrdLifecycle {
     }
   }
 
-  #deleteInstances(core: Core, name: string): void {
+  *#deleteInstances(core: Core, name: string): Steps {
+    // It may be gone, and even created again, since it was queued.
+    if (core.store.get(CRD_RESOURCE, name)?.object.metadata.deletionTimestamp === undefined) return
     const definition = core.registry.findStored(name)
-    if (definition !== undefined) {
-      for (const entry of [...core.store.collection(name).entries()]) this.#deleteInstance(core, definition, entry)
-    }
+    if (definition !== undefined) yield* deleteAll(core, definition, { prefix: '' })
     this.#finish(core, name)
-  }
-
-  #deleteInstance(core: Core, definition: ResourceDefinition, entry: Entry): void {
-    if (entry.object.metadata.deletionTimestamp !== undefined) return
-    deleteObject(core, definition, entry)
   }
 
   /** The last instance is gone: nothing holds the CRD any more. */

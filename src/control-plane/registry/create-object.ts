@@ -1,12 +1,14 @@
 /** Creation: decode, place, admit, default, validate, store - in the order in which the real server finds faults. */
+
 import { randomUUID } from 'node:crypto'
 import { validateRules } from '../cel/load.ts'
-import { ApiError, alreadyExists, invalid } from '../errors.ts'
+import { ApiError, alreadyExists, invalid, noSuchPath } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import type { FieldError } from '../schema/schema.ts'
-import { validateValue } from '../schema/validate.ts'
+import { validateInSteps } from '../schema/validate.ts'
 import { validateUpdate } from '../schema/validate-update.ts'
 import { keyOf } from '../store/entry.ts'
+import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE } from './crd-conditions.ts'
@@ -23,9 +25,9 @@ import { orderMeta, placeInNamespace, type WriteRequest, type Written } from './
 const NAME_ATTEMPTS = 8
 
 /** @throws ApiError 400, 403, 404, 405, 409, 422; StoreError */
-export function createObject(core: WriteCore, request: WriteRequest, body: unknown): Written {
+export function* createObject(core: WriteCore, request: WriteRequest, body: unknown): Steps<Written> {
   const { definition, findings } = request
-  const draft = decodeObject(definition, body, findings)
+  const draft = yield* decodeObject(definition, body, findings)
   findings.refuse(cannotBeHandled(definition))
   const namespace = placeInNamespace(request, draft.meta)
   if (namespace !== undefined) admitToNamespace(core, definition, namespace, draft.meta.name ?? '')
@@ -33,11 +35,11 @@ export function createObject(core: WriteCore, request: WriteRequest, body: unkno
   if (draft.meta.resourceVersion !== undefined) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
-  const object = prepareObject(core, request, { draft, body, namespace })
+  const object = yield* prepareObject(core, request, { draft, body, namespace })
   const errors = [
-    ...validateMetadata(definition, object.metadata),
+    ...(yield* step(validateMetadata(definition, object.metadata))),
     ...draft.errors,
-    ...validateObject(definition, object),
+    ...(yield* validateObject(definition, object)),
   ]
   if (errors.length > 0) throw invalid(definition, object.metadata.name, errors)
   return storeNew(core, request, object)
@@ -47,7 +49,8 @@ export function createObject(core: WriteCore, request: WriteRequest, body: unkno
 function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition): void {
   if (definition.origin !== 'custom') return
   const crd = core.store.get(CRD_RESOURCE, storageName(definition))
-  if (crd?.object.metadata.deletionTimestamp !== undefined) {
+  if (crd === undefined) throw noSuchPath()
+  if (crd.object.metadata.deletionTimestamp !== undefined) {
     throw new ApiError(405, 'MethodNotAllowed', `create not allowed while custom resource definition is terminating`, {
       details: { group: definition.group, kind: definition.plural },
     })
@@ -60,11 +63,11 @@ interface NewObject {
   readonly namespace: string | undefined
 }
 
-function prepareObject(
+function* prepareObject(
   core: WriteCore,
   { definition, owners }: WriteRequest,
   { draft, body, namespace }: NewObject,
-): StoredObject {
+): Steps<StoredObject> {
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
     kind: definition.kind,
@@ -76,7 +79,8 @@ function prepareObject(
     else object['status'] = {}
   }
   fillDefaults(definition, object)
-  if (owners !== undefined) setOwners(object, owners({ next: object, sent: sentOwners(body) }))
+  yield
+  if (owners !== undefined) setOwners(object, yield* owners({ next: object, sent: sentOwners(body) }))
   // What the defaults add is the client's; what the server adds on its own is nobody's.
   if (definition.strategy?.prepareForCreate === undefined) return object
   definition.strategy.prepareForCreate(object)
@@ -116,20 +120,28 @@ export function fillDefaults(definition: ResourceDefinition, object: StoredObjec
 }
 
 /** `old`: what an update replaces; faults that were there before and did not change are let pass. */
-export function validateObject(definition: ResourceDefinition, object: StoredObject, old?: StoredObject): FieldError[] {
-  return [...validateCustom(definition, object, old), ...(definition.strategy?.validate?.(object) ?? [])]
+export function* validateObject(
+  definition: ResourceDefinition,
+  object: StoredObject,
+  old?: StoredObject,
+): Steps<FieldError[]> {
+  const custom = yield* validateCustom(definition, object, old)
+  return yield* step([...custom, ...(definition.strategy?.validate?.(object) ?? [])])
 }
 
 /** Built-in kinds were checked against their schema when they were decoded. */
-function validateCustom(
+function* validateCustom(
   { origin, schema, resolve }: ResourceDefinition,
   object: StoredObject,
   old?: StoredObject,
-): FieldError[] {
+): Steps<FieldError[]> {
   if (origin === 'builtin') return []
   const errors =
-    old === undefined ? validateValue(schema(), object, resolve) : validateUpdate(schema(), object, old, resolve)
-  return [...errors, ...validateRules(schema(), object, errors, old)]
+    old === undefined
+      ? yield* validateInSteps(schema(), object, resolve)
+      : validateUpdate(schema(), object, old, resolve)
+  yield
+  return [...errors, ...(yield* validateRules(schema(), object, errors, old))]
 }
 
 function storeNew(core: WriteCore, request: WriteRequest, object: StoredObject): Written {

@@ -7,7 +7,8 @@ import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { pruneUnknown } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
-import { validateValue } from '../schema/validate.ts'
+import { validateInSteps } from '../schema/validate.ts'
+import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import { decodeProblem } from './decode-problem.ts'
 import type { FieldFindings } from './field-findings.ts'
@@ -23,19 +24,22 @@ export interface Draft {
 }
 
 /** @throws ApiError 400: not an object, another kind, a field of the wrong type; in mode Strict an unknown field. */
-export function decodeObject(definition: ResourceDefinition, body: unknown, findings: FieldFindings): Draft {
+export function* decodeObject(definition: ResourceDefinition, body: unknown, findings: FieldFindings): Steps<Draft> {
   if (!isObject(body))
     throw badRequest(
       `the object provided is unrecognized (must be of type ${definition.kind}): couldn't get version/kind: the body is not an object`,
     )
   checkTypeMeta(definition, body)
   const { apiVersion: _apiVersion, kind: _kind, metadata, ...fields } = body
+  yield
   definition.strategy?.toKeptForm?.(fields)
-  const meta = readMetaOf(definition, metadata, findings)
+  yield
+  const meta = yield* step(readMetaOf(definition, metadata, findings))
   if (definition.prune) {
     for (const path of pruneUnknown(definition.schema(), fields, definition.resolve)) findings.unknown(path)
+    yield
   }
-  return { meta, fields, errors: definition.origin === 'builtin' ? readBuiltin(definition, fields) : [] }
+  return { meta, fields, errors: definition.origin === 'builtin' ? yield* readBuiltin(definition, fields) : [] }
 }
 
 function readMetaOf(definition: ResourceDefinition, metadata: unknown, findings: FieldFindings): DraftMeta {
@@ -103,11 +107,12 @@ function excerpt(body: JsonObject): string {
 }
 
 /** A built-in kind is decoded into fixed types: a wrong type is refused before anything reads it. */
-function readBuiltin(definition: ResourceDefinition, fields: JsonObject): FieldError[] {
+function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps<FieldError[]> {
   applyDefaults(definition.schema(), fields, definition.resolve)
   // The schema gives every kind an empty metadata; the real one is read apart.
   delete fields['metadata']
-  const found = validateValue(definition.schema(), fields, definition.resolve)
+  yield
+  const found = yield* validateInSteps(definition.schema(), fields, definition.resolve)
   const wrong = found.find((error) => error.reason === 'FieldValueTypeInvalid')
   if (wrong !== undefined) {
     throw new ApiError(

@@ -1,5 +1,7 @@
 /** `metadata.managedFields` of an object that is being written. */
+
 import { equalJson, isObject } from '../schema/json.ts'
+import type { Steps } from '../turns.ts'
 import type { StoredObject } from './resource-definition.ts'
 
 export interface OwnedChange {
@@ -12,7 +14,7 @@ export interface OwnedChange {
 }
 
 /** Who owns what after the change; undefined for nobody. Writes of the server itself have none and leave all as it is. */
-export type FieldOwners = (change: OwnedChange) => unknown[] | undefined
+export type FieldOwners = (change: OwnedChange) => Steps<unknown[] | undefined>
 
 export function setOwners(object: StoredObject, owners: unknown[] | undefined): void {
   if (owners === undefined) delete object.metadata.managedFields

@@ -110,6 +110,11 @@ export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolea
   return definition.origin === 'custom' || definition.group === 'apiextensions.k8s.io'
 }
 
+/** A write is checked against the other objects of its kind: no two Services share an address or a node port. */
+export function dependsOnSiblings(definition: ResourceDefinition): boolean {
+  return storageName(definition) === 'services'
+}
+
 export type NameRule = 'subdomain' | 'label' | 'path'
 
 export function nameRuleOf(definition: ResourceDefinition): NameRule {

@@ -1,9 +1,11 @@
 /** Objects that an earlier release stored with fields that say nothing. */
+
 import { expect, it } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
 import type { JsonObject } from '../schema/json.ts'
 import { createMemoryPersistence } from '../store/persistence.ts'
 import { Store } from '../store/store.ts'
+import { atOnce } from '../turns.ts'
 import { createObject } from './create-object.ts'
 import { deleteObject } from './delete-object.ts'
 import { FieldFindings } from './field-findings.ts'
@@ -27,25 +29,31 @@ function stored(kind: string, group: string, body: JsonObject, age: (object: Sto
   const store = new Store({ persistence: createMemoryPersistence(), watchHistory: 10, onError: fail })
   const core = { store, registry, now: () => 0, onError: fail }
   const request = () => ({ definition, findings: new FieldFindings('Strict'), dryRun: false })
-  createObject(
-    core,
-    { ...request(), definition: registry.findKind({ apiVersion: 'v1', kind: 'Namespace' }) as ResourceDefinition },
-    { metadata: { name: 'default' } },
+  atOnce(
+    createObject(
+      core,
+      { ...request(), definition: registry.findKind({ apiVersion: 'v1', kind: 'Namespace' }) as ResourceDefinition },
+      { metadata: { name: 'default' } },
+    ),
   )
   const inDefault = () => ({ ...request(), namespace: 'default' })
-  const { entry } = createObject(core, inDefault(), {
-    metadata: { name: 'a', finalizers: ['a.example/hold'] },
-    ...body,
-  })
+  const { entry } = atOnce(
+    createObject(core, inDefault(), {
+      metadata: { name: 'a', finalizers: ['a.example/hold'] },
+      ...body,
+    }),
+  )
   if (entry === undefined) throw new Error('it was stored')
   const old = entry.copy()
   age(old)
   const current = store.put(storageName(definition), entry.key, old, entry)
   const update = (entryNow = current) =>
-    updateObject(
-      core,
-      { ...inDefault(), current: entryNow, target: 'object', isPatch: false },
-      { ...entry.copy(), metadata: entryNow.copy().metadata },
+    atOnce(
+      updateObject(
+        core,
+        { ...inDefault(), current: entryNow, target: 'object', isPatch: false },
+        { ...entry.copy(), metadata: entryNow.copy().metadata },
+      ),
     )
   return { core, definition, current, update }
 }

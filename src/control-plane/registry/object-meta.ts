@@ -1,6 +1,6 @@
 /** Reads the `metadata` of a request body: known fields of the right type stay, everything else is a finding. */
 import { badRequest } from '../errors.ts'
-import { isObject, type JsonObject } from '../schema/json.ts'
+import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 import { timeProblem } from './decode-problem.ts'
 import type { FieldFindings } from './field-findings.ts'
 import type { StoredMeta } from './resource-definition.ts'
@@ -18,8 +18,11 @@ const readTime: Reader = (value) => (typeof value === 'string' && !Number.isNaN(
 
 const readStringMap: Reader = (value) => {
   if (!isObject(value)) return undefined
-  const entries = Object.entries(value).map(([key, item]) => [key, item ?? ''] as const)
-  return entries.every(([, item]) => typeof item === 'string') ? Object.fromEntries(entries) : undefined
+  for (const key of Object.keys(value)) {
+    if (value[key] === null) setOwn(value, key, '')
+    else if (typeof value[key] !== 'string') return undefined
+  }
+  return value
 }
 
 const readStringList: Reader = (value) =>

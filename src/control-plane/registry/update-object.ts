@@ -1,9 +1,11 @@
 /** Replacement of an object or of its status: PUT and the result of a PATCH. */
-import { ApiError, badRequest, conflict, invalid, MODIFIED } from '../errors.ts'
+
+import { ApiError, badRequest, conflict, invalid, MODIFIED, tooLarge } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { Entry } from '../store/entry.ts'
+import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import type { WriteCore } from './core.ts'
 import { fillDefaults, validateObject } from './create-object.ts'
@@ -27,24 +29,26 @@ export interface UpdateRequest extends WriteRequest {
 }
 
 /** @throws ApiError 400, 409, 422; StoreError */
-export function updateObject(core: WriteCore, request: UpdateRequest, body: unknown): Written {
+export function* updateObject(core: WriteCore, request: UpdateRequest, body: unknown): Steps<Written> {
   const { definition, current } = request
-  const old = liveObject(definition, current)
-  const draft = decode(request, body)
+  const old = yield* step(liveObject(definition, current))
+  const draft = yield* decode(request, body)
   placeInNamespace(request, draft.meta)
   checkIdentity(request, draft, old.metadata)
-  const object = prepareObject(request, draft, { body, old })
+  const object = yield* prepareObject(request, draft, { body, old })
   keepTimes(object, old)
-  const errors = validateAll(request, { draft, object, old })
+  yield
+  const errors = yield* validateAll(request, { draft, object, old })
+  yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
   return storeChanged(core, request, object, old)
 }
 
-function decode({ definition, findings, isPatch, printPatch }: UpdateRequest, body: unknown): Draft {
+function* decode({ definition, findings, isPatch, printPatch }: UpdateRequest, body: unknown): Steps<Draft> {
   // Decoding drops unknown fields from the body, which are what the finding is about.
   const print = printPatch ?? printerOf(body, isPatch && findings.mode === 'Strict')
   try {
-    const draft = decodeObject(definition, body, findings)
+    const draft = yield* decodeObject(definition, body, findings)
     findings.refuse(isPatch ? '' : cannotBeHandled(definition))
     return draft
   } catch (error) {
@@ -101,11 +105,11 @@ function checkName(name: string | undefined, expected: string, isPatch: boolean)
   throw badRequest(`the name of the object (${name}) does not match the name on the URL (${expected})`)
 }
 
-function prepareObject(
+function* prepareObject(
   request: UpdateRequest,
   draft: Draft,
   { body, old }: { body: unknown; old: StoredObject },
-): StoredObject {
+): Steps<StoredObject> {
   const { definition, target, owners } = request
   const object: StoredObject = {
     apiVersion: apiVersionOf(definition.group, definition.version),
@@ -114,7 +118,8 @@ function prepareObject(
     ...fieldsFor(request, draft, old),
   }
   fillDefaults(definition, object)
-  if (owners !== undefined) setOwners(object, owners({ live: old, next: object, sent: sentOwners(body) }))
+  yield
+  if (owners !== undefined) setOwners(object, yield* owners({ live: old, next: object, sent: sentOwners(body) }))
   // What the defaults add is the client's; what the server adds on its own is nobody's.
   if (target === 'object' && definition.strategy?.prepareForUpdate !== undefined) {
     definition.strategy.prepareForUpdate(object, old)
@@ -210,7 +215,7 @@ interface Change {
   readonly old: StoredObject
 }
 
-function validateAll(request: UpdateRequest, { draft, object, old }: Change): FieldError[] {
+function* validateAll(request: UpdateRequest, { draft, object, old }: Change): Steps<FieldError[]> {
   const { definition } = request
   const updated = [
     ...checkImmutable(object.metadata, old.metadata),
@@ -224,13 +229,13 @@ function validateAll(request: UpdateRequest, { draft, object, old }: Change): Fi
   ]
   // A status write cannot be at fault for the rest of the object.
   if (request.target !== 'object') {
-    const custom = definition.origin === 'custom' ? validateObject(definition, object, old) : []
+    const custom = definition.origin === 'custom' ? yield* validateObject(definition, object, old) : []
     return [...errors, ...custom]
   }
   return [
     ...errors,
     ...draft.errors,
-    ...validateObject(definition, object, old),
+    ...(yield* validateObject(definition, object, old)),
     ...(definition.strategy?.validateUpdate?.(object, old) ?? []),
   ]
 }
@@ -252,8 +257,17 @@ function storeChanged(core: WriteCore, request: UpdateRequest, object: StoredObj
     return { object, changed: true }
   }
   if (equalJson(object, old)) return { object: old, entry: current, changed: false }
+  refuseGrowth(current, object)
   if (request.dryRun) return { object, changed: true }
   markWritten(definition, object)
   const entry = core.store.put(storage, current.key, toStorageVersion(definition, object), current)
   return { object: viewOf(definition, entry).object, entry, changed: true }
+}
+
+/** Four times what etcd takes by default. Without a limit, patches could grow an object until every write to it is slow. */
+const MAX_OBJECT_LENGTH = 6 * 1024 * 1024
+
+/** An object that is past the limit may still shrink, so that its finalizers can be removed. @throws ApiError 413 */
+function refuseGrowth({ text }: Entry, object: StoredObject): void {
+  if (text.length > MAX_OBJECT_LENGTH && JSON.stringify(object).length > text.length) throw tooLarge(MAX_OBJECT_LENGTH)
 }

@@ -43,10 +43,13 @@ function checkNames(definition: ResourceDefinition, meta: StoredMeta): FieldErro
 }
 
 function checkLabels(labels: Readonly<Record<string, string>>): FieldError[] {
-  return findingsOf(Object.entries(labels), ([key, value]) => [
-    ...checkQualifiedName(key).map((text) => invalidError('metadata.labels', key, text)),
-    ...checkLabelValue(value).map((text) => invalidError('metadata.labels', value, text)),
-  ])
+  return findingsOf(Object.keys(labels), (key) => {
+    const { [key]: value = '' } = labels
+    return [
+      ...checkQualifiedName(key).map((text) => invalidError('metadata.labels', key, text)),
+      ...checkLabelValue(value).map((text) => invalidError('metadata.labels', value, text)),
+    ]
+  })
 }
 
 function checkAnnotations(annotations: Readonly<Record<string, string>>): FieldError[] {

@@ -15,7 +15,7 @@ export const compilePattern: (pattern: string) => CompiledPattern = remembering(
 function compile(pattern: string): CompiledPattern {
   try {
     const regex = compileRe2(pattern)
-    return { matches: (text) => regex.matcher(text).find() }
+    return { matches: (text) => regex.test(text) }
   } catch (error) {
     return { matches: () => false, problem: error instanceof Error ? error.message : String(error) }
   }

@@ -3,6 +3,7 @@
  * type, junctors (anyOf, oneOf, allOf, not), string, number, list, enum, object; then embedded resources, then the
  * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
  */
+import { atOnce, type Steps, step } from '../turns.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from './correlate.ts'
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import {
@@ -24,13 +25,17 @@ import { ValidationResult } from './validation-result.ts'
 
 /** Every finding about `value`, a whole resource (or a part of one whose path is `path`). Empty: valid. */
 export function validateValue(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): FieldError[] {
-  if (isDeeperThan(value, MAX_DEPTH))
+  return atOnce(validateInSteps(schema, value, resolve, path))
+}
+
+export function* validateInSteps(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): Steps<FieldError[]> {
+  if (yield* step(isDeeperThan(value, MAX_DEPTH)))
     return [forbiddenError(path, `must not be nested deeper than ${MAX_DEPTH} levels`)]
-  const { errors } = validateNode(schema, value, { resolve, depth: 0 }, path)
+  const { errors } = yield* step(validateNode(schema, value, { resolve, depth: 0 }, path))
   return [
     ...errors,
-    ...checkEmbeddedResources(schema, value, resolve, path),
-    ...checkListTypes(schema, value, resolve, path),
+    ...(yield* step(checkEmbeddedResources(schema, value, resolve, path))),
+    ...(yield* step(checkListTypes(schema, value, resolve, path))),
   ]
 }
 

@@ -1,11 +1,12 @@
 /** HTTPS with optional client certificates. HTTP/1.1 with keep-alive: enough for every client, and the cheapest. */
 import { once } from 'node:events'
-import type { ServerResponse } from 'node:http'
+import { type IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
-import type { AddressInfo } from 'node:net'
+import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
+import { isWebSocketRequest } from './websocket.ts'
 
 export interface HttpsOptions {
   readonly host: string
@@ -28,6 +29,11 @@ const CLOSE_TIMEOUT_MS = 2000
 /** @throws the error of `listen` (`EADDRINUSE`, `EACCES`) or of unusable certificates */
 export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Promise<RunningServer> {
   const open = new Set<ServerResponse>()
+  const serve: Serve = (request, response) => {
+    open.add(response)
+    response.on('close', () => open.delete(response))
+    dispatch(request, response).catch((error: unknown) => options.onError(error, 'sending an answer'))
+  }
   const server = createServer(
     {
       cert: options.cert,
@@ -42,18 +48,51 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
       requestTimeout: 120_000,
       noDelay: true,
       maxHeaderSize: MAX_HEAD_BYTES,
+      shouldUpgradeCallback: isWebSocketRequest,
     },
-    (request, response) => {
-      open.add(response)
-      response.on('close', () => open.delete(response))
-      dispatch(request, response).catch((error: unknown) => options.onError(error, 'sending an answer'))
-    },
+    oneAtATime(serve),
   )
+  server.on('upgrade', (request: IncomingMessage) => {
+    const { socket } = request
+    socket.on('error', () => socket.destroy())
+    // Pipelined behind a request that is still being answered, it cannot have the connection.
+    if ([...open].some((response) => response.socket === socket)) socket.destroy()
+    else serve(request, responseToUpgrade(request))
+  })
   // A client that hangs up during the handshake is its own problem.
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   answerClientErrors(server, open)
   await listen(server, options)
   return { port: (server.address() as AddressInfo).port, close: () => close(server, open) }
+}
+
+type Serve = (request: IncomingMessage, response: ServerResponse) => void
+
+const MAX_PIPELINED = 32
+
+/** A pipelined request is served once the answers before it are sent, so that a connection holds one answer at most. */
+function oneAtATime(serve: Serve): Serve {
+  const waiting = new WeakMap<Socket, Set<ServerResponse>>()
+  return (request, response) => {
+    if (response.socket !== null) return serve(request, response)
+    const queue = waiting.get(request.socket) ?? new Set()
+    waiting.set(request.socket, queue.add(response))
+    if (queue.size > MAX_PIPELINED) request.socket.destroy()
+    response.once('socket', () => {
+      queue.delete(response)
+      serve(request, response)
+    })
+  }
+}
+
+/** Only a watch accepts the upgrade. Anything else, a refusal too, gets an ordinary answer that ends the connection. */
+function responseToUpgrade(request: IncomingMessage): ServerResponse {
+  const { socket } = request
+  const response = new ServerResponse(request)
+  response.shouldKeepAlive = false
+  response.assignSocket(socket)
+  socket.on('drain', () => response.emit('drain'))
+  return response.on('finish', () => socket.destroySoon())
 }
 
 function listen(server: Server, { host, port }: HttpsOptions): Promise<void> {
@@ -79,5 +118,7 @@ async function close(server: Server, open: ReadonlySet<ServerResponse>): Promise
   // It rejects when it was not needed.
   await tooLong.catch(() => undefined)
   server.closeAllConnections()
+  // The server has forgotten the connections that were upgraded.
+  for (const response of open) response.destroy()
   await closed
 }

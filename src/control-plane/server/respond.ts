@@ -1,36 +1,69 @@
 /** Writes answers and failures to the connection. */
-import type { IncomingMessage, ServerResponse } from 'node:http'
+
+import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
+import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
 import { ApiError, conflict, internalError, MODIFIED, NoSuchPage, storageFailed } from '../errors.ts'
 import type { Answer } from '../handlers/api-request.ts'
 import { StaleEntryError } from '../store/store.ts'
 import { StoreError } from '../store/store-error.ts'
+import { nextTurn } from '../turns.ts'
 import { warningHeaders } from './warning-headers.ts'
 
 /** Smaller bodies cost more to pack than to send `[k8s]`. */
 const GZIP_FROM_BYTES = 128 * 1024
 
+/** A client that takes nothing for this long loses its answer, which keeps a snapshot of the list alive. */
+const STALLED_MS = 60_000
+const GZIP_HEADERS = { 'Content-Encoding': 'gzip', Vary: 'Accept-Encoding' }
+
 export async function sendAnswer(http: IncomingMessage, response: ServerResponse, answer: Answer): Promise<void> {
-  const { status, contentType, warnings = [] } = answer
+  const { status } = answer
   let { body } = answer
-  let length = Buffer.byteLength(body)
-  const headers: Record<string, string | string[]> = {
-    ...(contentType === '' ? {} : { 'Content-Type': contentType }),
-    'Cache-Control': answer.cacheControl ?? 'no-cache, private',
+  const headers = headersOf(answer, response)
+  if (typeof body !== 'string' && !Buffer.isBuffer(body)) {
+    const gzip = acceptsGzip(http)
+    return await sendParts(response.writeHead(status, gzip ? { ...headers, ...GZIP_HEADERS } : headers), body, gzip)
   }
-  const known = response.getHeader('Warning')
-  if (warnings.length > 0) headers['Warning'] = warningHeaders(warnings, Array.isArray(known) ? known : [])
-  if (length >= GZIP_FROM_BYTES && acceptsGzip(http)) {
+  if (body.length >= GZIP_FROM_BYTES && acceptsGzip(http)) {
     body = await compress(body)
-    length = body.length
-    headers['Content-Encoding'] = 'gzip'
-    headers['Vary'] = 'Accept-Encoding'
+    Object.assign(headers, GZIP_HEADERS)
   }
-  if (answer.retryAfterSeconds !== undefined) headers['Retry-After'] = String(answer.retryAfterSeconds)
-  headers['Content-Length'] = String(length)
+  headers['Content-Length'] = Buffer.byteLength(body)
   response.writeHead(status, headers)
   // Text leaves in one piece with the head.
   response.end(http.method === 'HEAD' ? undefined : body)
+}
+
+function headersOf(answer: Answer, response: ServerResponse): OutgoingHttpHeaders {
+  const { contentType, warnings = [] } = answer
+  const headers: OutgoingHttpHeaders = { 'Cache-Control': answer.cacheControl ?? 'no-cache, private' }
+  if (contentType !== '') headers['Content-Type'] = contentType
+  const known = response.getHeader('Warning')
+  if (warnings.length > 0) headers['Warning'] = warningHeaders(warnings, Array.isArray(known) ? known : [])
+  if (answer.retryAfterSeconds !== undefined) headers['Retry-After'] = String(answer.retryAfterSeconds)
+  return headers
+}
+
+async function sendParts(
+  response: ServerResponse,
+  parts: Iterable<string> | AsyncIterable<string>,
+  gzip: boolean,
+): Promise<void> {
+  const stalled = setTimeout(() => response.destroy(), STALLED_MS).unref()
+  async function* paced(): AsyncGenerator<string> {
+    for await (const part of parts) {
+      yield part
+      stalled.refresh()
+      await nextTurn()
+    }
+  }
+  try {
+    if (gzip) await pipeline(paced, (await import('node:zlib')).createGzip({ level: 1 }), response)
+    else await pipeline(paced, response)
+  } finally {
+    clearTimeout(stalled)
+  }
 }
 
 async function compress(body: string | Buffer): Promise<Buffer> {

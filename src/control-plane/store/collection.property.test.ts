@@ -1,5 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../turns.ts'
 import { Collection } from './collection.ts'
 import { Entry } from './entry.ts'
 
@@ -41,7 +42,9 @@ describe('a collection, after any writes', () => {
           const seen: Array<[string, number]> = []
           let after: string | undefined
           do {
-            const page = collection.pageAt(revision, { prefix, limit, ...(after === undefined ? {} : { after }) })
+            const page = atOnce(
+              collection.pageAt(revision, { prefix, limit, ...(after === undefined ? {} : { after }) }),
+            )
             seen.push(...page.entries.map((entry): [string, number] => [entry.key, entry.revision]))
             expect(page.remaining).toBe(sorted(states[revision], prefix).length - seen.length)
             after = page.lastKey

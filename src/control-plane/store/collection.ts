@@ -1,5 +1,7 @@
 /** All objects of one resource, in key order, with the recent past that watches and paged lists need. */
+import type { Steps } from '../turns.ts'
 import type { Entry, StoreEvent } from './entry.ts'
+import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 
 /** The history also ends when its texts pass this many bytes: a thousand large objects must not fill the memory. */
 const HISTORY_BYTES = 8 * 1024 * 1024
@@ -9,6 +11,7 @@ export interface Page {
   readonly entries: Entry[]
   /** Key to go on after; absent on the last page. */
   readonly lastKey?: string
+  /** Entries after this page, whether they match or not. */
   readonly remaining: number
 }
 
@@ -23,12 +26,10 @@ export interface PageRequest {
 }
 
 export class Collection {
-  readonly #keys: string[] = []
+  readonly #sorted = new SortedEntries()
   readonly #entries = new Map<string, Entry>()
   readonly #maxEvents: number
-  #history: StoreEvent[] = []
-  /** Index of the oldest kept event: dropping one by one from the front of an array would copy it each time. */
-  #head = 0
+  readonly #history: StoreEvent[] = []
   #historyBytes = 0
   #compacted: number
 
@@ -43,29 +44,29 @@ export class Collection {
   }
 
   get size(): number {
-    return this.#keys.length
+    return this.#entries.size
+  }
+
+  /** The revision of the last write to this collection. */
+  get revision(): number {
+    return this.#history.at(-1)?.entry.revision ?? this.#compacted
   }
 
   get(key: string): Entry | undefined {
     return this.#entries.get(key)
   }
 
-  /** Entries of the store file come in key order. */
+  /** Adds an entry without an event. */
   load(entry: Entry): void {
-    this.#keys.push(entry.key)
+    this.#sorted.set(entry)
     this.#entries.set(entry.key, entry)
   }
 
   apply(event: StoreEvent): void {
-    const { key } = event.entry
     if (event.type === 'DELETED') {
-      this.#entries.delete(key)
-      const at = lowerBound(this.#keys, key)
-      if (this.#keys[at] === key) this.#keys.splice(at, 1)
-    } else {
-      if (!this.#entries.has(key)) this.#keys.splice(lowerBound(this.#keys, key), 0, key)
-      this.#entries.set(key, event.entry)
-    }
+      this.#entries.delete(event.entry.key)
+      this.#sorted.delete(event.entry.key)
+    } else this.load(event.entry)
     this.#remember(event)
   }
 
@@ -73,97 +74,47 @@ export class Collection {
     this.#history.push(event)
     this.#historyBytes += event.entry.text.length
     while (this.#overfull()) {
-      const dropped = this.#history[this.#head]
+      const dropped = this.#history.shift()
       if (dropped === undefined) break
       this.#historyBytes -= dropped.entry.text.length
       this.#compacted = dropped.entry.revision
-      this.#head += 1
-    }
-    if (this.#head > 256 && this.#head * 2 > this.#history.length) {
-      this.#history = this.#history.slice(this.#head)
-      this.#head = 0
     }
   }
 
   #overfull(): boolean {
-    const kept = this.#history.length - this.#head
+    const kept = this.#history.length
     return kept > this.#maxEvents || (this.#historyBytes > HISTORY_BYTES && kept > HISTORY_FLOOR)
   }
 
   /** Events after `revision`, oldest first. Only valid when `revision >= compacted`. */
   eventsAfter(revision: number): StoreEvent[] {
-    let low = this.#head
-    let high = this.#history.length
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      const event = this.#history[middle]
-      if (event !== undefined && event.entry.revision <= revision) low = middle + 1
-      else high = middle
-    }
-    return this.#history.slice(low)
+    return this.#history.slice(partitionPoint(this.#history, ({ entry }) => entry.revision <= revision))
   }
 
-  *entries(prefix = ''): Iterable<Entry> {
-    for (let at = lowerBound(this.#keys, prefix); at < this.#keys.length; at += 1) {
-      const key = this.#keys[at]
-      if (key === undefined || !key.startsWith(prefix)) return
-      const entry = this.#entries.get(key)
-      if (entry !== undefined) yield entry
-    }
+  /** The state at the time of the call, whatever is written while it is iterated. */
+  entries(prefix = ''): Generator<Entry> {
+    return this.#sorted.snapshot().range(prefix)
   }
 
-  /** The present state. */
-  page(request: PageRequest): Page {
-    return cut(this.#entriesFrom(request), request)
-  }
-
-  /** The state at an earlier revision, from the present one and the events since. Only valid when `revision >= compacted`. */
-  pageAt(revision: number, request: PageRequest): Page {
-    const past = new Map<string, Entry | undefined>()
-    for (const event of this.eventsAfter(revision)) {
-      if (!past.has(event.entry.key)) past.set(event.entry.key, event.previous)
+  /** The state at a revision: the present one with later events undone. Only valid when `revision >= compacted`. */
+  pageAt(revision: number, request: PageRequest): Steps<Page> {
+    const state = this.#sorted.snapshot()
+    for (const { entry, previous } of this.eventsAfter(revision).reverse()) {
+      if (previous === undefined) state.delete(entry.key)
+      else state.set(previous)
     }
-    if (past.size === 0) return this.page(request)
-    const start = request.after ?? ''
-    const replaced = [...past].filter(([key]) => key.startsWith(request.prefix) && key > start)
-    const entries = [...this.#entriesFrom(request)].filter((entry) => !past.has(entry.key))
-    for (const [, entry] of replaced) if (entry !== undefined) entries.push(entry)
-    entries.sort((a, b) => (a.key < b.key ? -1 : 1))
-    return cut(entries, request)
-  }
-
-  *#entriesFrom(request: PageRequest): Iterable<Entry> {
-    const start = request.after ?? ''
-    const from = start > request.prefix ? lowerBound(this.#keys, start) : lowerBound(this.#keys, request.prefix)
-    for (let at = from; at < this.#keys.length; at += 1) {
-      const key = this.#keys[at]
-      if (key === undefined || !key.startsWith(request.prefix)) return
-      const entry = key === start ? undefined : this.#entries.get(key)
-      if (entry !== undefined) yield entry
-    }
+    return cut(state, request)
   }
 }
 
-function cut(source: Iterable<Entry>, request: PageRequest): Page {
+function* cut(state: SortedEntries, { prefix, after, limit, matches }: PageRequest): Steps<Page> {
   const entries: Entry[] = []
-  let remaining = 0
-  for (const entry of source) {
-    if (request.matches !== undefined && !request.matches(entry)) continue
-    if (request.limit > 0 && entries.length >= request.limit) remaining += 1
-    else entries.push(entry)
+  for (const entry of state.range(prefix, after)) {
+    yield
+    if (matches?.(entry) === false) continue
+    const lastKey = entries.length === limit ? entries.at(-1)?.key : undefined
+    if (lastKey !== undefined) return { entries, lastKey, remaining: state.count(prefix, lastKey) }
+    entries.push(entry)
   }
-  const last = entries.at(-1)
-  return { entries, remaining, ...(remaining > 0 && last !== undefined ? { lastKey: last.key } : {}) }
-}
-
-/** First index whose key is not below `key`. */
-function lowerBound(keys: readonly string[], key: string): number {
-  let low = 0
-  let high = keys.length
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if ((keys[middle] ?? '') < key) low = middle + 1
-    else high = middle
-  }
-  return low
+  return { entries, remaining: 0 }
 }

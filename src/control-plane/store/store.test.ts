@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { atOnce } from '../turns.ts'
 import type { StoreEvent } from './entry.ts'
 import { createMemoryPersistence, type Persistence } from './persistence.ts'
 import { StaleEntryError, Store } from './store.ts'
@@ -93,7 +94,7 @@ describe('Collection', () => {
     put('c', 9)
     const collection = store.collection('things')
     const page = (limit: number, after?: string) =>
-      collection.pageAt(then, { prefix: '', limit, ...(after === undefined ? {} : { after }) })
+      atOnce(collection.pageAt(then, { prefix: '', limit, ...(after === undefined ? {} : { after }) }))
     expect(page(0).entries.map(({ key, revision }) => [key, revision])).toEqual([
       ['a', 1],
       ['b', 2],

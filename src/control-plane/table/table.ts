@@ -22,7 +22,7 @@ export function renderTable(
   definition: ResourceDefinition,
   objects: readonly StoredObject[],
   options: TableOptions,
-): Record<string, unknown> {
+): Record<string, unknown> & { rows: unknown[] } {
   const columns = columnsOf(definition)
   const cells = columns.map((column) => cellReader(column))
   return {

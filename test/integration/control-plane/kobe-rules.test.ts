@@ -1,8 +1,10 @@
 /** The rules of our own CRDs, enforced by the embedded server over real HTTPS; and what they cost. */
+
 import { readdir, readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
 import { validateRules, validateRuleTexts } from '../../../src/control-plane/cel/load.ts'
+import { atOnce } from '../../../src/control-plane/turns.ts'
 import { ROOT } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 import { startTestServer, type TestServer } from './harness.ts'
@@ -129,9 +131,10 @@ describe('cost', () => {
     const schema = crd.spec.versions[0].schema.openAPIV3Schema
     const next = { ...LEASE, spec: { ...LEASE.spec, priority: 60 } }
     const rounds = 500
-    for (let round = 0; round < rounds; round += 1) expect(validateRules(schema, next, [], LEASE)).toHaveLength(0)
+    for (let round = 0; round < rounds; round += 1)
+      expect(atOnce(validateRules(schema, next, [], LEASE))).toHaveLength(0)
     const begun = performance.now()
-    for (let round = 0; round < rounds; round += 1) validateRules(schema, next, [], LEASE)
+    for (let round = 0; round < rounds; round += 1) atOnce(validateRules(schema, next, [], LEASE))
     const each = ((performance.now() - begun) / rounds) * 1000
     say(
       `rules of ${crds.length} CRDs checked in ${compiling.toFixed(1)} ms; ${each.toFixed(1)} us per write of a ClusterLease`,

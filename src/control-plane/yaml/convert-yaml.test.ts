@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { readYaml } from './read-yaml.ts'
+import { convertYaml } from './convert-yaml.ts'
 
+const readYaml = async (text: string): Promise<unknown> => JSON.parse(await convertYaml('toJson', text))
 const keys = (count: number): string => Array.from({ length: count }, (_, index) => `key-${index}: v\n`).join('')
 
 /** Each list holds the one before nine times. */
@@ -14,18 +15,18 @@ describe('a YAML body', () => {
     let turns = 0
     const count = (): void => {
       turns += 1
-      waiting = setImmediate(count)
     }
-    let waiting = setImmediate(count)
-    // Compared with each other, so many take a minute.
-    const value = await readYaml(keys(40_000))
-    clearImmediate(waiting)
-    expect(Object.keys(value as object)).toHaveLength(40_000)
+    const waiting = setInterval(count, 1)
+    // Compared with each other, so many take many seconds.
+    const value = await readYaml(keys(20_000))
+    clearInterval(waiting)
+    expect(Object.keys(value as object)).toHaveLength(20_000)
     expect(turns).toBeGreaterThan(2)
   })
 
   it.each([
     ['says a key twice', 'a: 1\nb:\n  c: 1\n  d: 2\n  c: 3\n', 'line 5: key "c" already set in map'],
+    ['is large and says a key twice', `${keys(6000)}key-1: v`, 'line 6001: key "key-1" already set in map'],
     ['nests too deep', `a: ${'['.repeat(5000)}${']'.repeat(5000)}`, 'exceeded max depth of 400'],
     ['holds two documents', 'a: 1\n---\nb: 1\n', 'line 2: there is more than one document'],
     ['multiplies by aliases', bomb(9), 'Excessive alias count'],

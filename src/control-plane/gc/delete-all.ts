@@ -1,0 +1,25 @@
+import type { Core } from '../registry/core.ts'
+import { type DeleteOptions, deleteObject } from '../registry/delete-object.ts'
+import { storageName } from '../registry/kind-traits.ts'
+import type { ResourceDefinition } from '../registry/resource-definition.ts'
+import type { Steps } from '../turns.ts'
+
+interface Scope extends Pick<DeleteOptions, 'propagationPolicy'> {
+  /** `namespace/`, or empty for all. */
+  readonly prefix: string
+}
+
+/** Deletes, one a step, the objects of a kind that exist now and are not terminating already. */
+export function* deleteAll(core: Core, definition: ResourceDefinition, { prefix, ...options }: Scope): Steps {
+  const collection = core.store.collection(storageName(definition))
+  for (const { key, object } of collection.entries(prefix)) {
+    const current = collection.get(key)
+    if (
+      current?.object.metadata.uid === object.metadata.uid &&
+      current.object.metadata.deletionTimestamp === undefined
+    ) {
+      deleteObject(core, definition, current, options)
+    }
+    yield
+  }
+}

@@ -1,0 +1,77 @@
+/** WebSockets, over which Java clients and browsers watch. The library is loaded with the first one. */
+import type { EventEmitter } from 'node:events'
+import type { IncomingMessage } from 'node:http'
+import { createRequire } from 'node:module'
+import { type Duplex, Writable } from 'node:stream'
+
+/** What we use of `ws`, which has no types of its own. */
+interface Library {
+  readonly WebSocketServer: new (
+    options: object,
+  ) => {
+    handleUpgrade(http: IncomingMessage, socket: Duplex, head: Buffer, done: (peer: Peer) => void): void
+  }
+}
+
+interface Peer extends EventEmitter {
+  send(data: Buffer, options: { binary: boolean }, done?: (error?: Error) => void): void
+  pong(data: Buffer): void
+  close(code: number): void
+  terminate(): void
+}
+
+const NORMAL_CLOSURE = 1000
+/** Messages from the client are ignored. */
+const MAX_RECEIVED_BYTES = 64 * 1024
+/** Browsers cannot set headers on a WebSocket, so they send the token as a subprotocol. */
+const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.'
+
+export function isWebSocketRequest({ method, headers: { upgrade, connection = '' } }: IncomingMessage): boolean {
+  return upgrade?.toLowerCase() === 'websocket' && method === 'GET' && /(^|,)\s*upgrade\s*(,|$)/i.test(connection)
+}
+
+export function webSocketToken(http: IncomingMessage): string | undefined {
+  if (!isWebSocketRequest(http)) return undefined
+  const protocol = http.headers['sec-websocket-protocol']
+    ?.split(',')
+    .map((name) => name.trim())
+    .find(isToken)
+  return protocol && Buffer.from(protocol.slice(BEARER_PROTOCOL.length), 'base64url').toString()
+}
+
+const isToken = (protocol: string): boolean => protocol.startsWith(BEARER_PROTOCOL)
+
+/** Each write becomes one text message. Undefined when the handshake was invalid; the client has been told why. */
+export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undefined> {
+  const { WebSocketServer } = createRequire(import.meta.url)('ws') as Library
+  const server = new WebSocketServer({
+    noServer: true,
+    autoPong: false,
+    maxPayload: MAX_RECEIVED_BYTES,
+    handleProtocols: (offered: Set<string>) => [...offered].find((protocol) => !isToken(protocol)) ?? false,
+  })
+  return new Promise((resolve) => {
+    http.socket.once('close', () => resolve(undefined))
+    server.handleUpgrade(http, http.socket, Buffer.alloc(0), (peer) => resolve(messageStream(peer, http.socket)))
+  })
+}
+
+function messageStream(peer: Peer, socket: Duplex): Writable {
+  const stream = new Writable({
+    writev(chunks, done) {
+      const sent = (error?: Error) => (error ? stream.destroy() : done())
+      for (const part of chunks) peer.send(part.chunk, { binary: false }, part === chunks.at(-1) ? sent : undefined)
+    },
+    final(done) {
+      peer.once('close', () => done()).close(NORMAL_CLOSURE)
+    },
+    destroy(_error, done) {
+      peer.terminate()
+      done()
+    },
+  })
+  // Pongs to a client that reads nothing would pile up.
+  peer.on('ping', (data: Buffer) => socket.writableNeedDrain || peer.pong(data))
+  peer.on('close', () => stream.destroy()).on('error', () => stream.destroy())
+  return stream
+}
