@@ -12,12 +12,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { createPki } from '../../src/control-plane/index.ts'
+import { damage } from './damage.ts'
 import { heavy } from './heavy.ts'
 import { kills } from './kills.ts'
 import type { Outcome, Part, Surroundings } from './part.ts'
+import { readers } from './readers.ts'
 
 const PARTS: ReadonlyMap<string, Part> = new Map([
   ['kills', kills],
+  ['damage', damage],
+  ['readers', readers],
   ['heavy', heavy],
 ])
 const MOST_SHOWN = 20

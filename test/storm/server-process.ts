@@ -12,6 +12,13 @@ const tell = (answer: Answer): void => {
 }
 
 async function follow(order: Order): Promise<Answer> {
+  if (order.do === 'measure') {
+    // Buffers are freed by the collection after the one that finds them dead.
+    globalThis.gc?.()
+    globalThis.gc?.()
+    const { heapUsed, external } = process.memoryUsage()
+    return { liveBytes: heapUsed + external }
+  }
   if (order.do === 'close') {
     await controlPlane?.close()
     controlPlane = undefined

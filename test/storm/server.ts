@@ -37,7 +37,7 @@ export class ServerProcess {
   constructor() {
     this.#child = fork(join(import.meta.dirname, 'server-process.ts'), {
       env: { ...process.env, NODE_COMPILE_CACHE: compileCacheDir },
-      execArgv: ['--disable-warning=ExperimentalWarning'],
+      execArgv: ['--disable-warning=ExperimentalWarning', '--expose-gc'],
     })
     this.#exited = once(this.#child, 'exit')
     // One that hangs would not notice that we are gone. Before other listeners: they remove its folder.
@@ -75,6 +75,13 @@ export class ServerProcess {
   /** As a user stops it. */
   async close(): Promise<void> {
     await this.#ask({ do: 'close' }, 30_000)
+  }
+
+  /** Heap and buffers that are in use after a full garbage collection. */
+  async liveMiB(): Promise<number> {
+    const answer = await this.#ask({ do: 'measure' }, 60_000)
+    if (!('liveBytes' in answer)) throw new Error(`the server did not report its memory: ${JSON.stringify(answer)}`)
+    return answer.liveBytes / 2 ** 20
   }
 
   /** `kill -9`. */
