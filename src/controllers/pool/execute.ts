@@ -20,9 +20,9 @@ import { objectKey } from '../../kube/object-key.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { writeStatus } from '../write-status.ts'
 import { createdWith } from './created-with.ts'
-import { sha256Hex } from './observe.ts'
 import type { PoolPass } from './pool-pass.ts'
 import { stillPlanned } from './recheck.ts'
+import { sha256Hex } from './spec-inputs.ts'
 
 /** @throws KubeError: `Conflict` means that somebody wrote in between; the engine tries again soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {

@@ -2,13 +2,38 @@
  * What went into the spec hashes of each pool, kept in memory so that a change can be spelled out. After a restart the digests
  * in the status still say which source changed.
  */
+
+import { createHash } from 'node:crypto'
+import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { explainDrift, type InputChange, type SpecHashInputs } from '../../core/pool/spec-hash.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { BackendRenderer } from '../../backends/backend.ts'
+import { field } from '../../core/optional-field.ts'
+import type { SpecHashState } from '../../core/pool/observed.ts'
+import {
+  explainDrift,
+  type InputChange,
+  SPEC_HASH_VERSION,
+  type SpecHashInputs,
+  specHash,
+  specHashInputs,
+  specHashSources,
+} from '../../core/pool/spec-hash.ts'
+import type { Informer } from '../../kube/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 
+interface HashSources {
+  readonly caches: { readonly bootstraps: Informer<BootstrapConfig> }
+  readonly operator: { readonly syncImage?: string }
+  readonly renderers: ReadonlyMap<string, BackendRenderer>
+}
+
+/** Remembers the inputs, and returns how they differ from those of `status.currentSpecHash` if those are known. */
+type CompareInputs = (pool: ClusterPool, hash: string, inputs: SpecHashInputs) => InputChange[] | undefined
+
 export interface SpecInputs {
-  /** Remembers the inputs; answers how they differ from those of `status.currentSpecHash`, when those are known and differ. */
-  compare(pool: ClusterPool, hash: string, inputs: SpecHashInputs): InputChange[] | undefined
+  /** The hash of the pool's current template. */
+  hashOf(pool: ClusterPool, sources: HashSources): SpecHashState
   /** The pool is gone. */
   forget(key: string): void
 }
@@ -18,18 +43,51 @@ const KEPT = 2
 
 export function createSpecInputs(): SpecInputs {
   const known = new Map<string, ReadonlyMap<string, SpecHashInputs>>()
+  const compare: CompareInputs = (pool, hash, inputs) => {
+    const key = objectKey(pool)
+    const before = known.get(key) ?? new Map<string, SpecHashInputs>()
+    const others = [...before].filter(([other]) => other !== hash)
+    known.set(key, new Map([...others.slice(1 - KEPT), [hash, inputs]]))
+    const current = pool.status?.currentSpecHash
+    const old = current === undefined || current === hash ? undefined : before.get(current)
+    return old === undefined ? undefined : explainDrift(old, inputs)
+  }
   return {
-    compare(pool, hash, inputs) {
-      const key = objectKey(pool)
-      const before = known.get(key) ?? new Map<string, SpecHashInputs>()
-      const others = [...before].filter(([other]) => other !== hash)
-      known.set(key, new Map([...others.slice(1 - KEPT), [hash, inputs]]))
-      const current = pool.status?.currentSpecHash
-      const old = current === undefined || current === hash ? undefined : before.get(current)
-      return old === undefined ? undefined : explainDrift(old, inputs)
-    },
+    hashOf: (pool, sources) => currentHash(sources, pool, compare),
     forget: (key) => {
       known.delete(key)
     },
   }
 }
+
+/** A BootstrapConfig that cannot be read right now holds decisions about drift; it never changes the hash. */
+function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInputs): SpecHashState {
+  const found: BootstrapConfig[] = []
+  for (const { name } of pool.spec.bootstraps) {
+    const config = deps.caches.bootstraps.get(pool.metadata.namespace, name)
+    if (config === undefined) {
+      const message = `BootstrapConfig ${name} does not exist: drift is not judged until it does`
+      return { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }
+    }
+    found.push(config)
+  }
+  const { syncImage } = deps.operator
+  const { backend, cluster } = pool.spec
+  const inputs = specHashInputs({
+    pool,
+    operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
+    bootstraps: found,
+    fingerprint: deps.renderers.get(backend.type)?.fingerprint(backend, cluster),
+  })
+  const hash = specHash(inputs, sha256Hex)
+  const changes = compare(pool, hash, inputs)
+  return {
+    state: 'known',
+    hash,
+    version: SPEC_HASH_VERSION,
+    sources: specHashSources(inputs, sha256Hex),
+    ...field('changes', changes),
+  }
+}
+
+export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex')

@@ -83,7 +83,7 @@ async function violationsOf<State>(search: Search<State>): Promise<Violation[]> 
 async function searchAll<State>(search: Search<State>, bounds: Bounds): Promise<{ depth: number; complete: boolean }> {
   const { maxStates = Number.POSITIVE_INFINITY, maxViolations = 1, onProgress } = bounds
   const { model, table } = search
-  let layer: State[] = [model.initial()]
+  let layer: State[] = [await model.initial()]
   let firstOfLayer = 0
   admit(search, layer[0] as State, { parent: -1, step: -1 })
   let depth = 0
@@ -120,7 +120,7 @@ async function expand<State>(search: Search<State>, state: State, index: number,
   }
   if (restless) return
   search.resting += 1
-  for (const message of model.atRest(state)) report(search, message, index)
+  for (const message of await model.atRest(state)) report(search, message, index)
   checkEnding(search, state, index)
 }
 

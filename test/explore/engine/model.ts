@@ -17,14 +17,14 @@ export interface Step<State> {
 
 interface Judged<State> {
   readonly name: string
-  readonly initial: () => State
+  readonly initial: () => State | Promise<State>
   readonly encode: (state: State) => string
   /** What is wrong with the state, or was wrong in the step that led to it: `I1: sentence`. */
   readonly violations: (state: State) => readonly string[]
   /** `yes`: reality matches the wish. `excused`: the wish itself cannot be met. Otherwise what is missing. */
   readonly match: (state: State) => 'yes' | 'excused' | { readonly missing: string }
   /** Checked where only no-op steps are left; what is wrong with resting here. */
-  readonly atRest: (state: State) => readonly string[]
+  readonly atRest: (state: State) => readonly string[] | Promise<readonly string[]>
   /** The wish, and what the world looks like at rest: equal wishes must give equal ends (I13). */
   readonly ending: (state: State) => { readonly wish: string; readonly end: string }
 }

@@ -25,7 +25,7 @@ async function play<State>(
   numbers: readonly number[],
   onStep: (label: string) => void,
 ): Promise<State> {
-  let state = model.initial()
+  let state: State = await model.initial()
   for (const number of numbers) {
     const step = nth(await model.steps(state), number)
     onStep(step.label)

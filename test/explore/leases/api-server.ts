@@ -16,7 +16,7 @@ export interface Written {
 type Refusal = 'NotFound' | 'Conflict' | 'AlreadyExists'
 
 /** Made once: where they come from interests nobody here. */
-const REFUSALS: Readonly<Record<Refusal, KubeError>> = {
+export const REFUSALS: Readonly<Record<Refusal, KubeError>> = {
   NotFound: new KubeError('NotFound', 'not found'),
   Conflict: new KubeError('Conflict', 'changed since it was read'),
   AlreadyExists: new KubeError('AlreadyExists', 'exists already'),
@@ -120,7 +120,7 @@ function gone(world: World, key: string, before: KubeObject): Written {
 }
 
 /** RFC 7396, sharing what stays. */
-function merge(target: unknown, change: unknown): unknown {
+export function merge(target: unknown, change: unknown): unknown {
   if (typeof change !== 'object' || change === null || Array.isArray(change)) return change
   const result: Record<string, unknown> = typeof target === 'object' && target !== null ? { ...target } : {}
   for (const [key, value] of Object.entries(change)) {

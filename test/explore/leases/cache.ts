@@ -4,7 +4,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { keyOf, type Objects, ofKind } from './world.ts'
 
-const INDEXES: Readonly<Record<string, (object: KubeObject) => string | undefined>> = {
+export const INDEXES: Readonly<Record<string, (object: KubeObject) => string | undefined>> = {
   pool: (object) => poolOf(object as ClusterLease | ClusterInstance),
   instance: (object) => (object as ClusterLease).status?.binding?.instance.name,
   name: ({ metadata }) => metadata.name,

@@ -97,9 +97,9 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a drift recycle trusts a watch that lags',
     breaks: 'I5',
-    file: 'test/explore/pools/pool-pass.ts',
-    find: 'const counts = action.cause === Reason.DriftedReady',
-    replace: 'const counts = action.cause === undefined && Reason.DriftedReady',
+    file: 'src/controllers/pool/recheck.ts',
+    find: '? await observeExactly(pass) :',
+    replace: '? observe(pass) :',
     worlds: ['roll-by-hand'],
   },
   {

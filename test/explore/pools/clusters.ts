@@ -1,7 +1,11 @@
 /** The clusters behind the members: they boot, fail and go in steps of their own, and outlive the operator. */
-import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
+import type { DestroyState, MemberTarget, ProbeResult } from '../../../src/backends/backend.ts'
 import type { MemberEvidence } from '../../../src/core/instance/observed.ts'
-import { type Cluster, type ClusterState, setCluster, type World, withEvidence } from './world.ts'
+import { CAPABILITIES } from '../../support/objects/builders.ts'
+import { ensuredBehindFinalizer } from './invariants.ts'
+import type { Session } from './session.ts'
+import { blame, type Cluster, type ClusterState, setCluster } from './world.ts'
+import { isHeld } from './writes.ts'
 
 const STATES: Readonly<Record<ClusterState, MemberEvidence['state']>> = {
   booting: 'Provisioning',
@@ -20,26 +24,38 @@ function firstState(version: string): ClusterState {
   return version === 'full' ? 'full' : 'booting'
 }
 
-export function ensureCluster(world: World, { metadata, status }: ClusterInstance): World {
-  const { uid = '' } = metadata
-  const version = status?.createdWith?.cluster?.version ?? ''
-  const cluster: Cluster = world.clusters.get(uid) ?? { version, state: firstState(version) }
-  const member: MemberEvidence = { state: STATES[cluster.state], message: cluster.state, at: world.now }
-  return withEvidence(setCluster(world, uid, cluster), uid, (before) => ({ ...before, member }))
-}
+export class WorldBackend {
+  readonly #session: Session
 
-export function probeCluster(world: World, uid: string): { healthy: boolean; message?: string } {
-  const healthy = world.clusters.get(uid)?.state === 'running'
-  return healthy ? { healthy } : { healthy, message: 'connection refused' }
-}
+  constructor(session: Session) {
+    this.#session = session
+  }
 
-export function destroyClusters(world: World, { metadata, status }: ClusterInstance): World {
-  const { uid = '' } = metadata
-  const cluster = world.clusters.get(uid)
-  const at = world.now
-  // Never stamped: the backend was never asked for anything.
-  const gone = cluster === undefined || status?.createdWith === undefined
-  if (gone) return withEvidence(world, uid, (before) => ({ ...before, destroy: { gone: true, remaining: [], at } }))
-  const dying = setCluster(world, uid, { ...cluster, state: 'dying' })
-  return withEvidence(dying, uid, (before) => ({ ...before, destroy: { gone: false, remaining: ['process'], at } }))
+  capabilities() {
+    return CAPABILITIES
+  }
+
+  async ensure({ uid, name, cluster: { version } }: MemberTarget) {
+    const world = ensuredBehindFinalizer(this.#session.world, name)
+    const cluster: Cluster = world.clusters.get(uid) ?? { version, state: firstState(version) }
+    this.#session.world = setCluster(world, uid, cluster)
+    return { state: STATES[cluster.state], message: cluster.state }
+  }
+
+  async probe({ uid }: MemberTarget): Promise<ProbeResult> {
+    const healthy = this.#session.world.clusters.get(uid)?.state === 'running'
+    return healthy ? { healthy } : { healthy, message: 'connection refused' }
+  }
+
+  async kubeconfig(): Promise<string> {
+    return ''
+  }
+
+  async destroy({ uid, name }: MemberTarget): Promise<DestroyState> {
+    const { world } = this.#session
+    const cluster = world.clusters.get(uid)
+    const judged = blame(world, !isHeld(world, uid), `I6: ${name} was destroyed under a live lease`)
+    this.#session.world = setCluster(judged, uid, cluster && { ...cluster, state: 'dying' })
+    return cluster === undefined ? { gone: true, remaining: [] } : { gone: false, remaining: ['process'] }
+  }
 }

@@ -53,7 +53,7 @@ function* releases(world: World): Generator<Step<World>> {
     const phase = status?.phase ?? 'Pending'
     if (phase !== 'Pending' && phase !== 'Bound') continue
     const target = { name: metadata.name ?? '', fence: {} }
-    const { world: next } = updateLease(world, 'other', target, (lease) => ({
+    const { world: next } = updateLease(world, target, (lease) => ({
       ...lease,
       status: { ...leaseStatusOf(lease), ...releasedStatus(lease, world.now) },
     }))
@@ -79,7 +79,7 @@ function* edits(world: World): Generator<Step<World>> {
     if (before === undefined || world.pool?.metadata.deletionTimestamp !== undefined) return
     const spec = EDITS[edit](before)
     if (JSON.stringify(spec) === JSON.stringify(before)) continue
-    const { world: next } = updatePool(world, 'other', {}, (pool) => ({
+    const { world: next } = updatePool(world, {}, (pool) => ({
       ...pool,
       spec,
       metadata: { ...pool.metadata, generation: (pool.metadata.generation ?? 0) + 1 },
@@ -140,12 +140,12 @@ function* deletes(world: World): Generator<Step<World>> {
   if (kinds.includes('lease')) {
     for (const { metadata } of world.leases) {
       if (metadata.deletionTimestamp !== undefined) continue
-      const { world: next } = deleteLease(world, 'other', { name: metadata.name ?? '', fence: {} })
+      const { world: next } = deleteLease(world, { name: metadata.name ?? '', fence: {} })
       yield disturbance(`${metadata.name} is deleted by hand`, spent(next, 'deletes'))
     }
   }
   if (kinds.includes('pool') && world.pool !== undefined && world.pool.metadata.deletionTimestamp === undefined) {
-    const { world: next } = updatePool(world, 'other', {}, (pool) => inDeletion(pool, world.now))
+    const { world: next } = updatePool(world, {}, (pool) => inDeletion(pool, world.now))
     yield disturbance('the pool is deleted', spent(next, 'deletes'))
   }
 }

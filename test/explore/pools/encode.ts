@@ -3,8 +3,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
-import { fenceHolds, type Pass } from './pass.ts'
-import { named, type Objects, TICK_MS, type World } from './world.ts'
+import { named, type Objects, objectsOf, type Suspended, TICK_MS, type World } from './world.ts'
 
 const known = new WeakMap<World, string>()
 
@@ -112,9 +111,9 @@ function encodeLease(world: World, lease: ClusterLease): string {
 
 function encodeMemory(world: World): string {
   const { expected, lag, gone } = world.memory
-  const waiting = expected.map(({ name, uid, version }) => {
+  const waiting = expected.map(({ name, uid, resourceVersion }) => {
     const rank = world.instances.findIndex(({ metadata }) => metadata.name === name)
-    const passed = lag?.kind === 'instances' && version !== undefined && lag.at >= version
+    const passed = lag?.kind === 'instances' && lag.at >= Number(resourceVersion)
     return `${rank}${flag(uid !== undefined)}${flag(passed)}`
   })
   const stale =
@@ -142,14 +141,16 @@ function encodeLag(world: World, seen: Objects, kind: keyof Objects): string {
   return parts.join('/')
 }
 
-function encodePass(world: World, { controller, name, ops, next }: Pass): string {
-  const list: ReadonlyArray<{ metadata: { name?: string } }> = controller === 'lease' ? world.leases : world.instances
-  const rank = list.findIndex(({ metadata }) => metadata.name === name)
-  const left = ops.slice(next).map((op) => {
-    const target = op.fence === undefined ? '' : rankOf(world, op.fence.kind, op.fence.name)
-    return `${op.key}${target}${flag(fenceHolds(world, op))}`
+function encodePass(world: World, { pass: { controller, name, writes }, write }: Suspended): string {
+  const pausedAt = writes[write]?.before.serial ?? 0
+  const left = writes.slice(write).map(({ key, kind, name: target, version }) => {
+    if (kind === undefined) return key()
+    // A later version is that of an earlier write of the same reconcile.
+    const fits =
+      Number(version) > pausedAt || named(objectsOf(world, kind), target)?.metadata.resourceVersion === version
+    return `${key()}${rankOf(world, kind, target)}${flag(fits)}`
   })
-  return `${controller[0]}${rank}:${left.join('/')}`
+  return `${controller[0]}${rankOf(world, controller === 'lease' ? 'leases' : 'instances', name)}:${left.join('/')}`
 }
 
 function rankOf(world: World, kind: 'pool' | 'instances' | 'leases', name: string): string {

@@ -60,13 +60,26 @@ const ceilingOf = ({ scaling, size }: ClusterPool['spec']): number => scaling?.m
 const warmOf = ({ scaling, size }: ClusterPool['spec']): number => scaling?.minReady ?? size
 const floorOf = (spec: ClusterPool['spec']): number => spec.upgradePolicy?.minReadyDuringUpgrade ?? warmOf(spec)
 
-export function createKeepsCeiling(world: World, { spec }: ClusterPool): World {
+/** A write of the pool controller to one member. `before` and `after`: the world around it. */
+export function judgePoolWrite(
+  { before, after, member }: { readonly before: World; readonly after: World; readonly member: string },
+  pool: ClusterPool,
+  actions: readonly PoolAction[],
+): World {
+  if (named(before.instances, member) === undefined)
+    return numberOnRecord(createKeepsCeiling(after, pool), Number(member.split('-').at(-1)))
+  const recycle = actions.filter((action) => action.kind === 'RecycleInstance').find(({ name }) => name === member)
+  if (recycle === undefined || named(after.instances, member)?.status?.phase !== 'Recycling') return after
+  return failureOnRecord(driftKeepsFloor(after, before, recycle, pool), before, recycle, pool)
+}
+
+function createKeepsCeiling(world: World, { spec }: ClusterPool): World {
   const members = world.instances.length
   return blame(world, members <= ceilingOf(spec), `I4: a create took the members to ${members} of ${ceilingOf(spec)}`)
 }
 
 /** The number of a member is on record when it is made: a crash right after would give it away again. */
-export const numberOnRecord = (world: World, index: number): World =>
+const numberOnRecord = (world: World, index: number): World =>
   blame(
     world,
     world.pool === undefined || (world.pool.status?.highestIndex ?? 0) >= index,
@@ -74,7 +87,7 @@ export const numberOnRecord = (world: World, index: number): World =>
   )
 
 /** A failed member goes after its failure is on record: a crash right after would forget it. */
-export function failureOnRecord(world: World, before: World, { name, uid }: Recycle, { metadata }: ClusterPool): World {
+function failureOnRecord(world: World, before: World, { name, uid }: Recycle, { metadata }: ClusterPool): World {
   const member = named(before.instances, name)
   const clean = member?.status?.specHash === undefined || member.status.specHash === world.pool?.status?.currentSpecHash
   const failed = member?.status?.phase === 'Failed' && clean && metadata.deletionTimestamp === undefined
@@ -83,7 +96,7 @@ export function failureOnRecord(world: World, before: World, { name, uid }: Recy
 }
 
 /** `before` and `world`: just before and after the write landed. */
-export function driftKeepsFloor(world: World, before: World, action: Recycle, { spec }: ClusterPool): World {
+function driftKeepsFloor(world: World, before: World, action: Recycle, { spec }: ClusterPool): World {
   const target = named(before.instances, action.name)
   if (action.reason !== 'spec_drift' || target === undefined || !isReady(target)) return world
   const ready = world.instances.filter(isReady).length

@@ -4,9 +4,8 @@ import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { momentOf } from './encode-status.ts'
 import { isReady } from './invariants.ts'
-import type { Pass } from './pass.ts'
-import { hashOf } from './pool-pass.ts'
-import { TICK_MS, type World } from './world.ts'
+import { describe, passesOf } from './pass.ts'
+import { hashOf, TICK_MS, type World } from './world.ts'
 
 /** Versions that can never come up: with such a wish nothing can be reached. */
 const NEVER: ReadonlySet<string> = new Set(['bad', 'hang', 'full'])
@@ -133,19 +132,10 @@ function isForgotten(instances: readonly ClusterInstance[], { failures, consecut
 }
 
 /** A pass over everything again, now and later: nothing is written (I12). */
-export function atRest(
-  world: World,
-  passes: (world: World) => readonly Pass[],
-  runAll: (world: World) => World,
-): string[] {
-  let rested = world
-  for (let round = 0; round < 3; round += 1) rested = runAll(rested)
-  const later = passes({ ...rested, now: rested.now + TICK_MS }).filter(({ ops }) => ops.some(({ writes }) => writes))
-  const restless = [...passes(rested).filter(({ ops }) => ops.length > 0), ...later]
-  return restless.map(
-    ({ controller, ops }) =>
-      `I12: the ${controller} pass writes (${ops.map(({ label }) => label)}) and nothing has changed`,
-  )
+export async function atRest(world: World): Promise<string[]> {
+  const now = (await passesOf(world)).filter(({ actions, writes }) => actions.length + writes.length > 0)
+  const later = (await passesOf({ ...world, now: world.now + TICK_MS })).filter(({ writes }) => writes.length > 0)
+  return [...now, ...later].map((pass) => `I12: nothing has changed, and yet: ${describe(pass)}`)
 }
 
 /** What the world looks like at rest, by what is wanted of it. */

@@ -1,77 +1,94 @@
-/**
- * One pass of a controller, cut at its writes: what it observed and planned is fixed when it begins; each write is a step of its
- * own, before which the operator may stand still or die, and after which its answer may be lost.
- */
-import type { Fence, World } from './world.ts'
-import type { Writer } from './writes.ts'
-
-export type ControllerName = 'pool' | 'instance' | 'lease'
-
-export interface OpResult {
-  readonly world: World
-  /** False: the pass ends here. */
-  readonly go: boolean
-  /** The version of the planned object after this write; later writes of the pass are fenced with it. */
-  readonly version?: string
-}
-
-export interface Op {
-  readonly label: string
-  /** Whether the API (or a backend) is changed, so that the answer can be lost. */
-  readonly writes: boolean
-  /** Of an interrupted pass: what of it matters. Equal for ops that do the same, whatever names and times are. */
-  readonly key: string
-  /** The object that the write is fenced with; whether it still fits matters. */
-  readonly fence?: { readonly kind: 'pool' | 'instances' | 'leases'; readonly name: string } & Fence
-  readonly run: (world: World, writer: Writer, version: string | undefined) => OpResult
-}
+/** One reconcile as a step of a world, with the writes at which it can be interrupted. */
+import { isKubeError } from '../../../src/kube/errors.ts'
+import { controllerDeps } from './controller-deps.ts'
+import { CONTROLLERS } from './controllers.ts'
+import { type Interruption, type SentWrite, Session } from './session.ts'
+import { type ControllerName, type Thing, viewed, type World } from './world.ts'
 
 export interface Pass {
   readonly controller: ControllerName
   readonly name: string
-  readonly ops: readonly Op[]
-  /** The op that comes next. */
-  readonly next: number
-  readonly version?: string
-  /** The world as it was left by observing: reads show in the view. */
-  readonly observedIn: World
-  /** When to look again without an event. */
-  readonly requeueAfterMs?: number | undefined
+  /** The world in which it began, and from which it is replayed. */
+  readonly start: World
+  readonly end: World
+  readonly actions: readonly { readonly kind: string }[]
+  readonly writes: readonly SentWrite[]
+  readonly requeueAfterMs: number | undefined
 }
 
-/** Runs the ops up to `until` (all of them by default). `paused` is set when there is more to do. */
-export function run(world: World, pass: Pass, until = pass.ops.length): { world: World; paused?: Pass } {
-  let state = world
-  let { version } = pass
-  for (let at = pass.next; at < pass.ops.length; at += 1) {
-    if (at >= until)
-      return { world: state, paused: { ...pass, next: at, ...(version === undefined ? {} : { version }) } }
-    const op = pass.ops[at]
-    if (op === undefined) break
-    const result = op.run(state, 'mine', version)
-    state = result.world
-    if (!result.go) return { world: state }
-    version = result.version ?? version
+export async function run(
+  { controller, name, start }: Pick<Pass, 'controller' | 'name' | 'start'>,
+  interruption: Interruption = {},
+): Promise<Pass> {
+  const session = new Session(start, interruption)
+  const planned = await CONTROLLERS[controller](session, controllerDeps(session, name), name)
+  session.checkpoint()
+  try {
+    await planned?.execute()
+  } catch (error) {
+    // A refusal of the API server ends the reconcile; anything else is a defect of the code or of this harness.
+    if (!isKubeError(error)) throw error
   }
-  return { world: state }
+  const { actions = [], requeueAfterMs } = planned?.plan ?? {}
+  return { controller, name, start, end: session.world, actions, writes: session.writes, requeueAfterMs }
 }
 
-/** Runs up to the op with this number, whose answer is lost: the pass ends in an error after it. */
-export function runLosing(world: World, pass: Pass, lost: number): World {
-  const { world: before, paused } = run(world, pass, lost)
-  if (paused === undefined) return before
-  const op = paused.ops[lost]
-  return op === undefined ? before : op.run(before, 'lost', paused.version).world
-}
-
-/** Whether the fence of an op still fits, for the encoding of a pass that stands still. */
-export function fenceHolds(world: World, { fence }: Op): boolean {
-  if (fence === undefined) return true
-  const objects = {
-    pool: world.pool === undefined ? [] : [world.pool],
-    instances: world.instances,
-    leases: world.leases,
+/** The reconcile of every object in the caches; a paused one is not started a second time. */
+export async function passesOf(world: World): Promise<Pass[]> {
+  const { suspended, gone } = world.memory
+  const { pool, instances, leases } = viewed(world)
+  const subjects = [
+    ['pool', pool === undefined ? [] : [pool]],
+    ['lease', leases],
+    ['instance', instances],
+  ] as const
+  const passes: Pass[] = []
+  for (const [controller, objects] of subjects) {
+    for (const object of objects) {
+      const { name, uid } = object.metadata
+      if (suspended?.pass.name === name || gone.includes(uid)) continue
+      const inputs = inputsOf(world, controller, uid)
+      const pass = knownIdle(world, object, inputs) ?? (await untilFirstWrite(world, controller, name))
+      if (pass.end === world && pass.writes.length === 0)
+        idle.set(object, { inputs, wait: pass.requeueAfterMs, controller })
+      passes.push(pass)
+    }
   }
-  const object = objects[fence.kind].find(({ metadata }) => metadata.name === fence.name)
-  return object?.metadata.uid === fence.uid && object?.metadata.resourceVersion === fence.resourceVersion
+  return passes
 }
+
+const MAX_BACKEND_CALLS = 6
+
+/** A reconcile that only called the backend (probe, ensure, destroy) is followed by the next at once, as in the operator. */
+async function untilFirstWrite(start: World, controller: ControllerName, name: string): Promise<Pass> {
+  let pass = await run({ controller, name, start })
+  for (let count = 0; count < MAX_BACKEND_CALLS && pass.actions.length > 0 && pass.writes.length === 0; count += 1)
+    pass = await run({ controller, name, start: pass.end })
+  return pass
+}
+
+/** Most steps change one object: a reconcile that did nothing does nothing again while its inputs stay the same. */
+const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | undefined; controller: ControllerName }>()
+
+function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
+  const { now, pool, instances, leases, memory } = world
+  const common = [now, leases, memory.lag]
+  if (controller === 'pool') return [...common, instances, memory.expected]
+  if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
+  return [...common, pool?.spec, memory.evidence.get(uid), world.kubeconfigs.includes(uid)]
+}
+
+function knownIdle(world: World, object: Thing, inputs: readonly unknown[]): Pass | undefined {
+  const known = idle.get(object)
+  if (known === undefined || inputs.some((input, at) => input !== known.inputs[at])) return undefined
+  const { controller, wait: requeueAfterMs } = known
+  return { controller, name: object.metadata.name, start: world, end: world, actions: [], writes: [], requeueAfterMs }
+}
+
+export const describe = ({ controller, name, writes }: Pass, from = 0): string =>
+  `${controller} pass of ${name}: ${
+    writes
+      .slice(from)
+      .map(({ label }) => label)
+      .join(', ') || 'no writes'
+  }`

@@ -1,12 +1,11 @@
 /** The pool world as a model for the explorer. */
 import { aPool } from '../../support/objects/builders.ts'
-import type { Model } from '../engine/model.ts'
+import type { WaitingModel } from '../engine/model.ts'
 import type { WorldConfig } from './config.ts'
 import { encode } from './encode.ts'
 import { stateViolations } from './invariants.ts'
 import { atRest, ending, match } from './match.ts'
-import { run } from './pass.ts'
-import { passesOf, steps } from './steps.ts'
+import { steps } from './steps.ts'
 import { type Budget, EMPTY_MEMORY, START, type World } from './world.ts'
 import { FAILURE_THRESHOLD } from './writes.ts'
 
@@ -25,7 +24,7 @@ const NOTHING: Budget = {
   slow: 0,
 }
 
-export function poolModel(config: WorldConfig): Model<World> {
+export function poolModel(config: WorldConfig): WaitingModel<World> {
   return {
     name: config.name,
     initial: () => initial(config),
@@ -33,12 +32,12 @@ export function poolModel(config: WorldConfig): Model<World> {
     encode,
     violations: (world) => [...world.violations, ...stateViolations(world)],
     match,
-    atRest: (world) => atRest(world, (given) => passesOf(given).map(({ pass }) => pass), settleOnce),
+    atRest,
     ending,
   }
 }
 
-function initial(config: WorldConfig): World {
+async function initial(config: WorldConfig): Promise<World> {
   const pool = aPool({
     cluster: { version: 'v1', servers: 1, serverArgs: [] },
     healthCheck: { intervalSeconds: 30, failureThreshold: FAILURE_THRESHOLD },
@@ -59,29 +58,21 @@ function initial(config: WorldConfig): World {
     used: [],
     violations: [],
   }
-  const ready = config.filled === false ? world : undisturbed(world)
+  const ready = config.filled === false ? world : await undisturbed(world)
   return { ...ready, budget: { ...NOTHING, ...config.budget } }
 }
 
 /** Fair steps until nothing changes any more. */
-export function undisturbed(world: World, onStep: (label: string, world: World) => void = () => undefined): World {
+export async function undisturbed(
+  world: World,
+  onStep: (label: string, world: World) => void = () => undefined,
+): Promise<World> {
   let state = world
   for (let count = 0; count < 1_000; count += 1) {
-    const step = [...steps(state)].find(({ fair, next }) => fair && encode(next) !== encode(state))
+    const step = (await steps(state)).find(({ fair, next }) => fair && encode(next) !== encode(state))
     if (step === undefined) return state
     state = step.next
     onStep(step.label, state)
   }
   throw new Error('the world does not come to rest')
-}
-
-function settleOnce(world: World): World {
-  let state = world
-  for (const { pass } of passesOf(world)) {
-    const again = passesOf(state).find(
-      (other) => other.pass.controller === pass.controller && other.pass.name === pass.name,
-    )
-    if (again !== undefined) state = run(again.world, again.pass).world
-  }
-  return state
 }

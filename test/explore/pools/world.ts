@@ -5,12 +5,14 @@
  * Time is logical. One tick is longer than every delay but `creatingTimeout` and the TTL of a lease, which take two, so ages
  * matter only as 0, 1, 2 or more ticks.
  */
+
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { Evidence } from '../../../src/core/instance/observed.ts'
 import type { ProbeSeen } from '../../../src/core/lease/probe-seen.ts'
+import type { Expectation } from '../../../src/kube/expectations.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import type { WorldConfig } from './config.ts'
 import type { Pass } from './pass.ts'
@@ -40,22 +42,23 @@ export interface Lag {
   readonly at: number
 }
 
-export interface Expected {
-  readonly name: string
-  /** Absent: the answer was lost. */
-  readonly uid?: string
-  readonly version?: number
+export type ControllerName = 'pool' | 'instance' | 'lease'
+
+/** A reconcile that is paused before one of its writes. */
+export interface Suspended {
+  readonly pass: Pass
+  readonly write: number
 }
 
 /** Lost in a crash. */
 export interface Memory {
   readonly evidence: ReadonlyMap<string, Evidence>
   readonly probes: ReadonlyMap<string, ProbeSeen>
-  readonly expected: readonly Expected[]
+  readonly expected: readonly Expectation[]
   /** Members and leases that are gone and that a lagging cache still shows, by UID. */
   readonly gone: readonly string[]
   /** A pass that stands still between two of its writes. */
-  readonly suspended?: Pass
+  readonly suspended?: Suspended
   readonly lag?: Lag
 }
 
@@ -105,7 +108,7 @@ export interface Fence {
   readonly resourceVersion?: string | undefined
 }
 
-type Thing = ClusterPool | ClusterInstance | ClusterLease
+export type Thing = ClusterPool | ClusterInstance | ClusterLease
 
 export function fits({ metadata }: Thing, { uid, resourceVersion }: Fence): boolean {
   if (uid !== undefined && uid !== metadata.uid) return false
@@ -162,3 +165,11 @@ export function setCluster(world: World, uid: string, cluster: Cluster | undefin
   else clusters.set(uid, cluster)
   return { ...world, clusters }
 }
+
+export function objectsOf(objects: Objects, kind: KindName): readonly Thing[] {
+  if (kind !== 'pool') return objects[kind]
+  return objects.pool === undefined ? [] : [objects.pool]
+}
+
+/** The template hash: the version of the cluster is all that varies. */
+export const hashOf = ({ spec }: ClusterPool): string => spec.cluster.version.padEnd(16, '0').slice(0, 16)

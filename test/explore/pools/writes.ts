@@ -1,8 +1,4 @@
-/**
- * Writes to the API of the world, by the operator and by others. A write of the operator shows in its own view at once, unless
- * its answer is lost; a write of others shows when the watch delivers it.
- */
-
+/** Writes to the API server of the world, by the operator and by others. */
 import type { Draft } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
@@ -16,15 +12,14 @@ import {
   type KindName,
   named,
   type Objects,
-  remember,
   replaceIn,
   setCluster,
   stored,
+  type Thing,
   type World,
 } from './world.ts'
 
-/** `mine`: the operator gets the answer. `lost`: it does not. `other`: somebody else writes. */
-export type Writer = 'mine' | 'lost' | 'other'
+export type Writer = 'operator' | 'other'
 
 export interface Written {
   readonly world: World
@@ -34,18 +29,13 @@ export interface Written {
 
 const missed = (world: World): Written => ({ world, landed: false })
 
-export function updatePool(
-  world: World,
-  writer: Writer,
-  fence: Fence,
-  change: (pool: ClusterPool) => ClusterPool,
-): Written {
+export function updatePool(world: World, fence: Fence, change: (pool: ClusterPool) => ClusterPool): Written {
   if (world.pool === undefined || !fits(world.pool, fence)) return missed(world)
   const serial = world.serial + 1
   const pool = stored(change(world.pool), serial)
   const early = pool === undefined && world.instances.length > 0
   const judged = blame({ ...world, serial, pool }, !early, 'I6: the pool went before its members')
-  return { landed: true, world: show(judged, writer, 'pool', (seen) => ({ ...seen, pool })) }
+  return { landed: true, world: judged }
 }
 
 export function createInstance(world: World, rendered: Draft<ClusterInstance>): Written {
@@ -84,7 +74,7 @@ export function updateInstance(
   const changed = { ...world, serial, instances: replaceIn(world.instances, name, after) }
   // What somebody makes of a status by hand is no deed of ours; what becomes of it is.
   const judged = writer === 'other' && after !== undefined ? changed : afterInstanceWrite(changed, before, after)
-  return { landed: true, world: show(judged, writer, 'instances', (seen) => overlay(seen, 'instances', before, after)) }
+  return { landed: true, world: judged }
 }
 
 export function deleteInstance(world: World, writer: Writer, target: Target): Written {
@@ -95,7 +85,6 @@ export function deleteInstance(world: World, writer: Writer, target: Target): Wr
 
 export function updateLease(
   world: World,
-  writer: Writer,
   { name, fence }: Target,
   change: (lease: ClusterLease) => ClusterLease,
 ): Written {
@@ -106,46 +95,21 @@ export function updateLease(
   // The Secret with the token is owned by the lease.
   const tokens = after === undefined ? world.tokens.filter((uid) => uid !== before.metadata.uid) : world.tokens
   const changed = { ...world, serial, tokens, leases: replaceIn(world.leases, name, after) }
-  return { landed: true, world: show(changed, writer, 'leases', (seen) => overlay(seen, 'leases', before, after)) }
+  return { landed: true, world: changed }
 }
 
-export function deleteLease(world: World, writer: Writer, target: Target): Written {
+export function deleteLease(world: World, target: Target): Written {
   const before = named(world.leases, target.name)
   if (before === undefined || before.metadata.deletionTimestamp !== undefined) return missed(world)
-  return updateLease(world, writer, target, (lease) => inDeletion(lease, world.now))
+  return updateLease(world, target, (lease) => inDeletion(lease, world.now))
 }
 
-/** The answer to an own write, or to a read, is laid over what the cache shows of the same object. */
-function show(world: World, writer: Writer, kind: KindName, change: (seen: Objects) => Objects): World {
-  const { lag } = world.memory
-  if (lag?.kind !== kind || writer !== 'mine') return world
-  return remember(world, { lag: { ...lag, seen: change(lag.seen) } })
+/** A write of the operator. */
+export function update(world: World, kind: KindName, target: Target, change: (object: Thing) => Thing): Written {
+  if (kind === 'pool') return updatePool(world, target.fence, (pool) => change(pool) as ClusterPool)
+  if (kind === 'leases') return updateLease(world, target, (lease) => change(lease) as ClusterLease)
+  return updateInstance(world, 'operator', target, (instance) => change(instance) as ClusterInstance)
 }
-
-function overlay<K extends 'instances' | 'leases'>(
-  seen: Objects,
-  kind: K,
-  before: ClusterInstance | ClusterLease,
-  after: ClusterInstance | ClusterLease | undefined,
-): Objects {
-  const { name = '', uid } = before.metadata
-  // A deletion is told by the watch alone.
-  if (after === undefined) return seen
-  const objects: readonly (ClusterInstance | ClusterLease)[] = seen[kind]
-  if (named(objects, name)?.metadata.uid !== uid) return seen
-  return { ...seen, [kind]: replaceIn(objects, name, after) }
-}
-
-/** The operator read an object because its cache may lag. */
-export function readInstance(world: World, name: string): { world: World; instance: ClusterInstance | undefined } {
-  const instance = named(world.instances, name)
-  if (instance === undefined) return { world, instance }
-  return { instance, world: show(world, 'mine', 'instances', (seen) => overlay(seen, 'instances', instance, instance)) }
-}
-
-/** The operator listed the members, for the same reason. */
-export const readInstances = (world: World): World =>
-  world.instances.reduce((next, { metadata }) => readInstance(next, metadata.name ?? '').world, world)
 
 /** Rules about single writes: a used member is never Ready again, a leased one is never deleted, what is gone leaves nothing. */
 function afterInstanceWrite(world: World, before: ClusterInstance, after: ClusterInstance | undefined): World {

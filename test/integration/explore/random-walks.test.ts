@@ -41,15 +41,15 @@ const anyPool: fc.Arbitrary<WorldConfig> = fc
   }))
 
 /** Goes where the numbers lead; answers the last state and the way there. */
-function walk(
+async function walk(
   config: WorldConfig,
   choices: readonly number[],
-): { world: World; way: string[]; wrong: readonly string[] } {
+): Promise<{ world: World; way: string[]; wrong: readonly string[] }> {
   const model = poolModel(config)
-  let world = model.initial()
+  let world = await model.initial()
   const way: string[] = []
   for (const choice of choices) {
-    const steps = [...model.steps(world)]
+    const steps = [...(await model.steps(world))]
     const step = steps[choice % Math.max(1, steps.length)]
     if (step === undefined) break
     way.push(step.label)
@@ -69,26 +69,34 @@ function calm(world: World): World {
   const pool =
     world.pool === undefined || good === undefined
       ? undefined
-      : { ...world.pool, spec: good, metadata: { ...world.pool.metadata, generation: 99, resourceVersion: 'edited' } }
+      : {
+          ...world.pool,
+          spec: good,
+          metadata: { ...world.pool.metadata, generation: 99, resourceVersion: String(world.serial + 1) },
+        }
   const nothing = Object.fromEntries(Object.keys(world.budget).map((key) => [key, 0])) as unknown as World['budget']
-  return { ...world, pool, budget: nothing }
+  return { ...world, pool, serial: world.serial + 1, budget: nothing }
 }
 
 describe('pools in which anything happens in any order', () => {
   test.for([1, 2, 3])(
     'I1 to I9, I12 and I14 hold in every step, and the wish is reached after it (seed %i)',
-    (seed) => {
-      fc.assert(
-        fc.property(anyPool, fc.array(fc.nat(10_000), { minLength: 20, maxLength: 120 }), (config, choices) => {
-          const { world, way, wrong } = walk(config, choices)
-          expect(wrong, way.join('\n')).toEqual([])
-          const model = poolModel(config)
-          const labels: string[] = []
-          const rested = undisturbed(calm(world), (label) => labels.push(label))
-          expect(model.violations(rested), [...way, '--', ...labels].join('\n')).toEqual([])
-          expect(model.match(rested), [...way, '--', ...labels].join('\n')).toBe('yes')
-          expect(model.atRest(rested), way.join('\n')).toEqual([])
-        }),
+    async (seed) => {
+      await fc.assert(
+        fc.asyncProperty(
+          anyPool,
+          fc.array(fc.nat(10_000), { minLength: 20, maxLength: 120 }),
+          async (config, choices) => {
+            const { world, way, wrong } = await walk(config, choices)
+            expect(wrong, way.join('\n')).toEqual([])
+            const model = poolModel(config)
+            const labels: string[] = []
+            const rested = await undisturbed(calm(world), (label) => labels.push(label))
+            expect(model.violations(rested), [...way, '--', ...labels].join('\n')).toEqual([])
+            expect(model.match(rested), [...way, '--', ...labels].join('\n')).toBe('yes')
+            expect(await model.atRest(rested), way.join('\n')).toEqual([])
+          },
+        ),
         { seed, numRuns: 60 },
       )
     },

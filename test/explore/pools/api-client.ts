@@ -1,0 +1,105 @@
+/** The Kubernetes client of the controllers, served from the world of a session. */
+import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
+import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
+import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
+import type { ObjectRef, Patch } from '../../../src/kube/client.ts'
+import { merge, REFUSALS } from '../leases/api-server.ts'
+import { encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus } from './encode-status.ts'
+import type { Session, Write } from './session.ts'
+import { type Fence, inDeletion, type KindName, named, objectsOf, type Thing } from './world.ts'
+import { createInstance, update } from './writes.ts'
+
+const ENCODERS = { pool: encodePoolStatus, instances: encodeInstanceStatus, leases: encodeLeaseStatus }
+
+function kindOf({ kind }: ResourceType): KindName {
+  if (kind === 'ClusterPool') return 'pool'
+  return kind === 'ClusterLease' ? 'leases' : 'instances'
+}
+
+export class ApiClient {
+  readonly #session: Session
+
+  constructor(session: Session) {
+    this.#session = session
+  }
+
+  get(type: ResourceType, { name }: ObjectRef): Promise<Thing> {
+    const object = this.#find(kindOf(type), name)
+    return object === undefined ? Promise.reject(REFUSALS.NotFound) : Promise.resolve(object)
+  }
+
+  list(type: ResourceType) {
+    return Promise.resolve({ items: objectsOf(this.#session.world, kindOf(type)) })
+  }
+
+  create(type: ResourceType, object: KubeObject): Promise<unknown> {
+    if (type.kind === 'Secret') return this.#createSecret(object)
+    const session = this.#session
+    const { name } = object.metadata
+    return session.send({ label: `create ${name}`, key: () => 'C', name }, () => {
+      const { world, landed } = createInstance(session.world, object as ClusterInstance)
+      if (!landed) return REFUSALS.AlreadyExists
+      session.world = session.judge(session.world, world, name)
+      return world.instances.at(-1)
+    })
+  }
+
+  patch(type: ResourceType, { name }: ObjectRef, { body }: Patch): Promise<Thing> {
+    const { metadata, status } = body as Thing
+    const kind = kindOf(type)
+    const { now } = this.#session.world
+    const change = (object: Thing): Thing => {
+      if (status === undefined) return merge(object, body) as Thing
+      const defaults = kind === 'leases' ? NEW_LEASE_STATUS : {}
+      return { ...object, status: merge(object.status ?? defaults, status) } as Thing
+    }
+    const present = this.#find(kind, name)
+    const key = () => (status && present ? ENCODERS[kind](change(present).status as never, now) : 'F')
+    const what = status === undefined ? 'finalizers' : (status.phase ?? Object.keys(status).join('+'))
+    return this.#update({ label: `${name} ${what}`, key, kind, name }, metadata, change)
+  }
+
+  delete(type: ResourceType, { name }: ObjectRef, fence: Fence = {}): Promise<unknown> {
+    const session = this.#session
+    const write = { label: `delete ${name}`, key: () => `D${type.kind}`, name }
+    if (type.kind !== 'Secret')
+      return this.#update({ ...write, kind: kindOf(type) }, fence, (object) => inDeletion(object, session.world.now))
+    return session.send(write, () => {
+      const { leases, tokens } = session.world
+      const owner = leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name)
+      session.world = { ...session.world, tokens: tokens.filter((uid) => uid !== owner?.metadata.uid) }
+    })
+  }
+
+  #find(kind: KindName, name: string): Thing | undefined {
+    return named(objectsOf(this.#session.world, kind), name)
+  }
+
+  #update(write: Write & { kind: KindName }, fence: Fence, change: (object: Thing) => Thing): Promise<Thing> {
+    const session = this.#session
+    const { kind, name } = write
+    return session.send({ ...write, version: fence.resourceVersion }, () => {
+      const before = this.#find(kind, name)
+      if (before === undefined) return REFUSALS.NotFound
+      const { world, landed } = update(session.world, kind, { name, fence }, change)
+      if (!landed) return REFUSALS.Conflict
+      session.world = kind === 'instances' ? session.judge(session.world, world, name) : world
+      return this.#find(kind, name) ?? before
+    })
+  }
+
+  /** Of a Secret only its owner is kept. Publishing a kubeconfig is idempotent and races with nothing, so it is not interrupted. */
+  #createSecret({ metadata }: KubeObject): Promise<unknown> {
+    const session = this.#session
+    const { kind, uid = '' } = metadata.ownerReferences?.[0] ?? {}
+    const add = (list: 'tokens' | 'kubeconfigs', owners: KindName): void => {
+      const { world } = session
+      const isOwned = objectsOf(world, owners).some((owner) => owner.metadata.uid === uid)
+      if (isOwned && !world[list].includes(uid)) session.world = { ...world, [list]: [...world[list], uid] }
+    }
+    if (kind === 'ClusterInstance') return Promise.resolve(add('kubeconfigs', 'instances'))
+    const { name } = metadata
+    return session.send({ label: `create ${name}`, key: () => 'T', name }, () => add('tokens', 'leases'))
+  }
+}

@@ -1,0 +1,105 @@
+/** What the controllers are given, as views of the world of a session: whatever they remember is part of that world. */
+import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import { kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import type { ControllerDeps } from '../../../src/controllers/deps.ts'
+import type { ProbeSeen } from '../../../src/core/lease/probe-seen.ts'
+import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
+import { silentLog } from '../../../src/kube/log.ts'
+import { INDEXES } from '../leases/cache.ts'
+import { ApiClient } from './api-client.ts'
+import { WorldBackend } from './clusters.ts'
+import type { Session } from './session.ts'
+import { hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thing, viewed } from './world.ts'
+
+const nothing = (): undefined => undefined
+const EMPTY = { get: nothing }
+
+/** An informer and the own writes on top of it. Only a cache that lags has anything to remember. */
+class Cache {
+  readonly #session: Session
+  readonly #kind: KindName
+
+  constructor(session: Session, kind: KindName) {
+    this.#session = session
+    this.#kind = kind
+  }
+
+  list(): readonly Thing[] {
+    return objectsOf(viewed(this.#session.world), this.#kind)
+  }
+
+  get(_namespace: string, name: string): Thing | undefined {
+    return named(this.list(), name)
+  }
+
+  byIndex(index: string, value: string): Thing[] {
+    return this.list().filter((object) => INDEXES[index]?.(object) === value)
+  }
+
+  lastResourceVersion(): string {
+    const { memory, serial } = this.#session.world
+    return String(memory.lag?.kind === this.#kind ? memory.lag.at : serial)
+  }
+
+  readonly record = (written: Thing): void => {
+    const { world } = this.#session
+    const { lag } = world.memory
+    if (lag?.kind !== this.#kind || this.latest(written) !== written) return
+    const objects = replaceIn(this.list(), written.metadata.name, written)
+    const seen = { ...lag.seen, [lag.kind]: lag.kind === 'pool' ? objects[0] : objects }
+    this.#session.world = remember(world, { lag: { ...lag, seen } })
+  }
+
+  latest(object: Thing): Thing {
+    const known = named(this.list(), object.metadata.name) ?? object
+    return Number(known.metadata.resourceVersion) > Number(object.metadata.resourceVersion) ? known : object
+  }
+
+  recorded(): Thing[] {
+    return []
+  }
+
+  isGone(): boolean {
+    return false
+  }
+}
+
+const FIXED = {
+  signs: { heardAt: nothing, interrupted: nothing, resumed: nothing },
+  renderers: EMPTY,
+  specInputs: { hashOf: (pool: ClusterPool) => ({ state: 'known', hash: hashOf(pool), version: SPEC_HASH_VERSION }) },
+  log: silentLog,
+  metrics: { instanceRecycles: { inc: nothing } },
+  operator: { version: 'explored' },
+}
+
+export function controllerDeps(session: Session, name: string): ControllerDeps {
+  const pools = new Cache(session, 'pool')
+  const instances = new Cache(session, 'instances')
+  const leases = new Cache(session, 'leases')
+  const backend = new WorldBackend(session)
+  const id = (): string => `${name}-${session.world.serial}`
+  const tokens = { created: nothing, deleted: nothing, exists: (uid: string) => session.world.tokens.includes(uid) }
+  const secrets = { get: (_namespace: string, secret: string) => kubeconfigSecret(session, secret) }
+  const deps = {
+    __proto__: FIXED,
+    client: new ApiClient(session),
+    caches: { pools, instances, leases, secrets, bootstraps: EMPTY, policies: EMPTY },
+    own: { pools, instances, leases, tokens },
+    probes: {
+      get: (uid: string) => session.world.memory.probes.get(uid),
+      set(uid: string, probe: ProbeSeen) {
+        session.world = remember(session.world, { probes: new Map(session.world.memory.probes).set(uid, probe) })
+      },
+    },
+    backends: { get: () => backend, has: () => true },
+    clock: { now: () => session.world.now, monotonic: () => 0, setTimer: () => nothing },
+    random: { uuid: id, hex: id },
+  }
+  return deps as unknown as ControllerDeps
+}
+
+function kubeconfigSecret({ world }: Session, name: string) {
+  const uid = world.instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)?.metadata.uid
+  return uid !== undefined && world.kubeconfigs.includes(uid) ? { metadata: { ownerReferences: [{ uid }] } } : undefined
+}

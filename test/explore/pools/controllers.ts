@@ -1,0 +1,125 @@
+/**
+ * One reconcile of each real controller: `observe`, `plan` and `execute` of `src/controllers`. The work queues are left out,
+ * because the explorer tries every order.
+ */
+import type { ControllerDeps } from '../../../src/controllers/deps.ts'
+import { executeInstance } from '../../../src/controllers/instance/execute.ts'
+import type { InstanceMemory } from '../../../src/controllers/instance/instance-memory.ts'
+import { observeInstance } from '../../../src/controllers/instance/observe.ts'
+import type { MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'
+import { executeLease } from '../../../src/controllers/lease/execute.ts'
+import { createHolders } from '../../../src/controllers/lease/holders.ts'
+import { observeLease } from '../../../src/controllers/lease/observe.ts'
+import { createPoolQueues } from '../../../src/controllers/lease/pool-queues.ts'
+import { executePool } from '../../../src/controllers/pool/execute.ts'
+import { observePool } from '../../../src/controllers/pool/observe.ts'
+import type { Evidence } from '../../../src/core/instance/observed.ts'
+import { planInstance } from '../../../src/core/instance/plan-instance.ts'
+import { planLease } from '../../../src/core/lease/plan-lease.ts'
+import type { Plan } from '../../../src/core/plan.ts'
+import { planPool } from '../../../src/core/pool/plan-pool.ts'
+import { createExpectations, type Expectations } from '../../../src/kube/expectations.ts'
+import { NAMESPACE as namespace } from '../leases/world.ts'
+import { momentOf } from './encode-status.ts'
+import { judgePoolWrite } from './invariants.ts'
+import { planViolations } from './pool-rules.ts'
+import type { Session } from './session.ts'
+import { blame, type ControllerName, remember, withEvidence } from './world.ts'
+
+export interface PlannedReconcile {
+  readonly plan: Plan<{ readonly kind: string }, unknown>
+  execute(): Promise<void>
+}
+
+/** Undefined: the object is gone. */
+type Planner = (session: Session, deps: ControllerDeps, name: string) => Promise<PlannedReconcile | undefined>
+
+const KIND = 'ClusterInstance'
+
+const pool: Planner = async (session, deps, name) => {
+  const owner = `${namespace}/${name}`
+  const expectations = restoreExpectations(session, deps, owner)
+  const observed = observePool(deps, expectations, { namespace, name })
+  if (observed === undefined) return undefined
+  const { now } = session.world
+  const plan = planPool(observed, now)
+  for (const message of planViolations(observed, plan, now)) session.world = blame(session.world, false, message)
+  session.judge = (before, after, member) => judgePoolWrite({ before, after, member }, observed.pool, plan.actions)
+  const save = (): void => {
+    const expected = expectations.pending(owner)
+    if (expected.length + session.world.memory.expected.length > 0)
+      session.world = remember(session.world, { expected })
+  }
+  return { plan, execute: () => executePool({ deps, expectations, observed, now }, plan).finally(save) }
+}
+
+function restoreExpectations({ world }: Session, { caches, clock }: ControllerDeps, owner: string): Expectations {
+  const expectations = createExpectations({ caches: { [KIND]: caches.instances }, clock })
+  for (const { name, uid, resourceVersion } of world.memory.expected) {
+    expectations.expectCreated(owner, { kind: KIND, namespace, name })
+    if (uid !== undefined && resourceVersion !== undefined)
+      expectations.settled(owner, KIND, { metadata: { namespace, name, uid, resourceVersion } })
+  }
+  return expectations
+}
+
+class WorldMemory implements InstanceMemory {
+  changes = 0
+  released = false
+  goneLease: string | undefined
+  readonly watchingSince: number
+  readonly #session: Session
+  readonly #uid: string
+
+  constructor(session: Session, uid: string, watchingSince: number) {
+    this.#session = session
+    this.#uid = uid
+    this.watchingSince = watchingSince
+  }
+
+  get evidence(): Evidence {
+    return this.#session.world.memory.evidence.get(this.#uid) ?? {}
+  }
+
+  set evidence(evidence: Evidence) {
+    this.#session.world = withEvidence(this.#session.world, this.#uid, () => evidence)
+  }
+}
+
+/** The explored pools have no addons, gates or bootstraps. */
+const NO_SETUP = { forget: () => undefined } as unknown as MemberSetup
+
+const instance: Planner = async (session, deps, name) => {
+  const member = deps.caches.instances.get(namespace, name)
+  if (member === undefined) return undefined
+  const { uid, creationTimestamp } = member.metadata
+  const memory = new WorldMemory(session, uid, momentOf(creationTimestamp) ?? 0)
+  const observed = await observeInstance(deps, member, memory)
+  const plan = planInstance(observed, session.world.now)
+  const execute = async (): Promise<void> => {
+    await executeInstance({ deps, setup: NO_SETUP, memory, observed }, plan)
+    if (memory.released) markGone(session, uid)
+  }
+  return { plan, execute }
+}
+
+const lease: Planner = async (session, deps, name) => {
+  const holders = createHolders(deps)
+  const lastServed = new Map<string, number>()
+  const queues = createPoolQueues(deps, { lastServed, holders })
+  const observed = await observeLease(deps, { lastServed, holders, queues }, { namespace, name })
+  if (observed === undefined) return undefined
+  const { now } = session.world
+  const plan = planLease(observed, now)
+  const execute = async (): Promise<void> => {
+    const result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan)
+    if (result === 'gone') markGone(session, observed.lease.metadata.uid)
+  }
+  return { plan, execute }
+}
+
+function markGone(session: Session, uid: string): void {
+  session.world = remember(session.world, { gone: [...session.world.memory.gone, uid] })
+}
+
+export const CONTROLLERS: Readonly<Record<ControllerName, Planner>> = { pool, instance, lease }
