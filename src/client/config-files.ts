@@ -6,6 +6,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isRecord } from '../base/is-record.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
 
 export const LOCAL_CONFIG = '.kobe.toml'
@@ -52,14 +53,14 @@ export function parseConfig(path: string, text: string, parse: (text: string) =>
   // The oldest shape of the file: one endpoint without a name.
   const flat = typeof raw['endpoint'] === 'string' ? { default: raw } : {}
   const current = raw['current_target'] ?? raw['current_context'] ?? ('default' in flat ? 'default' : undefined)
-  return {
+  return omitUndefined({
     path,
     raw,
     targets: Object.fromEntries(
       Object.entries({ ...flat, ...targets }).map(([name, target]) => [name, checked(path, name, target)]),
     ),
-    ...(typeof current === 'string' ? { currentTarget: current } : {}),
-  }
+    currentTarget: typeof current === 'string' ? current : undefined,
+  })
 }
 
 function parsed(path: string, text: string, parse: (text: string) => unknown): Record<string, unknown> {

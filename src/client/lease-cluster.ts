@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../api/duration.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { createApi, type KobeApi, type LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
@@ -98,17 +99,17 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
 
 export function leaseBody(options: LeaseClusterOptions): LeaseBody & { readonly idempotencyKey: string } {
   const { pool, ttl, name, metadata, fresh, verified, diagnostics } = options
-  return {
+  return omitUndefined({
     profile: pool,
-    ...(ttl === undefined ? {} : { ttl }),
-    ...(name === undefined ? {} : { alias: name }),
-    ...(metadata === undefined ? {} : { metadata }),
-    ...(fresh === true ? { allow_stale: false } : {}),
-    ...(verified === true ? { cleanup_mode: 'VerifiedDestroy' as const } : {}),
-    ...(diagnostics === undefined ? {} : { diagnostics }),
-    ...(options.idleTimeout === undefined ? {} : { idle_timeout: options.idleTimeout }),
+    ttl,
+    alias: name,
+    metadata,
+    allow_stale: fresh === true ? false : undefined,
+    cleanup_mode: verified === true ? ('VerifiedDestroy' as const) : undefined,
+    diagnostics,
+    idle_timeout: options.idleTimeout,
     idempotencyKey: `kobe-${randomUUID().replaceAll('-', '')}`,
-  }
+  })
 }
 
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {

@@ -7,6 +7,7 @@
  */
 import { readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { Environment } from '../config.ts'
 import { type ConfigFile, findUpwards, readGlobalConfig, readLocalConfig, type TargetConfig } from './config-files.ts'
 import { KobeError } from './errors.ts'
@@ -48,13 +49,13 @@ export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: s
   const given = flags.tokenFile === undefined ? undefined : readText(flags.tokenFile, '--token-file').trim()
   const token = given ?? (found.explicit ? (found.token ?? env.token) : (env.token ?? found.token))
   const ca = flags.ca === undefined ? found.ca : readText(flags.ca, '--ca')
-  return {
+  return omitUndefined({
     endpoint: checkedUrl(found.endpoint, found.source),
     source: found.source,
-    ...(found.name === undefined ? {} : { name: found.name }),
-    ...(token === undefined ? {} : { token: checkedToken(token) }),
-    ...(ca === undefined ? {} : { ca }),
-  }
+    name: found.name,
+    token: token === undefined ? undefined : checkedToken(token),
+    ca,
+  })
 }
 
 async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<Found> {
@@ -114,13 +115,13 @@ function ofTarget(name: string, target: TargetConfig, path: string): Found {
     })
   }
   const pem = ca === undefined ? undefined : readText(resolve(dirname(path), ca), `ca of target ${name}:`)
-  return {
+  return omitUndefined({
     endpoint: target.endpoint,
     source: `target ${name} in ${path}`,
     name,
-    ...(token === undefined || auth === 'none' ? {} : { token }),
-    ...(pem === undefined ? {} : { ca: pem }),
-  }
+    token: token === undefined || auth === 'none' ? undefined : token,
+    ca: pem,
+  })
 }
 
 function clientFile(env: Environment, cwd: string): Found | undefined {

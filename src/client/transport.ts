@@ -3,6 +3,7 @@
  * it can trust a CA of its own.
  */
 import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
 
 export interface ApiTarget {
@@ -65,13 +66,13 @@ async function transfer(
   const url = new URL(request.path.replace(/^\/+/, ''), target.endpoint.replace(/\/*$/, '/'))
   const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
   const send = url.protocol === 'https:' ? (await import('node:https')).request : httpRequest
-  const options: RequestOptions & { ca?: string } = {
+  const options: RequestOptions & { ca?: string } = omitUndefined({
     method: request.method,
     headers: { ...headersOf(target, payload), ...request.headers },
     timeout: request.timeoutMs ?? ANSWER_TIMEOUT_MS,
-    ...(request.signal === undefined ? {} : { signal: request.signal }),
-    ...(target.ca === undefined ? {} : { ca: target.ca }),
-  }
+    signal: request.signal,
+    ca: target.ca,
+  })
   try {
     return await new Promise<ApiResponse>((resolve, reject) => {
       const outgoing = send(url, options, (incoming) => {

@@ -1,5 +1,6 @@
 /** Metrics of one registry, and the end of a series. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
+import { omitUndefined } from '../base/omit-undefined.ts'
 
 export interface MetricMakers {
   counter<L extends string>(name: string, help: string, labelNames: L[], onScrape?: () => void): Counter<L>
@@ -11,7 +12,7 @@ export function metricMakers(registry: Registry): MetricMakers {
   const registers = [registry]
   return {
     counter: (name, help, labelNames, onScrape) =>
-      new Counter({ name, help, labelNames, registers, ...(onScrape === undefined ? {} : { collect: onScrape }) }),
+      new Counter(omitUndefined({ name, help, labelNames, registers, collect: onScrape })),
     gauge: (name, help, labelNames) => new Gauge({ name, help, labelNames, registers }),
     histogram: (name, help, options) => new Histogram({ name, help, ...options, registers }),
   }

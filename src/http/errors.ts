@@ -5,6 +5,7 @@
  * `docs/reference/errors.md` lists the same table; a test compares the two.
  */
 
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { CLUSTER_ERRORS } from './clusters/errors.ts'
 import { LEASE_ERRORS } from './leases/errors.ts'
 import { OPERATION_ERRORS } from './operations/errors.ts'
@@ -53,10 +54,10 @@ export interface ErrorBody {
 
 export function errorBody(error: ApiError): ErrorBody {
   const { detail, field } = error.details
-  return {
+  return omitUndefined({
     error: error.message,
-    ...(detail === undefined ? {} : { detail }),
+    detail,
     reason: error.reason,
-    ...(field === undefined ? {} : { field }),
-  }
+    field,
+  })
 }

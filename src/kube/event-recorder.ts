@@ -10,6 +10,7 @@
  */
 import { EVENTS, type KubeEvent } from '../api/core-resources.ts'
 import type { Draft, KubeObject } from '../api/resource.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { createBackoff, type Random } from './backoff.ts'
 import type { KubeClient } from './client.ts'
 import type { Clock } from './clock.ts'
@@ -232,27 +233,27 @@ class Recorder implements EventRecorder {
     const { name, namespace = '', uid, resourceVersion = '' } = about.metadata
     const { component, instance } = this.#options
     const { action } = content
-    return {
+    return omitUndefined({
       metadata: { namespace: namespace || CLUSTER_NAMESPACE, name: eventName },
-      involvedObject: {
-        ...(about.apiVersion === undefined ? {} : { apiVersion: about.apiVersion }),
-        ...(about.kind === undefined ? {} : { kind: about.kind }),
-        ...(namespace === '' ? {} : { namespace }),
+      involvedObject: omitUndefined({
+        apiVersion: about.apiVersion,
+        kind: about.kind,
+        namespace: namespace === '' ? undefined : namespace,
         name,
         uid,
         resourceVersion,
-      },
+      }),
       type: content.type,
       reason: content.reason,
       message: shortened(content.message),
-      ...(action === undefined ? {} : { action }),
+      action,
       count: times,
       firstTimestamp: seconds(firstAt),
       lastTimestamp: seconds(lastAt),
       source: { component },
       reportingComponent: component,
       reportingInstance: instance,
-    }
+    })
   }
 
   /** Unlike any other: the time in nanoseconds as client-go writes it, with a counter in the digits that the clock lacks. */

@@ -1,5 +1,6 @@
 /** One request and its parsed answer; reads that the server asks to repeat are repeated. */
 import type { IncomingMessage } from 'node:http'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { systemClock } from './clock.ts'
 import { KubeError } from './errors.ts'
 import { type HttpAnswer, type HttpRequest, requestName, retryAfterSeconds } from './http-request.ts'
@@ -69,9 +70,12 @@ export async function openStream(transport: Transport, request: HttpRequest): Pr
   const chunks: Buffer[] = []
   for await (const chunk of response) chunks.push(chunk as Buffer)
   const retryAfter = retryAfterSeconds(response.headers['retry-after']) ?? 0
-  throw errorOfAnswer(requestName(request), {
-    status: response.statusCode ?? 0,
-    body: parsed(Buffer.concat(chunks).toString('utf8')),
-    ...(retryAfter > 0 ? { retryAfterSeconds: retryAfter } : {}),
-  })
+  throw errorOfAnswer(
+    requestName(request),
+    omitUndefined({
+      status: response.statusCode ?? 0,
+      body: parsed(Buffer.concat(chunks).toString('utf8')),
+      retryAfterSeconds: retryAfter > 0 ? retryAfter : undefined,
+    }),
+  )
 }

@@ -1,4 +1,6 @@
 /** What goes out and what comes back, whichever connection it takes. */
+
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { Credentials } from './connection.ts'
 
 export interface HttpRequest {
@@ -47,12 +49,12 @@ export function headersOf(
 
 export function answerOf(status: number, headers: Headers, text: string): HttpAnswer {
   const retryAfter = retryAfterSeconds(headers['retry-after'])
-  return {
+  return omitUndefined({
     status,
     contentType: String(headers['content-type'] ?? ''),
     text,
-    ...(retryAfter === undefined ? {} : { retryAfterSeconds: retryAfter }),
-  }
+    retryAfterSeconds: retryAfter,
+  })
 }
 
 export function retryAfterSeconds(header: string | string[] | undefined): number | undefined {

@@ -3,6 +3,7 @@
  * than twice the processor time for each. Watches and ways through a proxy are `own-connections.ts`.
  */
 import { Client, type Dispatcher, Pool } from 'undici'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Cancellation, ConnectionFailure } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
@@ -139,13 +140,13 @@ function createPool({ connection, connectTimeoutMs }: KeptConnectionsOptions, { 
     headersTimeout: 0,
     bodyTimeout: 0,
     connectTimeout: connectTimeoutMs,
-    connect: {
+    connect: omitUndefined({
       minVersion: 'TLSv1.2',
       ...connection.trust,
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
+      cert,
+      key,
       keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
-    },
+    }),
     factory: (origin, clientOptions) => new KeptClient(origin, clientOptions),
   })
 }

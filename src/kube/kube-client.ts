@@ -1,6 +1,7 @@
 /** The real `KubeClient`: JSON over HTTPS. */
 import type { DraftObject, KubeObject, ResourceType } from '../api/resource.ts'
 import { apiVersionOf } from '../api/resource.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
 import { systemClock } from './clock.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
@@ -141,12 +142,12 @@ async function list<T extends KubeObject>(
     path,
     signal: options.signal,
   })
-  return {
+  return omitUndefined({
     // Items of a list carry no kind, events of a watch do: both look alike from here on.
     items: (items ?? []).map((item) => withKind(type, item)),
     resourceVersion: metadata?.resourceVersion ?? '',
-    ...(metadata?.continue ? { continue: metadata.continue } : {}),
-  }
+    continue: metadata?.continue ? metadata.continue : undefined,
+  })
 }
 
 async function* watch<T extends KubeObject>(

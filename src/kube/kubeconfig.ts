@@ -5,6 +5,7 @@
 import { readFileSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
 import { parse } from 'yaml'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { Clock } from './clock.ts'
 import { type Connection, type Credentials, createTokenFile, KubeconfigError } from './connection.ts'
 import { pluginCredentials } from './plugin-credentials.ts'
@@ -83,11 +84,11 @@ function readerOf(directory: string | undefined): Reader {
 function trustOf(cluster: Fields, reader: Reader): Connection['trust'] {
   const ca = reader.pem(cluster, 'certificate-authority')
   const servername = text(cluster, 'tls-server-name')
-  return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(servername === undefined ? {} : { servername }),
-    ...(cluster['insecure-skip-tls-verify'] === true ? { rejectUnauthorized: false } : {}),
-  }
+  return omitUndefined({
+    ca,
+    servername,
+    rejectUnauthorized: cluster['insecure-skip-tls-verify'] === true ? false : undefined,
+  })
 }
 
 function impersonationHeaders(user: Fields): Record<string, string | string[]> {
@@ -112,11 +113,11 @@ function plainCredentials(user: Fields, reader: Reader, clock: Clock): () => Pro
   }
   return async () => {
     const value = await authorization()
-    return {
+    return omitUndefined({
       headers: { ...impersonationHeaders(user), ...(value === undefined ? {} : { authorization: value }) },
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
-    }
+      cert,
+      key,
+    })
   }
 }
 
@@ -137,10 +138,10 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Co
   }
   const namespace = text(context, 'namespace')
   const reader = readerOf(source.directory)
-  return {
+  return omitUndefined({
     server: server.replace(/\/+$/, ''),
-    ...(namespace === undefined ? {} : { namespace }),
+    namespace,
     trust: trustOf(cluster, reader),
     credentials: needsPlugin(user, cluster) ? pluginCredentials(source) : plainCredentials(user, reader, clock),
-  }
+  })
 }

@@ -2,6 +2,7 @@
 import type { Agent } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Credentials, KubeconfigError } from './connection.ts'
 
 async function load(source: { readonly text: string; readonly directory?: string }): Promise<KubeConfig> {
@@ -37,12 +38,12 @@ async function ask(config: KubeConfig): Promise<Credentials> {
   const cert = pem(options.cert)
   const key = pem(options.key)
   const proxied = config.getCurrentCluster()?.proxyUrl !== undefined
-  return {
+  return omitUndefined({
     headers: headersOf(options),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-    ...(proxied && options.agent ? { agent: options.agent as Agent } : {}),
-  }
+    cert,
+    key,
+    agent: proxied && options.agent ? (options.agent as Agent) : undefined,
+  })
 }
 
 /** Imports client-node at the first request, not before. */

@@ -9,6 +9,7 @@
  *   failed  -> wait (100 ms growing to 30 s, jittered), then as above
  */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Backoff, createBackoff, type Random } from './backoff.ts'
 import type { KubeClient, ListResult, WatchEvent } from './client.ts'
 import type { Clock } from './clock.ts'
@@ -122,12 +123,15 @@ class ListWatch<T extends KubeObject> implements Reflector {
     const items: T[] = []
     let next: string | undefined
     for (;;) {
-      const page: ListResult<T> = await this.#options.client.list(this.#options.type, {
-        ...this.#selection(),
-        ...(limit === undefined ? {} : { limit }),
-        ...(next === undefined ? {} : { continue: next }),
-        signal,
-      })
+      const page: ListResult<T> = await this.#options.client.list(
+        this.#options.type,
+        omitUndefined({
+          ...this.#selection(),
+          limit,
+          continue: next,
+          signal,
+        }),
+      )
       items.push(...page.items)
       next = page.continue
       if (next === undefined) return { items, resourceVersion: page.resourceVersion }
@@ -197,11 +201,11 @@ class ListWatch<T extends KubeObject> implements Reflector {
 
   #selection(): { namespace?: string; labelSelector?: string; fieldSelector?: string } {
     const { namespace, labelSelector, fieldSelector } = this.#options
-    return {
-      ...(namespace === undefined ? {} : { namespace }),
-      ...(labelSelector === undefined ? {} : { labelSelector }),
-      ...(fieldSelector === undefined ? {} : { fieldSelector }),
-    }
+    return omitUndefined({
+      namespace,
+      labelSelector,
+      fieldSelector,
+    })
   }
 
   #deliver(event: WatchEvent<T>): void {

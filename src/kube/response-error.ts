@@ -1,6 +1,7 @@
 /** Answers and connection failures as `KubeError`. Texts carry what the server said, never what we sent. */
 
 import { isRecord } from '../base/is-record.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from './errors.ts'
 
 /** An `ERROR` event inside a watch: the server gave up on it, so its position is not to be trusted. */
@@ -63,12 +64,12 @@ function codeOf(httpStatus: number | undefined, reason: string | undefined): Kub
 function detailsOf(status: Status, httpStatus: number | undefined, retryAfterSeconds?: number): KubeErrorDetails {
   const retryAfter = retryAfterSeconds ?? status.details?.retryAfterSeconds
   const causes = status.details?.causes
-  return {
-    ...(httpStatus === undefined ? {} : { status: httpStatus }),
-    ...(status.reason ? { reason: status.reason } : {}),
-    ...(causes ? { causes } : {}),
-    ...(retryAfter ? { retryAfterSeconds: retryAfter } : {}),
-  }
+  return omitUndefined({
+    status: httpStatus,
+    reason: status.reason ? status.reason : undefined,
+    causes: causes ? causes : undefined,
+    retryAfterSeconds: retryAfter ? retryAfter : undefined,
+  })
 }
 
 export interface ErrorAnswer {

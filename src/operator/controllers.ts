@@ -2,6 +2,7 @@
 import type { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
@@ -36,7 +37,7 @@ export interface ControllerDepsOptions {
 
 export function createControllerDeps(options: ControllerDepsOptions): ControllerDeps {
   const { client, caches, clock, log, random, registry, identity, syncImage } = options
-  return {
+  return omitUndefined({
     client,
     caches,
     clock,
@@ -53,9 +54,9 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     specInputs: createSpecInputs(),
     recorder: createEventRecorder({ client, component: OPERATOR_NAME, instance: identity, clock, log }),
     metrics: createOperatorMetrics(registry),
-    ...(options.diagnostics === undefined ? {} : { diagnostics: options.diagnostics }),
-    operator: { version: KOBE_VERSION, ...(syncImage === undefined ? {} : { syncImage }) },
-  }
+    diagnostics: options.diagnostics,
+    operator: omitUndefined({ version: KOBE_VERSION, syncImage }),
+  })
 }
 
 /** The whole operator in one list. */

@@ -7,6 +7,8 @@
  *                   +-> Error (no room)                            +-> Stopped with a failure (no room)
  *   any state -> Terminating -> gone
  */
+
+import { omitUndefined } from '../base/omit-undefined.ts'
 import {
   type Machine,
   type MachineRequest,
@@ -54,21 +56,21 @@ export const NO_TROUBLES: LifeTroubles = { isStuck: () => false, hasNoRoom: () =
 
 export function machineFrom(name: string, record: MachineRecord): Machine {
   const { id, type, group, node, zone, state, settings, cpu, memoryMiB, version, failure } = record
-  return {
+  return omitUndefined({
     id,
     name,
     type,
     state,
     settings,
     dedicationGroups: record.dedicationGroups ?? [],
-    ...(group === undefined ? {} : { group }),
+    group,
     ...(node === undefined ? {} : { nodeName: node, providerID: `simulated:///${node}` }),
-    ...(zone === undefined ? {} : { zone }),
-    ...(cpu === undefined ? {} : { cpu }),
-    ...(memoryMiB === undefined ? {} : { memoryMiB }),
-    ...(version === undefined ? {} : { kubernetesVersion: version }),
-    ...(failure === undefined ? {} : { failure }),
-  }
+    zone,
+    cpu,
+    memoryMiB,
+    kubernetesVersion: version,
+    failure,
+  })
 }
 
 /** Without the failure of the attempt before. */
@@ -126,7 +128,7 @@ export function requestVersion(record: MachineRecord, version: string): MachineR
 }
 
 export function newRecord({ name, type, group, settings, zone }: MachineRequest, now: number): MachineRecord {
-  return {
+  return omitUndefined({
     id: `m-${name}`,
     type,
     group,
@@ -135,9 +137,9 @@ export function newRecord({ name, type, group, settings, zone }: MachineRequest,
     settings,
     cpu: 4,
     memoryMiB: 16_384,
-    ...(type === 'etcd' ? {} : { node: name }),
-    ...(zone === undefined ? {} : { zone }),
-  }
+    node: type === 'etcd' ? undefined : name,
+    zone,
+  })
 }
 
 function refuseWhile(record: MachineRecord, states: readonly MachineState[], what: string): void {

@@ -1,6 +1,7 @@
 /** The nodes that a simulated world begins with. */
 
 import type { Draft } from '../api/resource.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { NODE_ANNOTATIONS } from './annotations.ts'
 import type { Node, Taint } from './kinds.ts'
 
@@ -40,7 +41,7 @@ export function renderNode(spec: NodeSpec): Draft<Node> {
     ...(capacity === undefined ? {} : { capacity }),
     ...(kubeletVersion === undefined ? {} : { nodeInfo: nodeInfo(kubeletVersion) }),
   }
-  return {
+  return omitUndefined({
     metadata: {
       name,
       labels: {
@@ -57,12 +58,12 @@ export function renderNode(spec: NodeSpec): Draft<Node> {
         ...spec.annotations,
       },
     },
-    spec: {
+    spec: omitUndefined({
       providerID: spec.providerID ?? `simulated:///${name}`,
-      ...(spec.taints === undefined ? {} : { taints: spec.taints }),
-    },
-    ...(Object.keys(status).length === 0 ? {} : { status }),
-  }
+      taints: spec.taints,
+    }),
+    status: Object.keys(status).length === 0 ? undefined : status,
+  })
 }
 
 /** The server wants all of them; the kubelet fills in the rest when it starts. */

@@ -7,6 +7,7 @@ import type { DraftObject, ResourceType } from '../api/resource.ts'
 import { withManagedClusterDefaults } from '../api/v1alpha1/defaults.ts'
 import type { ManagedClusterInput } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import type { MachineRecord } from '../providers/machine-life.ts'
@@ -50,7 +51,7 @@ export function demoNodes({ control, workers }: DemoSize): readonly NodeSpec[] {
 export function demoMachines({ control, workers, etcd }: DemoSize): ReadonlyMap<string, MachineRecord> {
   const record = (name: string, type: MachineRecord['type'], group: string): [string, MachineRecord] => [
     name,
-    {
+    omitUndefined({
       id: `m-${name}`,
       type,
       group,
@@ -60,8 +61,8 @@ export function demoMachines({ control, workers, etcd }: DemoSize): ReadonlyMap<
       settings: { offering: 'small', rootDiskSizeGB: 20, affinityGroups: [] },
       cpu: 4,
       memoryMiB: 16_384,
-      ...(type === 'etcd' ? {} : { node: name }),
-    },
+      node: type === 'etcd' ? undefined : name,
+    }),
   ]
   return new Map([
     ...numbered('control', control).map((name) => record(name, 'control', 'control')),

@@ -1,6 +1,7 @@
 /** The host control plane of `kobe up`. */
 import { readFileSync } from 'node:fs'
 import { type HostHandle, HostStartError, startHost } from '../backends/embedded/host-process.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import { compileCacheDir } from './compile-cache.ts'
@@ -58,23 +59,28 @@ export async function startHostFor(
   if (options.hostKubeconfig !== undefined) return givenHost(options.hostKubeconfig)
   const port = options.hostPort ?? settings.hostPort
   try {
-    return await startHost({
-      stateDir: dir.host,
-      storage,
-      version: EMBEDDED_VERSION,
-      compileCacheDir: compileCacheDir(dir.path),
-      ...(port === undefined ? {} : { port }),
-    })
+    return await startHost(
+      omitUndefined({
+        stateDir: dir.host,
+        storage,
+        version: EMBEDDED_VERSION,
+        compileCacheDir: compileCacheDir(dir.path),
+        port,
+      }),
+    )
   } catch (error) {
     if (!(error instanceof HostStartError)) throw error
     const fix =
       error.code === 'StorageCorrupt'
         ? `put a copy of the file back, or give up what is in it with \`kobe down --purge --state-dir ${dir.path}\``
         : undefined
-    throw new UserError(error.message, {
-      exitCode: EXIT.unavailable,
-      cause: error,
-      ...(fix === undefined ? {} : { fix }),
-    })
+    throw new UserError(
+      error.message,
+      omitUndefined({
+        exitCode: EXIT.unavailable,
+        cause: error,
+        fix,
+      }),
+    )
   }
 }

@@ -1,5 +1,6 @@
 /** What an administrator may change of how the operator serves, from the environment. */
 import { join, resolve } from 'node:path'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError, type Variables } from '../config.ts'
 import type { OperatorOptions } from '../operator/operator.ts'
 
@@ -12,10 +13,10 @@ export function readServing(env: Variables, stateDir: string): Pick<OperatorOpti
   const requestBurst = positive(env, 'KOBE_REQUEST_BURST')
   return {
     diagnosticsDir: resolve(env['KOBE_DIAGNOSTICS_DIR'] || join(stateDir, 'diagnostics')),
-    limits: {
-      ...(requestsPerSecond === undefined ? {} : { requestsPerSecond }),
-      ...(requestBurst === undefined ? {} : { requestBurst }),
-    },
+    limits: omitUndefined({
+      requestsPerSecond,
+      requestBurst,
+    }),
   }
 }
 

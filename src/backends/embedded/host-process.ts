@@ -1,5 +1,6 @@
 /** One control plane that a program waits for: the host of `kobe up`. It outlives that program and is found again. */
 import { basename, dirname, join, resolve } from 'node:path'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { TokenRecord } from '../../control-plane/index.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
@@ -99,16 +100,16 @@ interface Host {
 
 function hostSpec(name: string, options: StartHostOptions): LaunchSpec {
   const { storage, version, host, port, tokens, extraSans } = options
-  return {
+  return omitUndefined({
     name,
     uid,
     storage,
-    ...(version === undefined ? {} : { version }),
-    ...(host === undefined ? {} : { host }),
-    ...(port === undefined ? {} : { port }),
-    ...(tokens === undefined ? {} : { tokens }),
-    ...(extraSans === undefined ? {} : { extraSans }),
-  }
+    version,
+    host,
+    port,
+    tokens,
+    extraSans,
+  })
 }
 
 async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {

@@ -1,6 +1,7 @@
 /** The manifests that a backend applies to the host cluster, as plain values: rendering reads nothing and decides nothing. */
 import type { DraftObject, OwnerReference } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 
 /** A part of a manifest. Members that are `undefined` are left out on the wire. */
 export type Block = Readonly<Record<string, unknown>>
@@ -40,12 +41,12 @@ export const selectorOf = ({ name }: RenderTarget, role: string): Record<string,
 
 export function metadataOf(target: RenderTarget, suffix: string, role?: string): Manifest['metadata'] {
   const { name, namespace, owner } = target
-  return {
+  return omitUndefined({
     name: `${name}-${suffix}`,
     namespace,
     labels: labelsOf(target, role),
-    ...(owner === undefined ? {} : { ownerReferences: [owner] }),
-  }
+    ownerReferences: owner === undefined ? undefined : [owner],
+  })
 }
 
 /** The Secret of that suffix; values are given in plain and encoded here. */

@@ -1,4 +1,5 @@
 import { resolve } from 'node:path'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Environment, parseLogLevel, parsePort } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 
@@ -38,8 +39,8 @@ export const operatorCommand = defineCommand({
     const publicUrl = stringOption(input, 'publicUrl')
     const kubeconfig = stringOption(input, 'kubeconfig') ?? context.env.kubeconfig
     await runOperatorCommand(
-      {
-        ...(kubeconfig === undefined ? {} : { kubeconfig: resolve(context.cwd, kubeconfig) }),
+      omitUndefined({
+        kubeconfig: kubeconfig === undefined ? undefined : resolve(context.cwd, kubeconfig),
         inCluster: context.env.inCluster,
         namespace: stringOption(input, 'namespace') ?? context.env.namespace,
         stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
@@ -48,9 +49,9 @@ export const operatorCommand = defineCommand({
         httpPort: parsePort(stringOption(input, 'httpPort') ?? '7080', '--http-port'),
         installCrds: input.options['installCrds'] !== false,
         logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
-        ...(publicUrl === undefined ? {} : { publicUrl }),
+        publicUrl,
         ...fromEnvironment(context.env),
-      },
+      }),
       context.signal,
     )
     return 0
@@ -58,7 +59,8 @@ export const operatorCommand = defineCommand({
 })
 
 /** What no flag says. */
-const fromEnvironment = ({ syncImage, nodeName }: Environment): Pick<Environment, 'syncImage' | 'nodeName'> => ({
-  ...(syncImage === undefined ? {} : { syncImage }),
-  ...(nodeName === undefined ? {} : { nodeName }),
-})
+const fromEnvironment = ({ syncImage, nodeName }: Environment): Pick<Environment, 'syncImage' | 'nodeName'> =>
+  omitUndefined({
+    syncImage,
+    nodeName,
+  })

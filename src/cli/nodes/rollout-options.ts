@@ -1,4 +1,6 @@
 /** How a rollout is asked for, and planned, on the command line. */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
 import { type CommandInput, listOption, type OptionDefinition, stringOption } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -30,23 +32,23 @@ export function rolloutRequest(input: CommandInput): RolloutRequest {
     })
   }
   const selector = selectorOf(input)
-  return {
-    ...(settings === undefined ? {} : { settings }),
-    ...(most === undefined ? {} : { maxUnavailable: most.endsWith('%') ? most : Number(most) }),
-    ...(input.options['allowLastWorker'] === true ? { allowLastWorker: true } : {}),
-    ...(Object.keys(selector).length === 0 ? {} : { selector }),
-  }
+  return omitUndefined({
+    settings,
+    maxUnavailable: most === undefined ? undefined : most.endsWith('%') ? most : Number(most),
+    allowLastWorker: input.options['allowLastWorker'] === true ? true : undefined,
+    selector: Object.keys(selector).length === 0 ? undefined : selector,
+  })
 }
 
 function selectorOf(input: CommandInput): NonNullable<RolloutRequest['selector']> {
   const names = [...listOption(input, 'node')]
   const zones = [...listOption(input, 'zone')]
   const labels = listOption(input, 'label').map(labelOf)
-  return {
-    ...(names.length === 0 ? {} : { names }),
-    ...(zones.length === 0 ? {} : { zones }),
-    ...(labels.length === 0 ? {} : { matchLabels: Object.fromEntries(labels) }),
-  }
+  return omitUndefined({
+    names: names.length === 0 ? undefined : names,
+    zones: zones.length === 0 ? undefined : zones,
+    matchLabels: labels.length === 0 ? undefined : Object.fromEntries(labels),
+  })
 }
 
 function labelOf(text: string): readonly [string, string] {

@@ -1,6 +1,7 @@
 /** Answers what is asked about standing clusters without changing them. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member, ProviderProblems, Settings } from '../../core/nodes/model.ts'
 import type {
   AskedSettings,
@@ -178,7 +179,7 @@ async function askProvider(
     const from = { members: facts.members, ...field('clusterWide', clusterWide) }
     const stored = asked === undefined ? { nodeGroups, problems: [] } : groupsToStore(nodeGroups, asked, from)
     const problems = await settingsProblems(provider, target, stored.nodeGroups)
-    return { nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, ...field('clusterWide', clusterWide) }
+    return omitUndefined({ nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, clusterWide })
   } catch (error) {
     if (!isProviderError(error)) throw error
     return unsure(`the provider could not be asked about the settings: ${error.message}`)

@@ -2,9 +2,9 @@
 import type { Node } from '../../api/core-resources.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Cordon, Member, NodeFacts } from '../../core/nodes/model.ts'
 import { fits } from '../../core/nodes/run/run-facts.ts'
-import { field } from '../../core/optional-field.ts'
 import type { Machine } from '../../providers/provider.ts'
 
 const CONTROL_LABEL = 'node-role.kubernetes.io/control-plane'
@@ -51,11 +51,11 @@ function bareMember(
   node: Node | undefined,
   { mark, ownNode }: { mark: string; ownNode: string | undefined },
 ): Bare {
-  return {
+  return omitUndefined({
     ...bare,
-    ...field('zone', bare.machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL]),
-    ...field('node', node === undefined ? undefined : nodeFacts(node, mark, ownNode)),
-  }
+    zone: bare.machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
+    node: node === undefined ? undefined : nodeFacts(node, mark, ownNode),
+  })
 }
 
 /** A node belongs to the first group of its type that fits it. */
@@ -86,7 +86,7 @@ function typeOf({ metadata }: Node): NodeType {
 
 function nodeFacts({ metadata, spec, status }: Node, mark: string, ownNode: string | undefined): NodeFacts {
   const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
-  return {
+  return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
@@ -94,10 +94,10 @@ function nodeFacts({ metadata, spec, status }: Node, mark: string, ownNode: stri
     ready,
     bootId: status?.nodeInfo?.bootID ?? '',
     cordon: cordonOf(spec?.unschedulable === true, metadata.annotations),
-    ...field('mark', metadata.annotations?.[mark]),
-    ...(metadata.annotations?.[Annotation.doNotDisrupt] === undefined ? {} : { doNotDisrupt: true }),
-    ...(ownNode !== undefined && metadata.name === ownNode ? { holdsOperator: true } : {}),
-  }
+    mark: metadata.annotations?.[mark],
+    doNotDisrupt: metadata.annotations?.[Annotation.doNotDisrupt] === undefined ? undefined : true,
+    holdsOperator: ownNode !== undefined && metadata.name === ownNode ? true : undefined,
+  })
 }
 
 /** An annotation of ours on a node that is not cordoned says nothing: somebody else has uncordoned it. */

@@ -1,9 +1,9 @@
 /** The nodes of a cluster, one row each, for whoever looks at it. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { outOfDate } from '../../core/nodes/settings/out-of-date.ts'
-import { field } from '../../core/optional-field.ts'
 import type { NodeDeps } from './deps.ts'
 import { observeMembers } from './observe-cluster.ts'
 
@@ -16,14 +16,14 @@ export async function nodeRows(deps: NodeDeps, cluster: ManagedCluster): Promise
 }
 
 function rowOf({ name, group, type, zone, machine, node }: Member, differences: readonly string[]): NodeRow {
-  return {
+  return omitUndefined({
     name,
     group,
     type,
-    ...field('zone', zone),
-    ...field('machine', machine?.state),
+    zone,
+    machine: machine?.state,
     ...(node === undefined ? {} : { ready: node.ready, cordon: node.cordon }),
-    ...(node?.mark === undefined ? {} : { marked: true }),
+    marked: node?.mark === undefined ? undefined : true,
     outOfDate: differences,
-  }
+  })
 }

@@ -2,8 +2,8 @@
 import type { Node } from '../../api/core-resources.ts'
 import { NODES } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Capabilities, ClusterFacts, EtcdFacts } from '../../core/nodes/model.ts'
-import { field } from '../../core/optional-field.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { type ClusterTarget, isProviderError, type Machine, type Provider } from '../../providers/provider.ts'
@@ -63,11 +63,14 @@ export async function observeMembers(
   const target = targetOf(cluster)
   const session = await sessionOf(deps, cluster)
   const [nodes, machines] = await Promise.all([readNodes(session, fresh), readMachines(deps, provider, target)])
-  const grouped = groupMembers(cluster, {
-    machines: machines ?? [],
-    nodes: nodes ?? [],
-    ...field('ownNode', deps.ownNode),
-  })
+  const grouped = groupMembers(
+    cluster,
+    omitUndefined({
+      machines: machines ?? [],
+      nodes: nodes ?? [],
+      ownNode: deps.ownNode,
+    }),
+  )
   return {
     ...grouped,
     provider,

@@ -9,10 +9,10 @@ import { kubeconfigSecretName } from '../../api/v1alpha1/labels.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import { CLUSTER_LEASES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/instance/holder.ts'
 import { leaseHolds } from '../../core/instance/lease-holds.ts'
 import type { InstanceObserved, LeaseOfInstance, PoolOfInstance } from '../../core/instance/observed.ts'
-import { field } from '../../core/optional-field.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import type { InstanceMemory } from './instance-memory.ts'
@@ -65,7 +65,7 @@ async function namedLease(
   const known = cached === undefined ? undefined : deps.own.leases.latest(cached)
   if (known !== undefined && (leaseHolds(instance, known) || isOver(known, ref.uid)))
     return { state: 'found', lease: known }
-  const lease = await getIfPresent(deps.client, CLUSTER_LEASES, { name: ref.name, ...field('namespace', namespace) })
+  const lease = await getIfPresent(deps.client, CLUSTER_LEASES, omitUndefined({ name: ref.name, namespace }))
   if (lease?.metadata.uid === ref.uid && lease !== undefined) return { state: 'found', lease }
   memory.goneLease = ref.uid
   return { state: 'absent' }
@@ -83,7 +83,7 @@ async function poolOf(deps: ControllerDeps, instance: ClusterInstance): Promise<
     pool !== undefined && (ref.uid === undefined || pool.metadata.uid === ref.uid)
   const cached = deps.caches.pools.get(namespace, ref.name)
   if (cached !== undefined && isIt(cached)) return { state: 'found', pool: cached }
-  const pool = await getIfPresent(deps.client, CLUSTER_POOLS, { name: ref.name, ...field('namespace', namespace) })
+  const pool = await getIfPresent(deps.client, CLUSTER_POOLS, omitUndefined({ name: ref.name, namespace }))
   return pool !== undefined && isIt(pool) ? { state: 'found', pool } : { state: 'absent' }
 }
 

@@ -5,6 +5,7 @@ import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 
@@ -38,14 +39,14 @@ export async function publishKubeconfig(
 function renderSecret(instance: ClusterInstance, kubeconfig: string): Draft<Secret> {
   const { namespace, name, uid } = instance.metadata
   return {
-    metadata: {
+    metadata: omitUndefined({
       name: kubeconfigSecretName(name),
-      ...(namespace === undefined ? {} : { namespace }),
+      namespace,
       labels: { [Label.managedBy]: OPERATOR_NAME, [Label.cluster]: name },
       ownerReferences: [
         { apiVersion: apiVersionOf(CLUSTER_INSTANCES), kind: CLUSTER_INSTANCES.kind, name, uid, controller: true },
       ],
-    },
+    }),
     type: 'Opaque',
     data: { [KUBECONFIG_KEY]: Buffer.from(kubeconfig).toString('base64') },
   }

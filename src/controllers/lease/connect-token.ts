@@ -5,6 +5,7 @@ import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'
@@ -45,20 +46,20 @@ const isTokenOf = (secret: Secret, { metadata }: ClusterLease): boolean =>
   secret.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) ?? false
 
 function tokenRef({ metadata: { namespace, name } }: ClusterLease): ObjectRef {
-  return { name: connectTokenSecretName(name), ...(namespace === undefined ? {} : { namespace }) }
+  return omitUndefined({ name: connectTokenSecretName(name), namespace })
 }
 
 function renderToken({ metadata }: ClusterLease, token: string): Draft<Secret> {
   const { namespace, name, uid } = metadata
   return {
-    metadata: {
+    metadata: omitUndefined({
       name: connectTokenSecretName(name),
-      ...(namespace === undefined ? {} : { namespace }),
+      namespace,
       labels: { [Label.managedBy]: OPERATOR_NAME },
       ownerReferences: [
         { apiVersion: apiVersionOf(CLUSTER_LEASES), kind: CLUSTER_LEASES.kind, name, uid, controller: false },
       ],
-    },
+    }),
     type: 'Opaque',
     data: { [CONNECT_TOKEN_KEY]: Buffer.from(token).toString('base64') },
   }

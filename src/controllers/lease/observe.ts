@@ -6,6 +6,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree } from '../../core/lease/candidates.ts'
 import { idleDeadline } from '../../core/lease/idle.ts'
@@ -67,7 +68,7 @@ export async function observeLease(
 
 /** A replica may have stored a use that the cache does not show yet. The release is fenced with what is read here. */
 async function unlessIdle(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease> {
-  const idleAt = idleDeadline({ lease, ...field('heardAt', deps.signs.heardAt(lease)) })
+  const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.signs.heardAt(lease) }))
   if (lease.status?.phase !== 'Bound' || idleAt === undefined || deps.clock.now() < idleAt) return lease
   try {
     const read = await getIfPresent(deps.client, CLUSTER_LEASES, refOf(lease))
@@ -106,7 +107,7 @@ async function readInstance(
   name: string,
   namespace: string | undefined,
 ): Promise<ClusterInstance | undefined> {
-  const read = await getIfPresent(client, CLUSTER_INSTANCES, { name, ...field('namespace', namespace) })
+  const read = await getIfPresent(client, CLUSTER_INSTANCES, omitUndefined({ name, namespace }))
   if (read !== undefined) own.instances.record(read)
   return read
 }

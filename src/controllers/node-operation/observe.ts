@@ -2,6 +2,7 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { DrainFacts, Member, NodesObserved } from '../../core/nodes/model.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { field } from '../../core/optional-field.ts'
@@ -30,10 +31,10 @@ export function cachedSubject({ caches, own }: NodeDeps, key: string): Partial<S
   const operation = caches.operations.get(namespace, name)
   if (operation === undefined) return {}
   const cluster = caches.clusters.get(namespace, operation.spec.clusterRef.name)
-  return {
+  return omitUndefined({
     operation: own.operations.latest(operation),
-    ...(cluster === undefined ? {} : { cluster: own.clusters.latest(cluster) }),
-  }
+    cluster: cluster === undefined ? undefined : own.clusters.latest(cluster),
+  })
 }
 
 /** From the server: before an effect. */
@@ -140,7 +141,7 @@ async function drainOf(
   const view = fresh ? await read(member.name) : drains.cachedView(session, held, member.name)
   held.attachedClaims = view.attachedClaims
   const { outcome, message, requeueAfterMs } = planTask(drains.task(cluster, held, member), view, deps.clock.now())
-  return { outcome, message, ...field('requeueAfterMs', requeueAfterMs) }
+  return omitUndefined({ outcome, message, requeueAfterMs })
 }
 
 export const clusterKeyOf = ({ metadata, spec }: NodeOperation): string =>

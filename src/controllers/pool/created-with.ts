@@ -1,6 +1,7 @@
 /** What is recorded of how a member is made. */
 import type { CreatedWith } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { canonicalJson } from '../../core/fleet/canonical-json.ts'
 import type { OperatorFacts } from '../deps.ts'
 
@@ -12,14 +13,14 @@ export function createdWith(
 ): CreatedWith {
   const { backend, cluster, resources } = pool.spec
   const vkobe = backend.type === 'vkobe' && operator.syncImage !== undefined
-  return {
+  return omitUndefined({
     operatorVersion: operator.version,
     backendType: backend.type,
-    ...(vkobe ? { kobeSyncImage: operator.syncImage } : {}),
+    kobeSyncImage: vkobe ? operator.syncImage : undefined,
     poolUid: pool.metadata.uid,
     backend,
     configDigest: sha256Hex(canonicalJson(backend)),
     cluster,
-    ...(resources === undefined ? {} : { resources }),
-  }
+    resources,
+  })
 }

@@ -3,7 +3,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
@@ -43,7 +43,7 @@ async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined>
 async function listMembers({ deps }: PoolPass, { pool, instances }: PoolObserved): Promise<ClusterInstance[]> {
   const { namespace, name, uid } = pool.metadata
   const labelSelector = `${Label.pool}=${name}`
-  const { items } = await deps.client.list(CLUSTER_INSTANCES, { ...field('namespace', namespace), labelSelector })
+  const { items } = await deps.client.list(CLUSTER_INSTANCES, omitUndefined({ namespace, labelSelector }))
   const listed = items.filter(({ spec }) => spec.poolRef?.name === name && (spec.poolRef.uid ?? uid) === uid)
   for (const instance of listed) deps.own.instances.record(instance)
   return [...listed, ...instances.filter(({ metadata }) => metadata.labels?.[Label.pool] !== name)]

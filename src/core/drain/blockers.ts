@@ -1,4 +1,6 @@
 /** Who keeps a node from being empty, grouped by cause, for people: status, Events, `lastError`. */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
@@ -52,13 +54,13 @@ function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly Drai
   const memories = pods.flatMap(({ metadata }) => observed.memory.get(metadata.uid) ?? [])
   const covering = OF_BUDGETS.has(cause) ? pods.flatMap((pod) => budgetsOf(pod, observed.budgets)) : []
   const lastAnswer = memories.toSorted((a, b) => b.notBefore - a.notBefore)[0]?.last.message
-  return {
+  return omitUndefined({
     cause,
     pods: pods.map(podName).toSorted(),
     budgets: [...new Set(covering.map(budgetName))].toSorted(),
     attempts: Math.max(0, ...memories.map(({ attempts }) => attempts)),
-    ...(lastAnswer === undefined ? {} : { lastAnswer }),
-  }
+    lastAnswer,
+  })
 }
 
 const MOST_NAMES = 3

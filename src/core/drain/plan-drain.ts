@@ -11,6 +11,8 @@
  *
  * With Force, what blocks in 2 and 5 waits for the deadline like everything else.
  */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { requeueAt } from '../requeue.ts'
 import { blockersOf, describeBlockers, type Judged } from './blockers.ts'
 import { verdictOf } from './filters.ts'
@@ -64,7 +66,11 @@ function evictions({ observed, judged, now }: Situation): readonly DrainAction[]
 function request({ node, policy }: DrainObserved, pod: DrainPod): DrainAction {
   if (node.machineOff) return { kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: 0 }
   const { gracePeriodSeconds } = policy
-  return { kind: 'Evict', pod: refOfPod(pod), ...(gracePeriodSeconds < 0 ? {} : { gracePeriodSeconds }) }
+  return omitUndefined({
+    kind: 'Evict',
+    pod: refOfPod(pod),
+    gracePeriodSeconds: gracePeriodSeconds < 0 ? undefined : gracePeriodSeconds,
+  })
 }
 
 /** Every pod that is left was refused for good, or is held until those are gone. */

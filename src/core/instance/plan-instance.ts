@@ -10,6 +10,7 @@ import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { acknowledged } from '../observed-generation.ts'
 import type { Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
@@ -30,12 +31,12 @@ export const STANDALONE_FAILED_MS = 300_000
 export function planInstance(observed: InstanceObserved, now: number): Plan<InstanceAction, InstanceStatus> {
   const step = stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
-  return {
+  return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],
     status: acknowledged(observed.instance, step.status ?? statusOf(observed.instance)),
-    ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
-  }
+    requeueAfterMs,
+  })
 }
 
 function stepOf(observed: InstanceObserved, now: number): Step {

@@ -1,4 +1,6 @@
 /** When a member is probed: once per interval, at an offset of its own, so that probes of many members never come in a burst. */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ProbeEvidence } from './observed.ts'
 
 export interface ProbePolicy {
@@ -22,12 +24,12 @@ export function foldProbe(
   result: { readonly healthy: boolean; readonly message?: string },
   at: number,
 ): ProbeEvidence {
-  return {
+  return omitUndefined({
     healthy: result.healthy,
     failuresInARow: result.healthy ? 0 : before + 1,
     at,
-    ...(result.message === undefined ? {} : { message: result.message }),
-  }
+    message: result.message,
+  })
 }
 
 /** FNV-1a, 32 bit: spreads well, needs no crypto, and is the same everywhere. */

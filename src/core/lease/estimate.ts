@@ -7,7 +7,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { field } from '../optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { phaseOf } from './lease-state.ts'
 
 /** Milliseconds, oldest first. */
@@ -60,16 +60,16 @@ export function outlookOf({ instances, leases, times, now }: OutlookInput): Outl
   const arriving = createMs === undefined ? [] : creating.flatMap((instance) => readyAt(instance, createMs, now))
   const ending = bound.flatMap((lease) => endsAt(lease, times, now).map((at) => at + (createMs ?? 0)))
   const holdMs = mean(times.holds) ?? mean(bound.flatMap(wholeLife))
-  return {
+  return omitUndefined({
     places: [...arriving, ...ending].sort((a, b) => a - b),
-    ...field('roundMs', holdMs === undefined ? undefined : holdMs + (createMs ?? 0)),
+    roundMs: holdMs === undefined ? undefined : holdMs + (createMs ?? 0),
     basis: {
       creations: measure(times.creations),
       holds: measure(times.holds),
       coming: creating.length,
       leased: bound.length,
     },
-  }
+  })
 }
 
 /** `position` 1 is next. `undefined` when nothing is known to come, or nothing was measured that tells when. */
@@ -94,7 +94,7 @@ const mean = (values: readonly number[]): number | undefined =>
 
 function measure(values: readonly number[]): Measure {
   const ms = mean(values)
-  return { samples: values.length, ...field('seconds', ms === undefined ? undefined : Math.round(ms / 1000)) }
+  return omitUndefined({ samples: values.length, seconds: ms === undefined ? undefined : Math.round(ms / 1000) })
 }
 
 function readyAt({ metadata }: ClusterInstance, createMs: number, now: number): number[] {

@@ -9,6 +9,7 @@
  */
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { acknowledged } from '../observed-generation.ts'
 import type { Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
@@ -24,12 +25,12 @@ import { planTerminal } from './terminal.ts'
 export function planLease(observed: LeaseObserved, now: number): Plan<LeaseAction, LeaseStatus> {
   const step = stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
-  return {
+  return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],
     status: acknowledged(observed.lease, step.status ?? leaseStatusOf(observed.lease)),
-    ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
-  }
+    requeueAfterMs,
+  })
 }
 
 function stepOf(observed: LeaseObserved, now: number): LeaseStep {

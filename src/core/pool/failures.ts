@@ -8,6 +8,7 @@
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool, CreationFailure } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { backoffDelayMs } from '../fleet/backoff.ts'
 import type { Member } from './member.ts'
 import type { SpecHashState } from './observed.ts'
@@ -48,7 +49,7 @@ export function accountFailures(input: FailureInput): FailureAccount {
   const pausedUntil = Math.ceil((now + backoffDelayMs(consecutive, options.backoff)) / 1000) * 1000
   const nextAttemptAt = fresh.length > 0 ? pausedUntil : (recorded ?? now)
   const lastReason = reasonText(fresh.at(-1)) ?? status?.lastFailureReason
-  return { consecutive, records, fresh, nextAttemptAt, ...(lastReason === undefined ? {} : { lastReason }) }
+  return omitUndefined({ consecutive, records, fresh, nextAttemptAt, lastReason })
 }
 
 /** True when the member is Creating for longer than allowed. One that the host has no room for is held, not stuck. */
@@ -63,14 +64,14 @@ function failureOf(member: Member, { options, specHash, now }: FailureInput): Cr
   const hash = member.specHash ?? (specHash.state === 'known' ? specHash.hash : undefined)
   const message = failed ? member.message : `still Creating after ${Math.round((now - member.since) / 1000)} s`
   return [
-    {
+    omitUndefined({
       uid: member.uid,
       name: member.name,
       reason: failed ? Reason.CreateFailed : timeoutReason(member),
       at: formatTimestamp(now),
-      ...(message === undefined ? {} : { message: message.slice(0, 4096) }),
-      ...(hash === undefined ? {} : { specHash: hash }),
-    },
+      message: message === undefined ? undefined : message.slice(0, 4096),
+      specHash: hash,
+    }),
   ]
 }
 

@@ -4,6 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { driftOf } from '../fleet/drift.ts'
 import { wasUsed } from '../instance/holder.ts'
 import { field } from '../optional-field.ts'
@@ -63,7 +64,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
   const createdAt = moment(metadata.creationTimestamp) ?? 0
   const since = moment(status?.stateSince) ?? createdAt
   const readySince = moment(status?.readySince)
-  return {
+  return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
@@ -72,10 +73,10 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     ...stampOf(instance, specHash),
     createdAt,
     since,
-    ...(readySince === undefined ? {} : { readySince }),
+    readySince,
     idleSince: moment(status?.idleSince) ?? since,
     ...detailsOf(instance),
-  }
+  })
 }
 
 /**
@@ -98,13 +99,13 @@ type Details = Pick<Member, 'unschedulable' | 'failed' | 'recycleCause' | 'activ
 function detailsOf({ status }: ClusterInstance): Details {
   const provisioned = findCondition(status?.conditions, ConditionType.Provisioned)
   const ready = findCondition(status?.conditions, ConditionType.Ready)
-  return {
+  return omitUndefined({
     unschedulable: provisioned?.status === 'False' && provisioned.reason === Reason.Unschedulable,
     failed: status?.phase === 'Failed',
-    ...(ready?.status === 'False' ? { recycleCause: ready.reason } : {}),
-    ...(status?.activeBootstrap ? { activeBootstrap: status.activeBootstrap } : {}),
-    ...(status?.message ? { message: status.message } : {}),
-  }
+    recycleCause: ready?.status === 'False' ? ready.reason : undefined,
+    activeBootstrap: status?.activeBootstrap ? status.activeBootstrap : undefined,
+    message: status?.message ? status.message : undefined,
+  })
 }
 
 type Stamp = Pick<Member, 'drifted' | 'needsStamp' | 'specHash'>
@@ -113,7 +114,7 @@ function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   const { specHash, specHashVersion } = status ?? {}
   const stamp = field('specHash', specHash)
   if (current.state !== 'known') return { drifted: false, needsStamp: false, ...stamp }
-  const drift = driftOf({ ...field('hash', specHash), ...field('version', specHashVersion) }, current)
+  const drift = driftOf(omitUndefined({ hash: specHash, version: specHashVersion }), current)
   // Unstamped: the operator died between create and stamp. Nothing is provisioned before the stamp, so one that is still
   // Creating becomes whatever it is stamped as; of a usable one nobody knows the template, so it is replaced.
   const creating = (status?.phase ?? 'Creating') === 'Creating'

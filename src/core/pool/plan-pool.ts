@@ -9,6 +9,7 @@
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note, Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
 import type { PoolAction } from './action.ts'
@@ -52,12 +53,12 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
   const requeueAfterMs = requeueAt(now, draft.wakeAt)
-  return {
+  return omitUndefined({
     actions: draft.actions,
     notes: draft.notes,
     status: poolStatus(facts, draft),
-    ...(requeueAfterMs === undefined ? {} : { requeueAfterMs }),
-  }
+    requeueAfterMs,
+  })
 }
 
 function draftOf(facts: PoolFacts): Draft {

@@ -1,6 +1,7 @@
 /** The knobs of a pool with every default filled in, in one place. Durations are milliseconds. */
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool, FailureBackoff } from '../../api/v1alpha1/cluster-pool.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type BackoffOptions, DEFAULT_BACKOFF } from '../fleet/backoff.ts'
 
 /** Fixed pools: members above `size`, leased and dying ones included, before creation stops. [doc: public behaviour] */
@@ -65,11 +66,11 @@ function durationsOf(spec: ClusterPool['spec']): Durations {
   const { scaling } = spec
   const scaleDownAfterMs = durationOf(scaling?.scaleDownAfter)
   const queueTimeoutMs = durationOf(scaling === undefined ? spec.queueTimeout : scaling.queueTimeout)
-  return {
+  return omitUndefined({
     creatingTimeoutMs: durationOf(scaling?.creatingTimeout) ?? DEFAULT_CREATING_TIMEOUT_MS,
-    ...(scaleDownAfterMs === undefined ? {} : { scaleDownAfterMs }),
-    ...(queueTimeoutMs === undefined ? {} : { queueTimeoutMs }),
-  }
+    scaleDownAfterMs,
+    queueTimeoutMs,
+  })
 }
 
 function backoffOf(spec: FailureBackoff | undefined): BackoffOptions {

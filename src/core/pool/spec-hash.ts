@@ -6,6 +6,7 @@
  */
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { canonicalJson } from '../fleet/canonical-json.ts'
 
 /**
@@ -119,7 +120,7 @@ type Difference = Omit<InputChange, 'source'>
 function differences(before: unknown, after: unknown, path: string): Difference[] {
   if (canonicalJson(before) === canonicalJson(after)) return []
   if (!isBranch(before) || !isBranch(after) || Array.isArray(before) !== Array.isArray(after)) {
-    return [{ path, ...(before === undefined ? {} : { before }), ...(after === undefined ? {} : { after }) }]
+    return [omitUndefined({ path, before, after })]
   }
   const keys = [...new Set([...Object.keys(before), ...Object.keys(after)])].sort()
   const below = (key: string): string =>

@@ -1,7 +1,7 @@
 /** The status a pool should have, computed whole in each pass, so that what no longer applies is really cleared. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
-import { field } from '../optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { poolConditions } from './conditions.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import { poolPhase } from './phase.ts'
@@ -15,8 +15,8 @@ export function poolStatus(facts: PoolFacts, draft: Draft): PoolStatus {
   const upgrade = upgradeOf(facts, draft)
   const phase = poolPhase(facts, draft, upgrade !== undefined)
   const target = targetOf(facts, draft)
-  return {
-    ...field('observedGeneration', pool.metadata.generation),
+  return omitUndefined({
+    observedGeneration: pool.metadata.generation,
     phase,
     ready: by.ready.length,
     leased: by.leased.length,
@@ -28,17 +28,17 @@ export function poolStatus(facts: PoolFacts, draft: Draft): PoolStatus {
     warmTarget: target.total,
     drifted: driftedCount(facts),
     // A hash that cannot be told now leaves the last known one: forgetting it would look like a change of the template.
-    ...field('currentSpecHash', specHash.state === 'known' ? specHash.hash : before?.currentSpecHash),
-    ...field('specHashSources', (specHash.state === 'known' ? specHash.sources : undefined) ?? before?.specHashSources),
-    ...field('effectiveSurge', upgrade === undefined ? undefined : effectiveSurge(facts, target)),
-    ...field('upgrade', upgrade),
+    currentSpecHash: specHash.state === 'known' ? specHash.hash : before?.currentSpecHash,
+    specHashSources: (specHash.state === 'known' ? specHash.sources : undefined) ?? before?.specHashSources,
+    effectiveSurge: upgrade === undefined ? undefined : effectiveSurge(facts, target),
+    upgrade,
     ...indexes(facts, draft),
     ...failureStatus(facts),
-    ...field('goldenBackup', before?.goldenBackup),
-    ...field('goldenTemplateDb', before?.goldenTemplateDb),
-    ...field('goldenGeneration', before?.goldenGeneration),
-    conditions: poolConditions({ facts, draft, phase, target, ...field('upgrade', upgrade) }),
-  }
+    goldenBackup: before?.goldenBackup,
+    goldenTemplateDb: before?.goldenTemplateDb,
+    goldenGeneration: before?.goldenGeneration,
+    conditions: poolConditions(omitUndefined({ facts, draft, phase, target, upgrade })),
+  })
 }
 
 /** The part of the surge that fits under the ceiling: what is on board already, and the places that are free. */
@@ -66,10 +66,10 @@ type FailureStatus = Pick<PoolStatus, 'consecutiveFailures' | 'failures' | 'next
 
 function failureStatus({ failures }: PoolFacts): FailureStatus {
   const { consecutive, records, nextAttemptAt, lastReason } = failures
-  return {
+  return omitUndefined({
     consecutiveFailures: consecutive,
     failures: [...records],
-    ...field('nextAttemptAt', nextAttemptAt === undefined ? undefined : formatTimestamp(nextAttemptAt)),
-    ...field('lastFailureReason', consecutive === 0 ? undefined : lastReason),
-  }
+    nextAttemptAt: nextAttemptAt === undefined ? undefined : formatTimestamp(nextAttemptAt),
+    lastFailureReason: consecutive === 0 ? undefined : lastReason,
+  })
 }

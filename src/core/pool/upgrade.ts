@@ -5,6 +5,7 @@
  */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { UpgradeStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import type { Member } from './member.ts'
 import { ownWritesUnseen } from './rules/rule-0-expectations.ts'
@@ -18,12 +19,12 @@ export function upgradeOf(facts: PoolFacts, draft: Draft): UpgradeStatus | undef
   const pending = [...by.ready, ...by.creating].filter((member) => member.drifted)
   if (pending.length === 0 && (before === undefined || isOver(facts, draft))) return undefined
   const oldHash = before === undefined ? commonHash(pending) : before.oldHash
-  return {
+  return omitUndefined({
     startedAt: before?.startedAt ?? formatTimestamp(now),
-    ...(oldHash === undefined ? {} : { oldHash }),
+    oldHash,
     newHash: observed.specHash.hash,
     remaining: driftedCount(facts),
-  }
+  })
 }
 
 /** Outdated members in use or usable, leased ones included. */

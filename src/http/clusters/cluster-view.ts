@@ -1,28 +1,28 @@
 /** A ManagedCluster on the wire. */
 import type { ManagedCluster, NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { OperationNode } from '../../api/v1alpha1/node-operation.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
-import { field } from '../../core/optional-field.ts'
 import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 
 export function clusterView(cluster: ManagedCluster): ClusterView {
   const { metadata, spec, status = {} } = cluster
-  return {
+  return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
-    ...field('createdAt', metadata.creationTimestamp),
+    createdAt: metadata.creationTimestamp,
     state: stateOf(cluster),
     provider: spec.provider.type,
-    ...field('operation', holderView(cluster)),
-    ...field('lastOperation', lastOperation(cluster)),
-    ...field('frozen', spec.policy.freeze?.reason),
+    operation: holderView(cluster),
+    lastOperation: lastOperation(cluster),
+    frozen: spec.policy.freeze?.reason,
     groups: spec.nodeGroups.map((group) => groupView(cluster, group)),
-    ...field('capacity', status.capacity),
-    ...field('lastError', status.lastError),
-    ...field('ungrouped', status.ungrouped),
-    ...field('conditions', status.conditions),
-  }
+    capacity: status.capacity,
+    lastError: status.lastError,
+    ungrouped: status.ungrouped,
+    conditions: status.conditions,
+  })
 }
 
 function holderView(cluster: ManagedCluster): ClusterView['operation'] {
@@ -51,11 +51,11 @@ export function clusterDetail(
 }
 
 function nodeView(row: NodeRow, at: OperationNode | undefined): ClusterDetail['nodes'][number] {
-  return {
+  return omitUndefined({
     ...row,
     outOfDate: [...row.outOfDate],
-    ...field('step', at?.step),
-    ...field('since', at?.since),
-    ...field('waitingFor', at?.message),
-  }
+    step: at?.step,
+    since: at?.since,
+    waitingFor: at?.message,
+  })
 }

@@ -1,9 +1,9 @@
 /** Why a cluster does not take a request now, as answers. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
 import { refuseStoring } from '../../core/nodes/settings/store-settings.ts'
-import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
 import type { ClusterServices } from './cluster-services.ts'
 
@@ -43,8 +43,11 @@ function settingsRefused(refusals: readonly Refusal[]): ApiError {
     return new ApiError('cluster_unreachable', { detail: passing.message, retryAfterSeconds: 5 })
   const groups = new Set(refusals.map(({ group }) => group))
   const [only] = groups
-  return new ApiError('settings_refused', {
-    detail: refusals.map(({ message }) => message).join('; '),
-    ...field('field', groups.size === 1 && only !== undefined ? `settings.${only}` : 'settings'),
-  })
+  return new ApiError(
+    'settings_refused',
+    omitUndefined({
+      detail: refusals.map(({ message }) => message).join('; '),
+      field: groups.size === 1 && only !== undefined ? `settings.${only}` : 'settings',
+    }),
+  )
 }

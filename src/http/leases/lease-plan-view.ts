@@ -4,12 +4,12 @@ import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { LeaseAction } from '../../core/lease/action.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { leaseMoments } from '../../core/lease/moments.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { planLease } from '../../core/lease/plan-lease.ts'
-import { field } from '../../core/optional-field.ts'
 import { nextLookSeconds, noteView } from '../server/note-view.ts'
 import type { LeaseExplanation, LeasePlan } from './lease-plan-schema.ts'
 import { leaseDetail, type WaitingView } from './lease-view.ts'
@@ -17,7 +17,7 @@ import { leaseDetail, type WaitingView } from './lease-view.ts'
 /** `now` is epoch milliseconds. */
 export function leasePlan(observed: LeaseObserved, now: number): LeasePlan {
   const plan = planLease(observed, now)
-  return {
+  return omitUndefined({
     id: observed.lease.metadata.name,
     phase: phaseOf(observed.lease),
     next_phase: plan.status.phase,
@@ -25,8 +25,8 @@ export function leasePlan(observed: LeaseObserved, now: number): LeasePlan {
     actions: plan.actions.map(actionView),
     notes: plan.notes.map(noteView),
     upcoming: upcoming(observed, now),
-    ...field('next_look_seconds', nextLookSeconds(plan.requeueAfterMs)),
-  }
+    next_look_seconds: nextLookSeconds(plan.requeueAfterMs),
+  })
 }
 
 /** `waiting` has the estimate, which the planner does not make. */
@@ -51,7 +51,7 @@ function causeOf({ conditions, phase }: LeaseStatus): LeaseExplanation['because'
   const condition = findCondition(conditions, decisive) ?? findCondition(conditions, ConditionType.Bound)
   if (condition === undefined) return { reason: Reason.NotObserved, message: 'the operator has not said why yet' }
   const { reason, message, lastTransitionTime } = condition
-  return { reason, message: message ?? '', ...field('since', lastTransitionTime) }
+  return omitUndefined({ reason, message: message ?? '', since: lastTransitionTime })
 }
 
 type ActionView = LeasePlan['actions'][number]

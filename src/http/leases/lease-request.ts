@@ -1,11 +1,11 @@
 /** POST /v1/leases from body to decision-ready request: the checks that need nothing but the request and the policy, in order. */
 import { createHash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { mayUsePool } from '../../core/access/rule.ts'
 import type { LeaseRequest } from '../../core/lease/admission/request.ts'
-import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
 import type { CreateLeaseBody } from './lease-schema.ts'
 
@@ -38,18 +38,18 @@ export function parseLeaseRequest(
   const ttlMs = durationField(body.ttl, 'ttl')
   const idleTimeout = body.idle_timeout ?? undefined
   durationField(idleTimeout, 'idle_timeout')
-  return {
+  return omitUndefined({
     principal,
     pool,
     cleanupMode: body.cleanup_mode ?? 'Standard',
     allowStale: body.allow_stale ?? true,
-    ...field('ttlMs', ttlMs),
-    ...field('alias', alias),
-    ...field('metadata', metadataOf(body)),
-    ...field('idleTimeout', idleTimeout),
-    ...field('diagnostics', body.diagnostics ?? undefined),
-    ...field('idempotency', idempotencyOf(principal, pool, { body, keyHeader })),
-  }
+    ttlMs,
+    alias,
+    metadata: metadataOf(body),
+    idleTimeout,
+    diagnostics: body.diagnostics ?? undefined,
+    idempotency: idempotencyOf(principal, pool, { body, keyHeader }),
+  })
 }
 
 /** As large as all annotations of an object may be. Bytes of JSON. */

@@ -1,6 +1,7 @@
 /** ClusterLease to wire: snake_case, absent rather than null, never two spellings of one field. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { field } from '../../core/optional-field.ts'
 import type { HttpDeps } from '../deps.ts'
@@ -8,34 +9,34 @@ import type { LeaseDetail, LeaseSummary } from './lease-schema.ts'
 
 export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waitingOf(lease)): LeaseSummary {
   const { spec, status } = lease
-  return {
+  return omitUndefined({
     id: lease.metadata.name,
     phase: phaseOf(lease),
     profile: spec.poolRef,
-    ...field('cluster_name', status?.clusterName),
-    ...field('expires_at', status?.expiresAt),
-    ...field('idle_timeout', spec.idleTimeout),
-    ...field('last_heartbeat', status?.lastHeartbeat),
-    ...field('queue_position', status?.queuePosition || undefined),
-    ...field('diagnostics_url', status?.diagnosticsUrl),
-    ...field('alias', spec.alias),
-    ...field('metadata', spec.metadata),
+    cluster_name: status?.clusterName,
+    expires_at: status?.expiresAt,
+    idle_timeout: spec.idleTimeout,
+    last_heartbeat: status?.lastHeartbeat,
+    queue_position: status?.queuePosition || undefined,
+    diagnostics_url: status?.diagnosticsUrl,
+    alias: spec.alias,
+    metadata: spec.metadata,
     ...waiting,
-  }
+  })
 }
 
 export function leaseDetail(lease: ClusterLease, waiting: WaitingView = waitingOf(lease)): LeaseDetail {
   const { status } = lease
   const conditions = status?.conditions ?? []
-  return {
+  return omitUndefined({
     ...leaseSummary(lease, waiting),
     ttl: lease.spec.ttl,
-    ...field('created_at', lease.metadata.creationTimestamp),
-    ...field('bound_at', status?.boundAt),
-    ...field('extensions', status?.extensionsCount || undefined),
-    ...field('conditions', conditions.length === 0 ? undefined : [...conditions]),
-    ...field('teardown_receipt', status?.teardownReceipt),
-  }
+    created_at: lease.metadata.creationTimestamp,
+    bound_at: status?.boundAt,
+    extensions: status?.extensionsCount || undefined,
+    conditions: conditions.length === 0 ? undefined : [...conditions],
+    teardown_receipt: status?.teardownReceipt,
+  })
 }
 
 export interface WaitingView {

@@ -10,6 +10,7 @@ import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { entryOf } from '../../core/nodes/cluster/cluster-state.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { field } from '../../core/optional-field.ts'
@@ -81,15 +82,15 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
         ...field(Annotation.idempotency, markOf(idempotency)),
       },
     },
-    spec: {
+    spec: omitUndefined({
       type,
       clusterRef: { name: cluster },
       allowLastWorker: allowLastWorker ?? false,
       settingsStored: settings === undefined,
       cancel: false,
-      ...field('maxUnavailable', maxUnavailable),
-      ...field('selector', selector),
-    },
+      maxUnavailable,
+      selector,
+    }),
   }
   // Every field with a default is given: what the API server answers is a whole NodeOperation.
   return operation as NodeOperation

@@ -1,10 +1,10 @@
 /** `POST /v1/operations` from body to request: what can be checked without looking at the cluster. */
 import { createHash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
-import { field } from '../../core/optional-field.ts'
 import { ApiError } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
 import { amountOf } from './amount.ts'
@@ -36,16 +36,16 @@ export function parseOperationRequest(
     const detail = `${misplaced} is only for an operation of type Rollout`
     throw new ApiError('invalid_request', { detail, field: misplaced })
   }
-  return {
+  return omitUndefined({
     principal,
     cluster,
     type,
-    ...field('settings', settings),
-    ...field('maxUnavailable', amountOf(body.maxUnavailable)),
-    ...field('allowLastWorker', allowLastWorker),
-    ...field('selector', selector),
-    ...field('idempotency', idempotencyOf(principal, body, keyHeader)),
-  }
+    settings,
+    maxUnavailable: amountOf(body.maxUnavailable),
+    allowLastWorker,
+    selector,
+    idempotency: idempotencyOf(principal, body, keyHeader),
+  })
 }
 
 function idempotencyOf(principal: Principal, body: CreateOperationBody, header: string | undefined) {

@@ -4,39 +4,39 @@ import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation, NodeStep, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { field } from '../../core/optional-field.ts'
 import type { OperationView } from './operation-schema.ts'
 
 /** `now` is epoch milliseconds. */
 export function operationView(operation: NodeOperation, now: number): OperationView {
   const { metadata, spec, status = {} } = operation
   const ended = hasEnded(operation)
-  return {
+  return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
     cluster: spec.clusterRef.name,
     type: spec.type,
-    ...field('strategy', spec.strategy),
+    strategy: spec.strategy,
     phase: status.phase ?? OperationPhase.Pending,
     ended,
-    ...field('state', status.state),
-    ...field('reason', reasonOf(operation)),
-    ...field('message', status.message),
-    ...field('createdAt', metadata.creationTimestamp),
-    ...field('startedAt', status.startedAt),
-    ...field('endedAt', status.finishedAt),
-    ...field('progress', status.counts),
+    state: status.state,
+    reason: reasonOf(operation),
+    message: status.message,
+    createdAt: metadata.creationTimestamp,
+    startedAt: status.startedAt,
+    endedAt: status.finishedAt,
+    progress: status.counts,
     nodes: nodesOf(operation).map(nodeView),
     ...etaView(status.eta, now),
-    ...field('lastError', status.phase === OperationPhase.Failed ? status.message : undefined),
-    ...field('maxUnavailable', spec.maxUnavailable),
+    lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
+    maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,
-    ...(ended || spec.settingsStored ? {} : { storingSettings: true }),
+    storingSettings: ended || spec.settingsStored ? undefined : true,
     cancelRequested: spec.cancel,
-    ...field('cancelReason', metadata.annotations?.[Annotation.cancelReason]),
-    ...field('requestedBy', metadata.annotations?.[Annotation.requestedBy]),
-  }
+    cancelReason: metadata.annotations?.[Annotation.cancelReason],
+    requestedBy: metadata.annotations?.[Annotation.requestedBy],
+  })
 }
 
 const LEFT_OUT: ReadonlySet<NodeStep> = new Set(['Failed', 'Skipped'])
@@ -57,10 +57,11 @@ function etaView(eta: string | undefined, now: number): Pick<OperationView, 'eta
   return eta === undefined || at === undefined ? {} : { eta, etaMs: Math.max(0, at - now) }
 }
 
-const nodeView = ({ name, group, step, since, message }: OperationNode): OperationView['nodes'][number] => ({
-  name,
-  group,
-  step,
-  since,
-  ...field('waitingFor', message),
-})
+const nodeView = ({ name, group, step, since, message }: OperationNode): OperationView['nodes'][number] =>
+  omitUndefined({
+    name,
+    group,
+    step,
+    since,
+    waitingFor: message,
+  })

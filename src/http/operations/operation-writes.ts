@@ -2,6 +2,7 @@
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -43,7 +44,7 @@ async function setTrue(
     if (current === undefined || current.metadata.uid !== uid) throw new ApiError('operation_not_found')
     if (hasEnded(current)) throw endedAlready(current)
     if (current.spec[what]) return current
-    const written = await tryWrite(services, current, { spec: { [what]: true }, ...field('annotations', annotations) })
+    const written = await tryWrite(services, current, omitUndefined({ spec: { [what]: true }, annotations }))
     if (written !== undefined) return written
     current = await services.operations.read(name)
   }

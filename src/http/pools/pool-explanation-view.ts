@@ -1,7 +1,7 @@
 /** Why which members of a pool are outdated, read off the objects. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { explainMembers } from '../../core/pool/explain-members.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import type { PoolExplanation } from './pool-explanation-schema.ts'
@@ -13,16 +13,16 @@ export function poolExplanation(
   notes: NoteView[],
 ): PoolExplanation {
   const { status } = pool
-  return {
+  return omitUndefined({
     name: pool.metadata.name,
-    ...field('specHash', status?.currentSpecHash),
-    ...field('sources', status?.specHashSources),
-    ...field('stalled', stalledView(pool)),
+    specHash: status?.currentSpecHash,
+    sources: status?.specHashSources,
+    stalled: stalledView(pool),
     members: explainMembers(pool, members).map(({ sources, changes, ...member }) => ({
       ...member,
       changedSources: [...sources],
       changes: [...changes],
     })),
     notes,
-  }
+  })
 }

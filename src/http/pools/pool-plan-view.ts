@@ -2,7 +2,7 @@
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { assertNever } from '../../base/assert-never.ts'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
@@ -15,14 +15,14 @@ import type { PoolPlan } from './pool-plan-schema.ts'
 /** `now` is epoch milliseconds. */
 export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   const plan = planPool(observed, now)
-  return {
+  return omitUndefined({
     name: observed.pool.metadata.name,
     at: formatTimestamp(now),
     actions: plan.actions.map(actionView),
     notes: plan.notes.map(noteView),
-    ...field('nextLookSeconds', nextLookSeconds(plan.requeueAfterMs)),
-    ...field('upgrade', upgradeView(observed, plan)),
-  }
+    nextLookSeconds: nextLookSeconds(plan.requeueAfterMs),
+    upgrade: upgradeView(observed, plan),
+  })
 }
 
 /** The notes of the next pass: what a reader of the present state wants explained. */
@@ -56,11 +56,11 @@ function upgradeView(
   const { upgrade } = status
   if (upgrade === undefined) return undefined
   const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
-  return {
+  return omitUndefined({
     remaining: upgrade.remaining,
     floor: options.floor,
     maxRecycling: options.maxRecycling,
     maxSurge: Math.max(0, Math.min(options.maxSurge, options.ceiling - options.warm)),
-    ...field('startedAt', pool.status?.upgrade?.startedAt),
-  }
+    startedAt: pool.status?.upgrade?.startedAt,
+  })
 }

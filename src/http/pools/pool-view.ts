@@ -1,14 +1,14 @@
 /** ClusterPool to wire. A counter that was never observed is 0, never null or absent. */
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PoolView } from './pool-schema.ts'
 
 export function poolView(pool: ClusterPool): PoolView {
   const { status } = pool
-  return {
+  return omitUndefined({
     name: pool.metadata.name,
-    ...field('phase', status?.phase),
+    phase: status?.phase,
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
     creating: status?.creating ?? 0,
@@ -16,9 +16,9 @@ export function poolView(pool: ClusterPool): PoolView {
     unhealthy: status?.unhealthy ?? 0,
     quarantined: status?.quarantined ?? 0,
     queueDepth: status?.queueDepth ?? 0,
-    ...field('stalled', stalledView(pool)),
+    stalled: stalledView(pool),
     policy: policyView(pool.spec),
-  }
+  })
 }
 
 export function stalledView({ status }: ClusterPool): PoolView['stalled'] {
@@ -27,7 +27,7 @@ export function stalledView({ status }: ClusterPool): PoolView['stalled'] {
 }
 
 function policyView({ scaling, size, ttl, queueTimeout }: PoolSpec): PoolView['policy'] {
-  if (scaling === undefined) return { mode: 'fixed', ttl, warmTarget: size, ...field('queueTimeout', queueTimeout) }
+  if (scaling === undefined) return omitUndefined({ mode: 'fixed', ttl, warmTarget: size, queueTimeout })
   return {
     mode: 'autoscaled',
     ttl,

@@ -1,6 +1,6 @@
 /** `/v1/status`: what this server is, and who the caller is to it. Serves strangers too, with less. */
 import type { FastifyInstance } from 'fastify'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Authenticator } from '../auth/authenticator.ts'
 import type { Session } from '../auth/sessions.ts'
 import { ApiError } from '../errors.ts'
@@ -37,15 +37,15 @@ export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenti
 function statusOf(services: RouteDeps, authenticator: Authenticator, session: Session | undefined): StatusView {
   const { deps } = services
   const notes = authenticator.notes()
-  return {
+  return omitUndefined({
     version: deps.version,
     auth: {
       methods: authenticator.methods().map(({ type, policyName }) => ({ type, description: policyName })),
       sessions: session === undefined ? [] : [sessionView(session)],
     },
     pools: session === undefined ? [] : usablePools(services, session.principal).map(poolView).map(poolCounts),
-    ...field('notes', notes.length === 0 ? undefined : notes),
-  }
+    notes: notes.length === 0 ? undefined : notes,
+  })
 }
 
 function sessionView({ principal, method }: Session) {

@@ -4,6 +4,7 @@
  */
 
 import type { KubeObject } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs } from '../../simulated-world/annotations.ts'
 import type { LifeTimes, LifeTroubles } from '../machine-life.ts'
 import type { MachineSettings } from '../provider.ts'
@@ -54,7 +55,7 @@ export function scriptOf(configMap: KubeObject): CloudScript {
   const stuck = names(CLOUD_ANNOTATIONS.stuck)
   const clusterOffering = annotationOf(configMap, CLOUD_ANNOTATIONS.clusterOffering)
   const noRoom = names(CLOUD_ANNOTATIONS.noRoom)
-  return {
+  return omitUndefined({
     times: {
       stopMs: ms(CLOUD_ANNOTATIONS.stopTime, 300),
       startMs: ms(CLOUD_ANNOTATIONS.startTime, 300),
@@ -64,12 +65,12 @@ export function scriptOf(configMap: KubeObject): CloudScript {
     hasNoRoom: (name, { settings }) => noRoom.has(name) || noRoom.has(settings.offering ?? ''),
     neverReturns: names(CLOUD_ANNOTATIONS.neverReturns),
     fixedDiskOfferings: names(CLOUD_ANNOTATIONS.fixedDisks),
-    ...(clusterOffering === undefined ? {} : { clusterSettings: { offering: clusterOffering } }),
+    clusterSettings: clusterOffering === undefined ? undefined : { offering: clusterOffering },
     etcdDown: names(CLOUD_ANNOTATIONS.etcdDown),
     apiDown: names(CLOUD_ANNOTATIONS.apiDown),
     throttled: annotationOf(configMap, CLOUD_ANNOTATIONS.throttled) === 'true',
     unavailable: annotationOf(configMap, CLOUD_ANNOTATIONS.unavailable) === 'true',
-  }
+  })
 }
 
 function namesIn(text = ''): ReadonlySet<string> {

@@ -9,6 +9,7 @@
  */
 
 import type { Draft } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { isTerminating, ownerReferenceTo } from '../objects/pods.ts'
@@ -78,19 +79,19 @@ function createCurrent(
   const replicas = firstReplicas(deployment, old, oldPodsLeft(undefined))
   const labels = { ...spec.template.metadata?.labels, [TEMPLATE_HASH_LABEL]: hash }
   const object: Draft<ReplicaSet> = {
-    metadata: {
+    metadata: omitUndefined({
       name,
-      ...(metadata.namespace === undefined ? {} : { namespace: metadata.namespace }),
+      namespace: metadata.namespace,
       labels,
       annotations: { ...ownAnnotations(deployment), ...scaleAnnotations(deployment), [REVISION]: revision },
       ownerReferences: [ownerReferenceTo(DEPLOYMENTS, deployment)],
-    },
-    spec: {
+    }),
+    spec: omitUndefined({
       replicas,
-      ...(spec.minReadySeconds === undefined ? {} : { minReadySeconds: spec.minReadySeconds }),
+      minReadySeconds: spec.minReadySeconds,
       selector: { ...spec.selector, matchLabels: { ...spec.selector.matchLabels, [TEMPLATE_HASH_LABEL]: hash } },
       template: { ...spec.template, metadata: { ...spec.template.metadata, labels } },
-    },
+    }),
   }
   const message = `Scaled up replica set ${name} from 0 to ${replicas}`
   const notes: Note[] = replicas > 0 ? [{ type: 'Normal', reason: 'ScalingReplicaSet', message }] : []

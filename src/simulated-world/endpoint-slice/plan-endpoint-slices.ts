@@ -1,6 +1,7 @@
 /** One EndpointSlice for each Service with a selector: where its pods are and which take traffic [k8s endpointslice]. */
 import { isDeepStrictEqual } from 'node:util'
 import type { Draft } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Plan } from '../engine/plan.ts'
 import {
   ENDPOINT_SLICES,
@@ -66,13 +67,13 @@ function endpointOf({ spec }: Service, pod: Pod): Endpoint {
   const serving = isReady(pod)
   const terminating = isTerminating(pod)
   const ready = spec?.publishNotReadyAddresses === true || (serving && !terminating)
-  return {
+  return omitUndefined({
     addresses: [pod.status?.podIP ?? ''],
     conditions: { ready, serving, terminating },
-    ...(pod.spec.nodeName === undefined ? {} : { nodeName: pod.spec.nodeName }),
-    ...(pod.spec.hostname === undefined ? {} : { hostname: pod.spec.hostname }),
+    nodeName: pod.spec.nodeName,
+    hostname: pod.spec.hostname,
     targetRef: { kind: 'Pod', namespace, name, uid },
-  }
+  })
 }
 
 /** A named target port is looked up in the first pod: pods of one Service rarely differ in it. */
@@ -95,12 +96,12 @@ function targetPort({ port, targetPort: target }: ServicePort, pod: Pod | undefi
 function createSlice(service: Service, content: Content): Action {
   const { name, namespace, labels } = service.metadata
   const object: Draft<EndpointSlice> = {
-    metadata: {
+    metadata: omitUndefined({
       generateName: `${name}-`,
-      ...(namespace === undefined ? {} : { namespace }),
+      namespace,
       labels: { ...labels, [SERVICE_LABEL]: name, [MANAGED_BY]: MANAGER },
       ownerReferences: [ownerReferenceTo(SERVICES, service)],
-    },
+    }),
     addressType: 'IPv4',
     ...content,
   }

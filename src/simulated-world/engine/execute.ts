@@ -4,6 +4,7 @@
  */
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Expectations } from '../../kube/expectations.ts'
 import { fencedPatch, fencedStatusPatch, fenceOf } from '../../kube/fenced-patch.ts'
@@ -96,10 +97,13 @@ async function deleteOne({ deps, expectations, key }: Execution, action: DeleteO
 async function patchOne(execution: Execution, action: PatchObject): Promise<void> {
   const { deps, fieldManager } = execution
   const { type, object, metadata, spec } = action
-  const patch = fencedPatch<KubeObject & { spec?: object }>(latestOf(execution, object), {
-    ...(metadata === undefined ? {} : { metadata }),
-    ...(spec === undefined ? {} : { spec }),
-  })
+  const patch = fencedPatch<KubeObject & { spec?: object }>(
+    latestOf(execution, object),
+    omitUndefined({
+      metadata,
+      spec,
+    }),
+  )
   if (patch === undefined) return
   await ignoringGone(async () => {
     record(execution, type, await deps.client.patch(type, refOf(object), patch, { fieldManager }))

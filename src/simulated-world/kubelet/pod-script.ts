@@ -1,4 +1,6 @@
 /** How a pod behaves: its annotations, with the timings of the world as defaults. All times in milliseconds. */
+
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs, isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import type { Timings } from '../engine/timings.ts'
 import type { Pod } from '../kinds.ts'
@@ -16,14 +18,14 @@ export interface PodScript {
 export function scriptOf(pod: Pod, timings: Timings): PodScript {
   const duration = (name: string) => durationMs(annotationOf(pod, name))
   const end = endOf(pod, timings)
-  return {
+  return omitUndefined({
     startDelayMs: duration(POD_ANNOTATIONS.startDelay) ?? timings.startDelayMs,
     readyDelayMs: duration(POD_ANNOTATIONS.readyDelay) ?? timings.readyDelayMs,
     stopDelayMs: duration(POD_ANNOTATIONS.stopDelay) ?? timings.stopDelayMs,
     neverReady: isSet(pod, POD_ANNOTATIONS.neverReady),
     ignoreTermination: isSet(pod, POD_ANNOTATIONS.ignoreTermination),
-    ...(end === undefined ? {} : { end }),
-  }
+    end,
+  })
 }
 
 /** Whatever comes first; a pod that is not restarted for ever is taken for one that has an end. */

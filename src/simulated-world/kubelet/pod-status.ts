@@ -1,5 +1,6 @@
 /** Statuses as a kubelet writes them. */
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 
@@ -43,17 +44,17 @@ function containerStatus(pod: Pod, container: Container, change: Change): Contai
   const old = pod.status?.containerStatuses?.find(({ name }) => name === container.name)
   const { state, ready, lastState = old?.lastState, restartCount = old?.restartCount ?? 0 } = change
   const started = state.running !== undefined
-  return {
+  return omitUndefined({
     name: container.name,
     image: container.image ?? '',
     imageID: started ? `simulated://${container.image ?? ''}` : (old?.imageID ?? ''),
-    ...(started ? { containerID: `simulated://${pod.metadata.uid}/${container.name}/${restartCount}` } : {}),
+    containerID: started ? `simulated://${pod.metadata.uid}/${container.name}/${restartCount}` : undefined,
     ready,
     started,
     restartCount,
     state,
-    ...(lastState === undefined ? {} : { lastState }),
-  }
+    lastState,
+  })
 }
 
 function isInitialized({ spec }: Pod, statuses: readonly ContainerStatus[] = []): boolean {

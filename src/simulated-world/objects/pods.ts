@@ -4,6 +4,7 @@ import type { Draft, KubeObject, OwnerReference } from '../../api/resource.ts'
 import { apiVersionOf, type ResourceType } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Condition, Pod, PodTemplate } from '../kinds.ts'
 
 export function isTerminating({ metadata }: KubeObject): boolean {
@@ -84,14 +85,14 @@ export interface PodFromTemplate {
 export function podFromTemplate(input: PodFromTemplate): Draft<Pod> {
   const { template, owner, namespace, name, generateName } = input
   return {
-    metadata: {
-      ...(namespace === undefined ? {} : { namespace }),
-      ...(name === undefined ? {} : { name }),
-      ...(generateName === undefined ? {} : { generateName }),
+    metadata: omitUndefined({
+      namespace,
+      name,
+      generateName,
       labels: { ...template.metadata?.labels, ...input.labels },
       annotations: { ...template.metadata?.annotations, ...input.annotations },
       ownerReferences: [owner],
-    },
+    }),
     spec: { ...template.spec, ...input.spec },
   }
 }

@@ -4,6 +4,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action } from '../engine/plan.ts'
 import { CONTROLLER_REVISIONS, type ControllerRevision, type PodTemplate } from '../kinds.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
@@ -44,7 +45,7 @@ export function templateOf(revision: ControllerRevision | undefined): PodTemplat
   const kept = revision?.data?.spec?.template
   if (kept === undefined) return undefined
   const { metadata, spec } = kept
-  return { ...(metadata === undefined ? {} : { metadata }), spec }
+  return omitUndefined({ metadata, spec })
 }
 
 function isRevisionOf(revision: ControllerRevision, template: PodTemplate): boolean {
@@ -71,12 +72,12 @@ function renderRevision({ type, object, name, hash, revision }: Rendered): Draft
   // Kept as the strategic merge patch that brings the template back: that is what `kubectl rollout undo` sends.
   const patch = { ...template, $patch: 'replace' }
   return {
-    metadata: {
+    metadata: omitUndefined({
       name,
-      ...(namespace === undefined ? {} : { namespace }),
+      namespace,
       labels: { ...template.metadata?.labels, [REVISION_HASH_LABEL]: hash },
       ownerReferences: [ownerReferenceTo(type, object)],
-    },
+    }),
     data: { spec: { template: patch } },
     revision,
   }

@@ -1,6 +1,7 @@
 /** Pods of a StatefulSet: stable names, host names and volume claims by ordinal. */
 
 import type { Draft } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type PersistentVolumeClaim, type Pod, type PodTemplate, STATEFUL_SETS, type StatefulSet } from '../kinds.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
 import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
@@ -38,11 +39,11 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
     namespace,
     name,
     labels: { [POD_NAME_LABEL]: name, [INDEX_LABEL]: `${ordinal}`, [REVISION_HASH_LABEL]: revision },
-    spec: {
+    spec: omitUndefined({
       hostname: name,
-      ...(serviceName ? { subdomain: serviceName } : {}),
-      ...(volumes.length === 0 ? {} : { volumes }),
-    },
+      subdomain: serviceName ? serviceName : undefined,
+      volumes: volumes.length === 0 ? undefined : volumes,
+    }),
   })
 }
 

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Pki } from '../../../control-plane/index.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
@@ -130,13 +131,13 @@ async function createMember(
   const admitted = await control.admission.run('create', () => takePlace(control, folder))
   if (!admitted) return undefined
   await folder.create(() => makePki(spec))
-  const record: MemberRecord = {
+  const record: MemberRecord = omitUndefined({
     schema: 1,
     name: spec.name,
     uid: spec.uid,
     isolation: spec.isolation ?? 'process',
     storage: spec.storage,
-    ...(spec.version === undefined ? {} : { version: spec.version }),
+    version: spec.version,
     host: spec.host ?? '127.0.0.1',
     port: spec.port ?? 0,
     tokens: spec.tokens ?? [],
@@ -144,7 +145,7 @@ async function createMember(
     everReady: false,
     crashes: 0,
     nextStartAt: 0,
-  }
+  })
   // The first launch follows at once and is written with it.
   return record
 }

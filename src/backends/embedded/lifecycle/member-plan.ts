@@ -11,6 +11,8 @@
  *      never answered, 5 crashes -> Failed
  * 6. not running                 -> started when the backoff is over
  */
+
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 
 /** `Absent`: no process of the present launch is left. */
@@ -67,15 +69,15 @@ export function planMember(record: MemberRecord, observed: MemberObservation, no
 
 function running(record: MemberRecord, launch: Launch, ready: ReadyRecord): MemberStep {
   const known = record.everReady && launch.process !== undefined
-  return {
+  return omitUndefined({
     state: 'Running',
     message: `answers on port ${ready.port}, process ${ready.process.pid}`,
     action: 'None',
-    ...(ready.damaged === undefined ? {} : { damaged: ready.damaged }),
+    damaged: ready.damaged,
     record: known
       ? record
       : { ...record, everReady: true, port: ready.port, launch: { ...launch, process: ready.process } },
-  }
+  })
 }
 
 function starting(record: MemberRecord, startedAt: number, now: number): MemberStep {

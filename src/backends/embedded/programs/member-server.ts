@@ -4,6 +4,7 @@
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
 import { startControlPlane } from '../../../control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
@@ -45,12 +46,12 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
     const controlPlane = await startControlPlane(controlPlaneOptions(record, options))
     const damaged = controlPlane.damaged.map(describeDamaged)
     for (const object of damaged) options.onError(object, 'damaged in the storage and set aside')
-    const ready: ReadyRecord = {
+    const ready: ReadyRecord = omitUndefined({
       launch: launchId,
       process: options.process,
       port: controlPlane.port,
-      ...(damaged.length === 0 ? {} : { damaged }),
-    }
+      damaged: damaged.length === 0 ? undefined : damaged,
+    })
     writeWhole(join(folder, memberFile.ready), ready)
     return memberServer(options, controlPlane)
   } catch (error) {
@@ -79,16 +80,16 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
   const path = join(options.folder, memberFile.data)
   // Somebody may hold its kubeconfig: an empty cluster in place of the one that was used would be a loss without a word.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
-  return {
+  return omitUndefined({
     host: record.host,
     port: record.port,
-    ...(record.version === undefined ? {} : { version: record.version }),
+    version: record.version,
     storage: record.storage === 'sqlite' ? sqlite : { type: 'memory' },
     tls: { cert: pki('servingCert'), key: pki('servingKey') },
     clientCa: pki('caCert'),
     tokens: record.tokens,
     onError: options.onError,
-  }
+  })
 }
 
 function readCurrentRecord(folder: string, launchId: string): MemberRecord | undefined {

@@ -6,6 +6,7 @@ import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import type { HttpAccess } from '../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Attempt } from './check.ts'
 
 const LARGEST_BYTES = 1024 * 1024
@@ -48,7 +49,7 @@ function open(url: string, { token, ca, signal }: Opening): Promise<IncomingMess
   const headers = { 'user-agent': 'kobe', ...(token === undefined ? {} : { authorization: `Bearer ${token.trim()}` }) }
   const { get } = url.startsWith('https:') ? https : http
   return new Promise((resolve, reject) => {
-    const request = get(url, { headers, signal, agent: false, ...(ca === undefined ? {} : { ca }) })
+    const request = get(url, omitUndefined({ headers, signal, agent: false, ca }))
     request.on('response', resolve)
     request.on('error', reject)
   })

@@ -5,6 +5,8 @@
  * done is remembered by UID during the life of the process. After a restart it is done again, which changes nothing: objects
  * are applied, not created, and gates are asked.
  */
+
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { GateEvidence } from '../../../core/instance/observed.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { KubeconfigError } from '../../../kube/connection.ts'
@@ -128,11 +130,11 @@ function evidenceOf(outcome: Outcome, clock: Clock): GateEvidence {
   const at = clock.now()
   if (outcome.state === 'done') return { passed: true, at }
   const { state, message, bootstrap } = outcome
-  return {
+  return omitUndefined({
     passed: false,
     message,
-    ...(bootstrap === undefined ? {} : { activeBootstrap: bootstrap }),
-    ...(state === 'failed' ? { failed: true } : {}),
+    activeBootstrap: bootstrap,
+    failed: state === 'failed' ? true : undefined,
     at,
-  }
+  })
 }

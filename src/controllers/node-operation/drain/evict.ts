@@ -4,6 +4,7 @@
  */
 
 import { assertNever } from '../../../base/assert-never.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
 import { field } from '../../../core/optional-field.ts'
 import type { KubeClient } from '../../../kube/client.ts'
@@ -72,11 +73,11 @@ async function lookedAt(
 
 function answerOf(error: KubeError): EvictionAnswer {
   const { retryAfterSeconds } = error.details
-  return {
+  return omitUndefined({
     answer: kindOf(error),
     message: error.message,
-    ...(retryAfterSeconds === undefined ? {} : { retryAfterMs: retryAfterSeconds * 1000 }),
-  }
+    retryAfterMs: retryAfterSeconds === undefined ? undefined : retryAfterSeconds * 1000,
+  })
 }
 
 function kindOf(error: KubeError): EvictionAnswer['answer'] {

@@ -3,6 +3,7 @@ import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import type { ClusterLease, ClusterLeaseInput } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { Annotation, Finalizer, Label } from '../../../api/v1alpha1/labels.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { requesterOf } from '../../access/principal.ts'
 import { maxTtlMs } from '../../access/rule.ts'
 import { effectiveTtlMs } from '../../access/ttl.ts'
@@ -28,10 +29,10 @@ export interface NewLease {
 export function newLease({ request, pool, name, namespace, admissionId }: NewLease): ClusterLeaseInput {
   const { principal, alias, metadata, idleTimeout, diagnostics, idempotency } = request
   return {
-    metadata: {
+    metadata: omitUndefined({
       name,
       namespace,
-      ...field('finalizers', request.cleanupMode === 'VerifiedDestroy' ? [Finalizer.leaseCleanup] : undefined),
+      finalizers: request.cleanupMode === 'VerifiedDestroy' ? [Finalizer.leaseCleanup] : undefined,
       annotations: { [Annotation.admission]: admissionId },
       labels: {
         [Label.profile]: request.pool,
@@ -39,19 +40,19 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
         ...field(Label.alias, alias),
         ...field(Label.idempotencyKey, idempotency?.keyHash.slice(0, 32)),
       },
-    },
-    spec: {
+    }),
+    spec: omitUndefined({
       poolRef: request.pool,
       ttl: formatDuration(grantedTtlMs(request, pool)),
       requester: requesterOf(principal),
       cleanupMode: request.cleanupMode,
       allowStale: request.allowStale,
-      ...field('idleTimeout', idleTimeout),
-      ...field('diagnostics', diagnostics),
-      ...field('alias', alias),
-      ...field('metadata', metadata),
-      ...field('idempotency', idempotency),
-    },
+      idleTimeout,
+      diagnostics,
+      alias,
+      metadata,
+      idempotency,
+    }),
   }
 }
 

@@ -4,6 +4,7 @@ import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Problem } from '../limits/preflight.ts'
 import type { NodesObserved, Settings } from '../model.ts'
 import { isCancelled } from '../run/plan-next.ts'
@@ -118,15 +119,15 @@ function take(observed: NodesObserved, now: number): Step {
   const state = stateOf(cluster)
   const entry = entryOf(type, state)
   const entered = entry.allowed ? entry.entered : undefined
-  const holder: OperationHolder = {
+  const holder: OperationHolder = omitUndefined({
     name: operation.metadata.name,
     uid: operation.metadata.uid,
     type,
     startedAt: formatTimestamp(now),
     from: state,
-    ...(entered === undefined ? {} : { entered }),
-    ...(settingsStored && type === 'Rollout' ? { wanted: wantedNow(observed) } : {}),
-  }
+    entered,
+    wanted: settingsStored && type === 'Rollout' ? wantedNow(observed) : undefined,
+  })
   const status = {
     ...cluster.status,
     operation: holder,

@@ -13,6 +13,7 @@ import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.
 import type { GroupStatus, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
 import { field } from '../../optional-field.ts'
 import type { Note, Plan } from '../../plan.ts'
@@ -37,12 +38,12 @@ export function planManagedCluster(observed: ManagedClusterObserved, now: number
   const move = orphaned(observed) ?? moved(observed, problem)
   const status = statusOf(observed, { move, problem, now })
   const changed = !sameStatus(cluster.status ?? {}, status)
-  return {
+  return omitUndefined({
     actions: changed ? [setCluster(cluster, status)] : [],
     notes: move?.notes ?? [],
     status,
-    ...(move?.state === ClusterState.Recovering ? { requeueAfterMs: POLL_MS } : {}),
-  }
+    requeueAfterMs: move?.state === ClusterState.Recovering ? POLL_MS : undefined,
+  })
 }
 
 interface Move {
@@ -145,10 +146,11 @@ const goneOperation = ({ name, uid }: OperationHolder, now: number) => ({
 })
 
 /** What could not be read stays as it was. */
-const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity'> => ({
-  ...(observed.machinesKnown && observed.nodesKnown ? { groups: groupsOf(observed) } : {}),
-  ...(observed.machinesKnown ? { capacity: capacityOf(observed.members) } : {}),
-})
+const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity'> =>
+  omitUndefined({
+    groups: observed.machinesKnown && observed.nodesKnown ? groupsOf(observed) : undefined,
+    capacity: observed.machinesKnown ? capacityOf(observed.members) : undefined,
+  })
 
 function groupsOf({ cluster, members }: ManagedClusterObserved): GroupStatus[] {
   return cluster.spec.nodeGroups.map(({ name, type, settings }) => {

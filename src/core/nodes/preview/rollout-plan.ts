@@ -9,6 +9,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
 import type { NodeGroup, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Finding } from '../../drain/preview.ts'
 import { field } from '../../optional-field.ts'
 import type { Note } from '../../plan.ts'
@@ -58,10 +59,10 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   const pace = paceOf(observed)
   const batches = foresee(facts, work).map((batch) => plannedBatch(facts, pace, batch))
   const refused = [...unknown, ...refusals(observed, facts, request)]
-  return {
+  return omitUndefined({
     cluster: observed.cluster.metadata.name,
     state: stateOf(observed.cluster),
-    ...field('refused', refused.length === 0 ? undefined : joined(refused)),
+    refused: refused.length === 0 ? undefined : joined(refused),
     groups: orderedGroups(facts).map((group) => plannedGroup(facts, work, group)),
     batches,
     leftOut: work.leftOut.map(({ name, reason, message }) => ({ node: name, reason, message })),
@@ -69,7 +70,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
     estimateBasis: pace.basis,
     notes: notesOf(observed, facts, batches),
-  }
+  })
 }
 
 /** The run as it would be with this request, once it has put back in use what an earlier one left behind. */
@@ -169,19 +170,24 @@ function plannedNode(facts: RunFacts, member: Member): PlannedNode {
     ...(isStopped(member) ? ['its machine is stopped'] : []),
     ...(marked ? ['an earlier run left its mark on it'] : []),
   ]
-  return { name: member.name, reasons, ...(marked || isStopped(member) ? { leftover: true } : {}), findings: [] }
+  return omitUndefined({
+    name: member.name,
+    reasons,
+    leftover: marked || isStopped(member) ? true : undefined,
+    findings: [],
+  })
 }
 
 function plannedGroup(facts: RunFacts, work: Work, { name, type }: NodeGroup): PlannedGroup {
   const own = facts.byGroup.get(name) ?? []
   const taken = work.queue.some(({ group }) => group.name === name)
-  return {
+  return omitUndefined({
     name,
     type,
     nodes: own.length,
     outOfDate: own.filter((member) => differs(facts, member)).length,
-    ...field('skipped', taken ? undefined : whySkipped(facts, work.leftOut, own)),
-  }
+    skipped: taken ? undefined : whySkipped(facts, work.leftOut, own),
+  })
 }
 
 function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly Member[]): string | undefined {

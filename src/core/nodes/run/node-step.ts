@@ -11,6 +11,7 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { MachineFacts, Member, NodeFacts } from '../model.ts'
 import { changesOf, hasSettings } from '../settings/out-of-date.ts'
@@ -126,7 +127,7 @@ function drained(facts: RunFacts, on: OnMachine): Found {
     case 'Skipped':
       return give('Skipped', { skipped: short(`drain: ${drain.message}`) })
     default:
-      return {
+      return omitUndefined({
         step: 'Draining',
         beforeStop: true,
         action: {
@@ -135,8 +136,8 @@ function drained(facts: RunFacts, on: OnMachine): Found {
           startedAt: momentOf(facts.batch?.startedAt, facts.now),
           deadline: batchDeadline(facts),
         },
-        ...(drain === undefined ? {} : { waits: drain.message }),
-      }
+        waits: drain === undefined ? undefined : drain.message,
+      })
   }
 }
 

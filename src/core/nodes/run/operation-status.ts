@@ -4,8 +4,8 @@ import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus, OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
-import { field } from '../../optional-field.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { hasMachine, momentOf, type RunFacts } from './run-facts.ts'
@@ -34,15 +34,15 @@ export function operationStatus({ operation, step, now, facts }: StatusInput): N
   const ended = ENDS.has(phase)
   const shown = step.nodes ?? (ended ? before.nodes : undefined) ?? []
   const nodes = nodesOf(before.nodes ?? [], shown, now)
-  return {
-    ...field('observedGeneration', operation.metadata.generation ?? before.observedGeneration),
+  return omitUndefined({
+    observedGeneration: operation.metadata.generation ?? before.observedGeneration,
     phase,
     ...(facts === undefined ? unheld(before) : held(facts, before, ended)),
-    ...field('finishedAt', ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined),
-    ...(nodes.length === 0 ? {} : { nodes }),
+    finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
+    nodes: nodes.length === 0 ? undefined : nodes,
     message: step.message.slice(0, 4_000),
     conditions: conditionsOf(operation, step, { phase, now }),
-  }
+  })
 }
 
 const activePhase = (facts: RunFacts | undefined): OperationPhase =>
@@ -50,20 +50,21 @@ const activePhase = (facts: RunFacts | undefined): OperationPhase =>
 
 type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta'>
 
-const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress => ({
-  ...field('state', state),
-  ...field('startedAt', startedAt),
-  ...field('counts', counts),
-})
+const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
+  omitUndefined({
+    state,
+    startedAt,
+    counts,
+  })
 
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
   const counts = facts.holder.type === 'Destroy' ? countsOfDestroy(facts, before.counts) : countsOf(facts)
-  return {
+  return omitUndefined({
     state: stateOf(facts.observed.cluster),
     startedAt: facts.holder.startedAt,
     counts,
-    ...field('eta', ended ? undefined : etaOf(facts, counts)),
-  }
+    eta: ended ? undefined : etaOf(facts, counts),
+  })
 }
 
 type Nodes = NonNullable<NodeOperationStatus['nodes']>
@@ -93,15 +94,15 @@ function countsOf(facts: RunFacts): OperationCounts {
     0,
   )
   const outOfDate = waiting + entries.length - again - failed
-  return {
+  return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
     done,
     outOfDate,
     inFlight,
     failed,
     skipped: leftOut.length,
-    ...field('batches', facts.holder.batches),
-  }
+    batches: facts.holder.batches,
+  })
 }
 
 /** What is terminated is not seen any more: it is what is missing from what there was. */

@@ -7,6 +7,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Note } from '../../plan.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
@@ -180,12 +181,12 @@ function noteOf({ entry, member, step, action, waits, change, done }: StepView):
 function nodeOf({ entry, member, step, waits, change }: StepView): Omit<NonNullable<Step['nodes']>[number], 'since'> {
   const message = change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? waits
   const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
-  return {
+  return omitUndefined({
     name: entry.name,
     group: member?.group ?? 'unknown',
     step: shown,
-    ...(message === undefined ? {} : { message }),
-  }
+    message,
+  })
 }
 
 function summary(views: readonly StepView[]): string {

@@ -12,6 +12,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { bootIdOf, type Pick, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
@@ -120,14 +121,14 @@ function frozen(
 ): Step {
   const message = `frozen: ${freezes.map(({ reason }) => reason).join('; ')}`
   const { holdSince, ...rest } = facts.holder
-  return {
+  return omitUndefined({
     // Time does not run while frozen.
-    ...(holdSince === undefined ? {} : { actions: [setHolder(facts.observed.cluster, rest)] }),
+    actions: holdSince === undefined ? undefined : [setHolder(facts.observed.cluster, rest)],
     phase: OperationPhase.Frozen,
     notes: [...notes, note(NodeReason.Frozen, message)],
     reason: NodeReason.Frozen,
     message,
-  }
+  })
 }
 
 function baking(facts: RunFacts): Problem[] {
@@ -180,9 +181,9 @@ function entryOf(member: Member): BatchNode {
   return {
     name: member.name,
     ...bootIdOf(member),
-    before: {
-      ...(before.offering === undefined ? {} : { offering: before.offering }),
-      ...(groups === undefined ? {} : { affinityGroups: [...groups] }),
-    },
+    before: omitUndefined({
+      offering: before.offering,
+      affinityGroups: groups === undefined ? undefined : [...groups],
+    }),
   }
 }

@@ -9,6 +9,7 @@ import type { OperationHolder, Outcome } from '../../../api/v1alpha1/managed-clu
 import type { NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationOutcome } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
 import { planEnter, settingsRefusal, waitForProvider, wantedNow } from '../cluster/claim-cluster.ts'
@@ -34,7 +35,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   return {
     actions: step.actions ?? [],
     notes: step.notes ?? [],
-    status: operationStatus({ operation: observed.operation, step, now, ...(facts === undefined ? {} : { facts }) }),
+    status: operationStatus(omitUndefined({ operation: observed.operation, step, now, facts })),
     ...requeue(now, step),
   }
 }

@@ -10,6 +10,7 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedClusterStatus, OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { endState } from '../cluster/cluster-state.ts'
 import { setCluster, stateOf } from '../cluster/held-cluster.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
@@ -92,7 +93,7 @@ function letGo(facts: RunFacts, outcome: Outcome): NodeAction {
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
   const giveBack = isGivenBack(outcome)
   const error = giveBack ? before : lastError(facts, outcome)
-  const next: ManagedClusterStatus = {
+  const next: ManagedClusterStatus = omitUndefined({
     ...status,
     state: endOf(facts, facts.holder, outcome),
     rotation: 'Freeze',
@@ -103,8 +104,8 @@ function letGo(facts: RunFacts, outcome: Outcome): NodeAction {
       phase: outcome.phase,
       finishedAt: formatTimestamp(facts.now),
     },
-    ...(error === undefined ? {} : { lastError: error }),
-  }
+    lastError: error,
+  })
   return setCluster(cluster, next)
 }
 

@@ -2,6 +2,7 @@
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Note } from '../../plan.ts'
 import type { NodeFacts } from '../model.ts'
 import type { NodeAction } from './action.ts'
@@ -27,13 +28,14 @@ export const note = (
   message: string,
   level: Note['level'] = 'Info',
   about?: { kind: string; name: string; uid?: string },
-): Note => ({ reason, message, level, ...(about === undefined ? {} : { about }) })
+): Note => omitUndefined({ reason, message, level, about })
 
-export const aboutNode = (name: string, uid?: string): { kind: string; name: string; uid?: string } => ({
-  kind: 'Node',
-  name,
-  ...(uid === undefined ? {} : { uid }),
-})
+export const aboutNode = (name: string, uid?: string): { kind: string; name: string; uid?: string } =>
+  omitUndefined({
+    kind: 'Node',
+    name,
+    uid,
+  })
 
 /** Of nodes that are about to be rolled. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {

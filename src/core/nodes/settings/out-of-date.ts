@@ -1,4 +1,6 @@
 /** Whether a machine differs from what its group wants [C]. */
+
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, Settings } from '../model.ts'
 
 /**
@@ -45,10 +47,11 @@ export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
 }
 
 /** What can be put back when it cannot be started: a disk that has grown stays as it is. */
-export const restorable = ({ offering, affinityGroups }: Settings): Settings => ({
-  ...(offering === undefined ? {} : { offering }),
-  ...(affinityGroups === undefined ? {} : { affinityGroups }),
-})
+export const restorable = ({ offering, affinityGroups }: Settings): Settings =>
+  omitUndefined({
+    offering,
+    affinityGroups,
+  })
 
 /** Whether it has all of these settings, disks aside. */
 export const hasSettings = (machine: MachineFacts, settings: Settings): boolean =>

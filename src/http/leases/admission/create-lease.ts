@@ -1,6 +1,7 @@
 /** Creates the ClusterLease of an admitted request. The API server's AlreadyExists is the arbiter of idempotency. */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { compareReplay } from '../../../core/lease/admission/decide.ts'
 import { type NewLease, newLease } from '../../../core/lease/admission/new-lease.ts'
 import type { LeaseRequest } from '../../../core/lease/admission/request.ts'
@@ -81,7 +82,7 @@ function refused(error: KubeError): CreateOutcome {
     return {
       kind: 'failed',
       certain: true,
-      error: new ApiError('invalid_request', { detail, cause: error, ...(field ? { field } : {}) }),
+      error: new ApiError('invalid_request', omitUndefined({ detail, cause: error, field: field ? field : undefined })),
     }
   }
   const certain = error.code !== 'Unreachable' && error.code !== 'Timeout' && error.code !== 'ServerError'

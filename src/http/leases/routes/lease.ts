@@ -1,6 +1,7 @@
 /** `/v1/leases/{id}`: look, wait, extend, give a sign of life, give back. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { phaseOf } from '../../../core/lease/lease-state.ts'
 import { field } from '../../../core/optional-field.ts'
@@ -119,7 +120,7 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
       const { metadata, status, ...rest } = await writes.heartbeat(await own(request))
       return {
         id: metadata.name,
-        phase: phaseOf({ metadata, ...rest, ...field('status', status) }),
+        phase: phaseOf(omitUndefined({ metadata, ...rest, status })),
         ...field('expires_at', status?.expiresAt),
         last_heartbeat: status?.lastHeartbeat,
       }

@@ -1,11 +1,11 @@
 /** `/v1/leases`: ask for a cluster, list one's own. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerKey } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { byAge } from '../../../core/lease/lease-state.ts'
-import { field } from '../../../core/optional-field.ts'
 import { findPool } from '../../pools/find-pool.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { createLeaseRequestGate } from '../../server/overload.ts'
@@ -96,10 +96,10 @@ export function leasesRoutes(app: FastifyInstance, services: LeaseServices): voi
       const pool = await findPool(services.deps, leaseRequest.pool)
       const { lease, created } = await services.admission.admit(leaseRequest, pool)
       if (created) services.metrics.claims.inc({ profile: leaseRequest.pool, event: 'created' })
-      const body: LeaseCreated = {
+      const body: LeaseCreated = omitUndefined({
         ...leaseSummary(lease, waitingView(services, lease)),
-        ...field('effective_ttl', isClamped(leaseRequest, lease) ? lease.spec.ttl : undefined),
-      }
+        effective_ttl: isClamped(leaseRequest, lease) ? lease.spec.ttl : undefined,
+      })
       if (body.phase === 'Pending') reply.header('retry-after', String(retryAfterSeconds(body.estimate_seconds)))
       return reply.status(202).send(body)
     },

@@ -6,6 +6,7 @@ import { lookup as dnsLookup, type LookupAddress } from 'node:dns'
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import { isIP, type LookupFunction } from 'node:net'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import type { Clock } from '../../../../kube/clock.ts'
 import { addressRefusal, hostRefusal } from './public-address.ts'
 
@@ -144,14 +145,17 @@ function connect(
   ca: string | undefined,
 ): Promise<IncomingMessage> {
   return new Promise((resolve, reject) => {
-    const outgoing = httpsRequest(url, {
-      // No kept connections: each goes to an address that was checked for this request.
-      agent: false,
-      lookup: answering(addresses),
-      signal,
-      headers: { 'user-agent': 'kobe', accept: '*/*', 'accept-encoding': 'identity' },
-      ...(ca === undefined ? {} : { ca }),
-    })
+    const outgoing = httpsRequest(
+      url,
+      omitUndefined({
+        // No kept connections: each goes to an address that was checked for this request.
+        agent: false,
+        lookup: answering(addresses),
+        signal,
+        headers: { 'user-agent': 'kobe', accept: '*/*', 'accept-encoding': 'identity' },
+        ca,
+      }),
+    )
     outgoing.on('response', resolve)
     outgoing.on('error', reject)
     outgoing.end()

@@ -1,4 +1,5 @@
 import type { DraftObject } from '../../../../api/resource.ts'
+import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import { contentHash } from '../content-hash.ts'
 import { MAX_BODY_BYTES } from '../fetch/fetch-public.ts'
 import { readYaml } from './manifest-yaml.ts'
@@ -71,15 +72,15 @@ function objectOf(fields: Record<string, unknown>, kind: string, position: strin
   if (namespace !== undefined && namespace !== null && typeof namespace !== 'string') {
     throw new InvalidManifest(`${position} (${kind} ${name}): metadata.namespace must be text`)
   }
-  return {
+  return omitUndefined({
     position,
     apiVersion,
     kind,
     name,
-    ...(typeof namespace === 'string' && namespace !== '' ? { namespace } : {}),
+    namespace: typeof namespace === 'string' && namespace !== '' ? namespace : undefined,
     object: { ...fields, metadata },
     hash: contentHash(`${position}\n${JSON.stringify(fields)}`),
-  }
+  })
 }
 
 function fieldsOf(value: unknown, where: string): Record<string, unknown> {
