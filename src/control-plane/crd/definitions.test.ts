@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { widgetCrd, widgetVersion } from '../../../test/support/objects/widget-crd.ts'
 import { definitionsOfCrd } from './definitions.ts'
-import { widgetCrd, widgetVersion } from './widget.fixture.ts'
 
 describe('definitionsOfCrd', () => {
   it('describes what one version serves', () => {

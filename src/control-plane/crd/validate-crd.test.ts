@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { type Widget, widgetCrd, widgetVersion } from '../../../test/support/objects/widget-crd.ts'
 import { validateCrd } from './validate-crd.ts'
-import { type Widget, widgetCrd, widgetVersion } from './widget.fixture.ts'
 
 const texts = (crd: unknown, old?: unknown): string[] =>
   validateCrd(crd, old).map(({ field, message }) => `${field}: ${message}`)
