@@ -8,7 +8,7 @@ export interface ImageOptions {
   readonly files: string
   readonly archive: string
   /** In full, such as `docker.io/library/busybox:1.35`. */
-  readonly name: string
+  readonly name: string | readonly string[]
   /** `Entrypoint`, `Cmd`, `Env`, `Volumes` ... */
   readonly config: Readonly<Record<string, unknown>>
 }
@@ -30,7 +30,7 @@ export function packImage({ files, archive, name, config }: ImageOptions): void 
         rootfs: { type: 'layers', diff_ids: [`sha256:${digest}`] },
       }),
     )
-    const manifest = [{ Config: 'config.json', RepoTags: [name], Layers: ['layer.tar'] }]
+    const manifest = [{ Config: 'config.json', RepoTags: [name].flat(), Layers: ['layer.tar'] }]
     writeFileSync(join(work, 'manifest.json'), JSON.stringify(manifest))
     execFileSync('tar', ['-C', work, '-cf', `${archive}.new`, 'manifest.json', 'config.json', 'layer.tar'])
     renameSync(`${archive}.new`, archive)

@@ -1,0 +1,3 @@
+module kobe/k3s-standin
+
+go 1.22
