@@ -69,7 +69,8 @@ module.exports = {
     {
       name: 'only-embedded-sees-control-plane',
       severity: 'error',
-      from: { path: '^src/backends/(?!embedded/)', pathNot: '\\.test\\.ts$' },
+      comment: 'k3s/credentials.ts borrows its certificates and kubeconfigs, nothing else.',
+      from: { path: '^src/backends/(?!embedded/|k3s/credentials\\.ts$)', pathNot: '\\.test\\.ts$' },
       to: { path: '^src/control-plane/' },
     },
     {

@@ -65,7 +65,7 @@ spec:
                       description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
                       default: k3s
                     datastore:
-                      description: An external datastore of the members.
+                      description: A PostgreSQL server on which each member gets a database and a role of its own.
                       type: object
                       properties:
                         secretRef:
@@ -78,11 +78,93 @@ spec:
                           type: string
                           default: connection-url
                         goldenTemplates:
-                          description: Start members from a copy of a prepared template database.
+                          description: "Accepted for compatibility and without effect: every database starts empty."
                           type: boolean
                           default: false
                       required:
                         - secretRef
+                    k3s:
+                      description: "k3s: servers and agents in privileged pods of the host cluster."
+                      type: object
+                      properties:
+                        image:
+                          description: "Image repository, without a tag: the tag is `cluster.version` with `-` for `+`."
+                          minLength: 1
+                          type: string
+                          default: rancher/k3s
+                        imagePullPolicy:
+                          type: string
+                          enum:
+                            - Always
+                            - IfNotPresent
+                            - Never
+                          description: When the host pulls the image.
+                          default: IfNotPresent
+                        imagePullSecrets:
+                          description: Pull secrets in the namespace of the pods.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            description: One pull secret.
+                            type: object
+                            properties:
+                              name:
+                                description: Name of the Secret.
+                                minLength: 1
+                                type: string
+                            required:
+                              - name
+                        namespace:
+                          description: Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxLength: 63
+                          type: string
+                        serviceCidr:
+                          description: Service range inside a member. Must not overlap a range of the host.
+                          minLength: 1
+                          pattern: ^([0-9]{1,3}\.){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])$
+                          type: string
+                          default: 10.243.0.0/20
+                        clusterCidr:
+                          description: Pod range inside a member. Must not overlap a range of the host.
+                          minLength: 1
+                          pattern: ^([0-9]{1,3}\.){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])$
+                          type: string
+                          default: 10.248.0.0/20
+                        networkPolicy:
+                          description: Give each member a NetworkPolicy that blocks private and link-local addresses.
+                          type: boolean
+                          default: true
+                        allowEgress:
+                          description: Further destinations that the NetworkPolicy allows.
+                          x-kubernetes-list-type: atomic
+                          type: array
+                          items:
+                            description: One destination. Without `cidr` and `namespace` it is every address.
+                            minProperties: 1
+                            type: object
+                            properties:
+                              cidr:
+                                description: Address range, such as `10.20.0.0/24`.
+                                minLength: 1
+                                type: string
+                              namespace:
+                                description: Namespace of the host whose pods may be reached, except other members.
+                                minLength: 1
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                maxLength: 63
+                                type: string
+                              ports:
+                                description: TCP ports; all traffic when left out.
+                                x-kubernetes-list-type: atomic
+                                type: array
+                                items:
+                                  description: One port.
+                                  format: int32
+                                  minimum: 1
+                                  maximum: 65535
+                                  type: integer
                     capi:
                       description: "Cluster API: which infrastructure object is created for a member."
                       type: object
@@ -264,7 +346,7 @@ spec:
                           minLength: 1
                           type: string
                         ingressClassName:
-                          description: Class of the Ingress, where one is made.
+                          description: "Accepted for compatibility and without effect: no Ingress is made."
                           type: string
                         nodePort:
                           description: Fixed node port; chosen by the host cluster when left out.
@@ -427,7 +509,7 @@ spec:
                           description: URL of a mirror.
                           type: string
                     kubeletSharedMount:
-                      description: Shares the kubelet directory with the host, for storage drivers in a member.
+                      description: Makes the kubelet directory a shared mount, for storage drivers. On when left out.
                       type: object
                       properties:
                         server:
@@ -439,7 +521,7 @@ spec:
                           type: boolean
                           default: true
                         hostPathRoot:
-                          description: Directory on the host below which each member has its own.
+                          description: "Accepted for compatibility and without effect: no host path is mounted."
                           minLength: 1
                           type: string
                           default: /var/lib/kobe/leases
@@ -493,7 +575,7 @@ spec:
                       - name
                   default: []
                 resources:
-                  description: Compute resources of the control plane of each member.
+                  description: Compute resources of each server and agent pod of a member.
                   type: object
                   properties:
                     limits:

@@ -93,6 +93,7 @@ export interface Pod extends KubeObject {
     reason?: string
     message?: string
     podIP?: string
+    hostIP?: string
     conditions?: CoreCondition[]
     containerStatuses?: ContainerStatus[]
     initContainerStatuses?: ContainerStatus[]
@@ -122,7 +123,7 @@ export interface Service extends KubeObject {
     selector?: Record<string, string>
     ports?: Array<{ name?: string; port: number; targetPort?: number | string; protocol?: string; nodePort?: number }>
   }
-  status?: Record<string, unknown>
+  status?: { loadBalancer?: { ingress?: Array<{ ip?: string; hostname?: string }> } }
 }
 
 export interface Deployment extends KubeObject {

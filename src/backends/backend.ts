@@ -4,8 +4,10 @@
  * Every call answers what is *observed now* and returns quickly: provisioning goes on in the background and the call is
  * repeated. All calls are idempotent. `test/contract/backend-contract.ts` is the suite that every backend passes, the fake too.
  */
-import type { Backend as BackendSpec, ClusterTemplate } from '../api/v1alpha1/cluster-pool.ts'
+import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
+import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../api/v1alpha1/pool-policy.ts'
+import type { Reason } from '../api/v1alpha1/reasons.ts'
 
 /** Which member, and what it was created with; never the pool's present spec. */
 export interface MemberTarget {
@@ -16,17 +18,35 @@ export interface MemberTarget {
   readonly uid: string
   readonly backend: BackendSpec
   readonly cluster: ClusterTemplate
+  readonly resources?: Resources | undefined
+  /** What `ensure` reported when the member first ran. By it a backend tells a lost member from a new one. */
+  readonly creationManifest?: readonly ManifestEntry[] | undefined
+  /** A lease holds it, so the backend should protect it from the host. */
+  readonly leased?: boolean
+}
+
+export interface MemberProblem {
+  /**
+   * Provisioning: on its way; call again, or wait for `subscribe`.
+   * Unschedulable: the host cannot take it, nor a replacement; it is held, not failed.
+   * Failed: it cannot come up, or has lost its data; destroy it and make another.
+   */
+  readonly state: 'Provisioning' | 'Unschedulable' | 'Failed'
+  /** The cause, when one is known. Provisioning without it is normal progress. */
+  readonly reason?: Reason
+  readonly message: string
 }
 
 export type MemberState =
-  /** On its way; call again (or wait for `subscribe`). */
-  | { readonly state: 'Provisioning'; readonly message: string }
-  /** The control plane answers. */
-  | { readonly state: 'Running'; readonly message: string }
-  /** The host has no room: held, not failed. */
-  | { readonly state: 'Unschedulable'; readonly message: string }
-  /** Cannot come up; destroy and make another. */
-  | { readonly state: 'Failed'; readonly message: string }
+  | MemberProblem
+  /** The control plane answers. `creationManifest` is stored in the instance before it is offered. */
+  | { readonly state: 'Running'; readonly message: string; readonly creationManifest?: readonly ManifestEntry[] }
+
+export interface UnsupportedSetting {
+  readonly path: string
+  /** Completes "backend x cannot provide ...". */
+  readonly what: string
+}
 
 export interface DestroyState {
   /** True only when it was observed that nothing is left. */
@@ -57,6 +77,8 @@ export interface BackendRenderer {
 
 export interface Backend extends BackendRenderer {
   capabilities(spec: BackendSpec): BackendCapabilities
+  /** Settings that no member can be made from. They stall a pool before anything is created. */
+  unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]
   ensure(target: MemberTarget): Promise<MemberState>
   /** One health check. A refused connection, a timeout, a TLS failure and a 5xx are all unhealthy; never throws for them. */
   probe(target: MemberTarget): Promise<ProbeResult>

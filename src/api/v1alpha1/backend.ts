@@ -1,6 +1,7 @@
 /** `spec.backend` of a pool: what makes its clusters, and how. */
 import type { Static } from '@sinclair/typebox'
 import { anyObject, choice, count, defaulted, flag, list, name, object, optional, text, withRules } from '../field.ts'
+import { K3sSchema } from './backend-k3s.ts'
 
 export const BACKEND_TYPES = ['k3s', 'k0s', 'capi', 'vkobe', 'vcluster', 'embedded'] as const
 export type BackendType = (typeof BACKEND_TYPES)[number]
@@ -19,10 +20,13 @@ const CONTROLLERS = [
   'garbagecollector',
 ]
 
-const DatastoreSchema = object('An external datastore of the members.', {
+const DatastoreSchema = object('A PostgreSQL server on which each member gets a database and a role of its own.', {
   secretRef: name('Name of the Secret that holds the connection URL.'),
   secretKey: defaulted(name('Key of the connection URL in that Secret.'), 'connection-url'),
-  goldenTemplates: defaulted(flag('Start members from a copy of a prepared template database.'), false),
+  goldenTemplates: defaulted(
+    flag('Accepted for compatibility and without effect: every database starts empty.'),
+    false,
+  ),
 })
 
 const CapiSchema = object('Cluster API: which infrastructure object is created for a member.', {
@@ -82,6 +86,7 @@ export const BackendSchema = withRules(
       'k3s',
     ),
     datastore: optional(DatastoreSchema),
+    k3s: optional(K3sSchema),
     capi: optional(CapiSchema),
     vkobe: optional(VkobeSchema),
     vcluster: optional(VclusterSchema),

@@ -27,7 +27,7 @@ const PersistenceSchema = object('Keeps the data of the control plane on a volum
 
 const ExposeSchema = object('How the API server of a member is reached from outside the host cluster.', {
   exposeType: name('Type of the Service, such as `ClusterIP`, `NodePort` or `LoadBalancer`.'),
-  ingressClassName: optional(text('Class of the Ingress, where one is made.')),
+  ingressClassName: optional(text('Accepted for compatibility and without effect: no Ingress is made.')),
   nodePort: optional(
     count('Fixed node port; chosen by the host cluster when left out.', { minimum: 1, maximum: 65_535 }),
   ),
@@ -88,10 +88,13 @@ const PlacementSchema = object('Where in the host cluster the pods of a member r
   ),
 })
 
-const SharedMountSchema = object('Shares the kubelet directory with the host, for storage drivers in a member.', {
+const SharedMountSchema = object('Makes the kubelet directory a shared mount, for storage drivers. On when left out.', {
   server: defaulted(flag('For the servers.'), true),
   agents: defaulted(flag('For the agents.'), true),
-  hostPathRoot: defaulted(name('Directory on the host below which each member has its own.'), '/var/lib/kobe/leases'),
+  hostPathRoot: defaulted(
+    name('Accepted for compatibility and without effect: no host path is mounted.'),
+    '/var/lib/kobe/leases',
+  ),
 })
 
 export const ClusterTemplateSchema = object('The shape of each member.', {
@@ -120,7 +123,7 @@ export const ClusterTemplateSchema = object('The shape of each member.', {
   kubeletSharedMount: optional(SharedMountSchema),
 })
 
-export const ResourcesSchema = object('Compute resources of the control plane of each member.', {
+export const ResourcesSchema = object('Compute resources of each server and agent pod of a member.', {
   limits: optional(
     quantityMap('Most that may be used, by resource name. A limit without a request is its request too.'),
   ),

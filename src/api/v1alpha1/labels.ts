@@ -8,6 +8,8 @@ export const Label = {
   pool: `${GROUP}/pool`,
   /** Backend objects: name of the instance. */
   cluster: `${GROUP}/cluster`,
+  /** Backend objects: UID of the instance. */
+  instanceUid: `${GROUP}/instance-uid`,
   /** Backend objects: `server` or `agent`. */
   role: `${GROUP}/role`,
   /** Bootstrap Jobs: name of the instance. */
@@ -35,6 +37,8 @@ export const Annotation = {
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
   /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */
   quarantineRelease: `${GROUP}/quarantine-release`,
+  /** StatefulSets of members: when the host was last asked to create a pod that it had refused. */
+  retriedAt: `${GROUP}/retried-at`,
   /** Nodes: mark of a run; the boot ID that the node had when it was taken. */
   rolloutBootId: `${GROUP}/rollout-boot-id`,
   /** Nodes of CloudStack clusters: the same mark under the name that CloudStack itself gives it. */

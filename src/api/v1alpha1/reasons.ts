@@ -96,6 +96,18 @@ export const Reason = {
   OOMKilled: 'OOMKilled',
   /** A container of the cluster keeps crashing. */
   CrashLooping: 'CrashLooping',
+  /** The host cannot pull the image of the cluster. */
+  ImagePullFailed: 'ImagePullFailed',
+  /** A volume of the cluster is not bound or not mounted. */
+  VolumePending: 'VolumePending',
+  /** The host rejects an object of the cluster: Pod Security, a quota, a webhook, or missing rights of the operator. */
+  HostRefused: 'HostRefused',
+  /** The database of the cluster cannot be created. */
+  DatastoreUnavailable: 'DatastoreUnavailable',
+  /** The pods of the cluster run, but the operator cannot reach its API server. */
+  MemberUnreachable: 'MemberUnreachable',
+  /** The cluster lost its data, its credentials or its address. */
+  DataLost: 'DataLost',
   /** The cluster is warm and free. */
   Ready: 'Ready',
   /** The cluster is bound to a lease. */

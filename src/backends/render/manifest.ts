@@ -1,5 +1,5 @@
 /** The manifests that a backend applies to the host cluster, as plain values: rendering reads nothing and decides nothing. */
-import type { DraftObject, OwnerReference } from '../../api/resource.ts'
+import type { DraftObject, ObjectMeta, OwnerReference } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
@@ -9,6 +9,7 @@ export type Block = Readonly<Record<string, unknown>>
 export interface Manifest extends DraftObject {
   readonly apiVersion: string
   readonly kind: string
+  readonly metadata: ObjectMeta & { name: string }
   readonly spec?: Block
   readonly data?: Readonly<Record<string, string>>
   readonly [field: string]: unknown
@@ -19,7 +20,9 @@ export interface RenderTarget {
   /** Name of the ClusterInstance. */
   readonly name: string
   readonly namespace: string
-  /** The ClusterInstance: what it owns goes with it, should the operator never get to delete it. */
+  /** UID of the ClusterInstance. */
+  readonly uid?: string
+  /** What it owns goes with it, should the operator never get to delete it. */
   readonly owner?: OwnerReference
 }
 
@@ -27,9 +30,10 @@ export interface RenderTarget {
 export const FINGERPRINT_NAME = 'kobe-render-fingerprint'
 export const FINGERPRINT_TARGET: RenderTarget = { name: FINGERPRINT_NAME, namespace: FINGERPRINT_NAME }
 
-export const labelsOf = ({ name }: RenderTarget, role?: string): Record<string, string> => ({
+export const labelsOf = ({ name, uid }: RenderTarget, role?: string): Record<string, string> => ({
   [Label.managedBy]: OPERATOR_NAME,
   [Label.cluster]: name,
+  ...(uid !== undefined && { [Label.instanceUid]: uid }),
   ...(role === undefined ? {} : { [Label.role]: role }),
 })
 

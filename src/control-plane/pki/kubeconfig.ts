@@ -2,6 +2,8 @@
 interface KubeconfigBase {
   /** `https://host:port` */
   readonly server: string
+  /** The name to verify the server's certificate against. Default: the host of `server`. */
+  readonly tlsServerName?: string
   /** PEM. */
   readonly caCert: string
   /** Names the cluster, the user and the context. */
@@ -25,6 +27,7 @@ export function renderKubeconfig(options: KubeconfigOptions): string {
     `- name: ${name}`,
     '  cluster:',
     `    server: ${JSON.stringify(options.server)}`,
+    ...(options.tlsServerName === undefined ? [] : [`    tls-server-name: ${JSON.stringify(options.tlsServerName)}`]),
     `    certificate-authority-data: ${base64(options.caCert)}`,
     'users:',
     `- name: ${name}`,

@@ -1,5 +1,6 @@
 /** The instance controller: when an instance is looked at, and what it remembers of one. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { planInstance } from '../../core/instance/plan-instance.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
@@ -81,7 +82,8 @@ async function pass({ deps, memories, notes, setup, metrics }: InstanceParts, ke
 function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
   const { caches, backends } = parts.deps
   return [
-    caches.instances.on(({ type, object }) => {
+    caches.instances.on(({ type, object, old }) => {
+      if (needsProtection(object, old)) parts.memories.memberChanged(object.metadata.uid)
       if (type === 'DELETED') forget(parts, object)
       else controller.enqueue(objectKey(object))
     }),
@@ -105,6 +107,10 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
     ...[...backends.values()].map((backend) => backend.subscribe((name) => memberChanged(parts, controller, name))),
   ]
 }
+
+/** A member made of host objects was just leased: its backend has to be asked again, to protect them. */
+const needsProtection = ({ status }: ClusterInstance, old: ClusterInstance | undefined): boolean =>
+  status?.creationManifest !== undefined && status.phase === InstancePhase.Leased && old?.status?.phase !== status.phase
 
 function memberChanged({ deps, memories }: InstanceParts, controller: Controller, name: string): void {
   for (const instance of deps.caches.instances.byIndex(BY_NAME, name)) {

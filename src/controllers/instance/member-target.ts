@@ -1,5 +1,6 @@
 /** Which member a backend is asked about: what the instance was created with, never what its pool says now. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend, MemberTarget } from '../../backends/backend.ts'
 import type { ControllerDeps } from '../deps.ts'
 
@@ -28,5 +29,7 @@ export function memberOf(deps: ControllerDeps, instance: ClusterInstance): Membe
   if (made === undefined) return undefined
   const { backend, cluster } = made
   const { namespace = '', name, uid } = instance.metadata
-  return { target: { namespace, name, uid, backend, cluster }, backend: deps.backends.get(backend.type) }
+  const { createdWith, creationManifest, phase } = instance.status ?? {}
+  const recorded = { resources: createdWith?.resources, creationManifest, leased: phase === InstancePhase.Leased }
+  return { target: { namespace, name, uid, backend, cluster, ...recorded }, backend: deps.backends.get(backend.type) }
 }

@@ -1,5 +1,6 @@
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { instanceName } from '../../api/v1alpha1/labels.ts'
 import type { PoolCapabilities, PoolObserved } from '../../core/pool/observed.ts'
 import type { Expectations } from '../../kube/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -7,6 +8,9 @@ import { BY_POOL, type ControllerDeps } from '../deps.ts'
 
 /** A backend that this operator does not have: nothing can be made, everything is said to be unsupported. */
 const NO_CAPABILITIES: PoolCapabilities = { gates: new Set(), runsBootstrapJobs: false, maxConcurrentCreates: 0 }
+
+/** Member names grow with their numbers, so a pool's name is judged with room to spare. */
+const HIGH_MEMBER_NUMBER = 999_999
 
 /** Undefined: the pool is gone. */
 export function observePool(
@@ -24,6 +28,7 @@ export function observePool(
     leases: deps.caches.leases.byIndex(BY_POOL, ref.name).map((lease) => deps.own.leases.latest(lease)),
     specHash: deps.specInputs.hashOf(pool, deps),
     bootstrapJobs: jobsOf(deps, pool),
+    unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(ref.name, HIGH_MEMBER_NUMBER) }),
     capabilities: backend?.capabilities(pool.spec.backend) ?? {
       ...NO_CAPABILITIES,
       availableBackends: [...deps.backends.keys()],

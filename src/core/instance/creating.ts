@@ -1,6 +1,6 @@
 /**
  * Creating, one stage after the other; each pass does the first that is not done:
- * stamped by the pool, made by the backend, kubeconfig published, addons + gates + bootstraps passed, Ready.
+ * stamped by the pool, made by the backend, its objects recorded, kubeconfig published, addons + gates + bootstraps passed, Ready.
  * Each stage waits by asking again; how long all of it may take is the pool's business (rule 5).
  */
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -34,6 +34,15 @@ function nextStage(observed: InstanceObserved, now: number): Step {
   if (member.state === 'Failed')
     return failed(observed, { reason: Reason.ProvisioningFailed, message: member.message }, now)
   if (member.state !== 'Running') return onItsWay(observed, member, now)
+  return running(observed, member, now)
+}
+
+function running(observed: InstanceObserved, { creationManifest }: MemberEvidence, now: number): Step {
+  const { instance, evidence } = observed
+  // Recorded before addons are installed, so that a cluster that loses them is never offered.
+  if (creationManifest !== undefined && instance.status?.creationManifest === undefined) {
+    return { status: { ...statusOf(instance), creationManifest: [...creationManifest] } }
+  }
   if (evidence.kubeconfigPublished !== true) return { actions: [{ kind: 'PublishKubeconfig' }] }
   return hasGates(observed) ? throughGates(observed, now) : ready(observed, now)
 }

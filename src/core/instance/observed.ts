@@ -6,7 +6,7 @@
  * is made only when the plan asks for it, and after a restart the evidence is simply gathered anew: no decision depends on
  * having been there before. When the backend says that a member may have changed, the controller drops `evidence.member`.
  */
-import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
@@ -15,6 +15,8 @@ import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 export interface MemberEvidence {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
   readonly message: string
+  /** What a running member consists of, by UID. */
+  readonly creationManifest?: readonly ManifestEntry[]
   /** Epoch milliseconds. */
   readonly at: number
 }

@@ -39,6 +39,8 @@ export interface PoolObserved {
   readonly specHash: SpecHashState
   /** Names of the BootstrapConfigs of the pool that have a job. Left out: not known, so each is taken to have one. */
   readonly bootstrapJobs?: ReadonlySet<string>
+  /** What the backend itself finds wrong with the template. */
+  readonly unsupportedSettings?: readonly { readonly path: string; readonly what: string }[] | undefined
   readonly capabilities: PoolCapabilities
   /**
    * False while a create or delete of an earlier pass has not been seen in the caches. Then nothing is planned that counts

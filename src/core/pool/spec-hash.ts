@@ -4,6 +4,7 @@
  * 4 the workload the backend would make now. Not in it: size, scaling, ttl, upgradePolicy, healthCheck, readinessGates,
  * snapshot, labels. Order of keys and spelled-out defaults make no difference.
  */
+import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -74,8 +75,9 @@ export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string
 
 /** Only the block of the chosen backend shapes a member. Its block may be left out: then its defaults hold. */
 function backendInput(backend: PoolSpec['backend']): unknown {
-  const { type, datastore, capi, vkobe, vcluster, embedded } = backend
+  const { type, datastore, k3s, capi, vkobe, vcluster, embedded } = backend
   const blocks: Record<string, unknown> = {
+    k3s: { ...K3S_DEFAULTS, ...k3s },
     capi,
     vkobe,
     vcluster: vcluster ?? {},

@@ -10,11 +10,16 @@ export interface Unsupported {
   readonly alternatives?: readonly string[]
 }
 
-type Asked = Pick<PoolObserved, 'pool' | 'capabilities' | 'bootstrapJobs'>
+type Asked = Pick<PoolObserved, 'pool' | 'capabilities' | 'bootstrapJobs' | 'unsupportedSettings'>
 
 const BACKEND_TYPE_PATH = 'spec.backend.type'
 
-export function unsupportedParts({ pool, capabilities, bootstrapJobs }: Asked): Unsupported[] {
+export function unsupportedParts({
+  pool,
+  capabilities,
+  bootstrapJobs,
+  unsupportedSettings = [],
+}: Asked): Unsupported[] {
   const { spec } = pool
   // Nothing may ever be created: this operator does not have the backend.
   if (capabilities.maxConcurrentCreates <= 0)
@@ -33,7 +38,7 @@ export function unsupportedParts({ pool, capabilities, bootstrapJobs }: Asked): 
     withJob && !capabilities.runsBootstrapJobs ? [{ path: 'spec.bootstraps', what: 'bootstrap jobs' }] : []
   const addons =
     spec.addons.length > 0 && capabilities.installsAddons === false ? [{ path: 'spec.addons', what: 'addons' }] : []
-  return [...gates, ...bootstraps, ...addons]
+  return [...gates, ...bootstraps, ...addons, ...unsupportedSettings]
 }
 
 export function unsupportedMessage(backend: string, parts: readonly Unsupported[]): string {

@@ -11,7 +11,7 @@ export function accessManifests(input: VkobeInput): Manifest[] {
   const namespace = guestNamespace(input)
   const labels = labelsOf(input)
   const subjects = [{ kind: 'ServiceAccount', name, namespace: input.namespace }]
-  const binding = (kind: string, metadata: Block, role: Block): Manifest => ({
+  const binding = (kind: string, metadata: Manifest['metadata'], role: Block): Manifest => ({
     apiVersion: `${RBAC}/v1`,
     kind,
     metadata,

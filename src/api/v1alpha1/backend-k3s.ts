@@ -1,0 +1,61 @@
+/** `spec.backend.k3s` of a pool. */
+import type { Static } from '@sinclair/typebox'
+import { choice, count, DNS_LABEL, defaulted, flag, list, name, object, optional } from '../field.ts'
+
+/** They also hold when the whole block is left out. */
+export const K3S_DEFAULTS = {
+  image: 'rancher/k3s',
+  imagePullPolicy: 'IfNotPresent',
+  serviceCidr: '10.243.0.0/20',
+  clusterCidr: '10.248.0.0/20',
+  networkPolicy: true,
+} as const
+
+const NAMESPACE = { pattern: DNS_LABEL, maxLength: 63 }
+const IPV4_CIDR = { pattern: '^([0-9]{1,3}\\.){3}[0-9]{1,3}/([12]?[0-9]|3[0-2])$' }
+
+const EgressRuleSchema = object(
+  'One destination. Without `cidr` and `namespace` it is every address.',
+  {
+    cidr: optional(name('Address range, such as `10.20.0.0/24`.')),
+    namespace: optional(name('Namespace of the host whose pods may be reached, except other members.', NAMESPACE)),
+    ports: optional(list('TCP ports; all traffic when left out.', count('One port.', { minimum: 1, maximum: 65_535 }))),
+  },
+  // An empty rule, which is what a misspelt key is pruned to, would allow everything.
+  { minProperties: 1 },
+)
+
+export const K3sSchema = object('k3s: servers and agents in privileged pods of the host cluster.', {
+  image: defaulted(
+    name('Image repository, without a tag: the tag is `cluster.version` with `-` for `+`.'),
+    K3S_DEFAULTS.image,
+  ),
+  imagePullPolicy: defaulted(
+    choice(['Always', 'IfNotPresent', 'Never'], 'When the host pulls the image.'),
+    K3S_DEFAULTS.imagePullPolicy,
+  ),
+  imagePullSecrets: optional(
+    list(
+      'Pull secrets in the namespace of the pods.',
+      object('One pull secret.', { name: name('Name of the Secret.') }),
+    ),
+  ),
+  namespace: optional(
+    name("Namespace of the members' pods; that of the pool when left out. It must allow privileged pods.", NAMESPACE),
+  ),
+  serviceCidr: defaulted(
+    name('Service range inside a member. Must not overlap a range of the host.', IPV4_CIDR),
+    K3S_DEFAULTS.serviceCidr,
+  ),
+  clusterCidr: defaulted(
+    name('Pod range inside a member. Must not overlap a range of the host.', IPV4_CIDR),
+    K3S_DEFAULTS.clusterCidr,
+  ),
+  networkPolicy: defaulted(
+    flag('Give each member a NetworkPolicy that blocks private and link-local addresses.'),
+    K3S_DEFAULTS.networkPolicy,
+  ),
+  allowEgress: optional(list('Further destinations that the NetworkPolicy allows.', EgressRuleSchema)),
+})
+
+export type EgressRule = Static<typeof EgressRuleSchema>
