@@ -56,7 +56,7 @@ export interface KubeClient {
    */
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<unknown>
   /** Any other path (`/version`, `/readyz`, reviews). Answers the parsed JSON, or the text when it is not JSON. */
-  raw(method: string, path: string, body?: unknown): Promise<unknown>
+  raw(method: string, path: string, body?: unknown, options?: { readonly signal?: AbortSignal }): Promise<unknown>
 }
 
 export interface Patch {

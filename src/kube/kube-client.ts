@@ -105,8 +105,8 @@ function clientOver(transport: Transport): KubeClient {
     },
     delete: async (type, ref, deleteOptions) =>
       write<unknown>('DELETE', objectPath(type, ref), deleteBody(deleteOptions)),
-    raw: (method, path, body) =>
-      exchange(transport, body === undefined ? { method, path } : { method, path, body: JSON.stringify(body) }),
+    raw: (method, path, body, options) =>
+      exchange(transport, omitUndefined({ method, path, body: JSON.stringify(body), signal: options?.signal })),
   }
 }
 
