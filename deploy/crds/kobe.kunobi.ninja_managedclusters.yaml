@@ -74,11 +74,125 @@ spec:
                     type:
                       type: string
                       enum:
+                        - reboot
+                        - webhook
                         - simulated
                         - cloudstack
                         - awsAutoScaling
                         - clusterApi
                       description: Which provider.
+                    reboot:
+                      description: Nodes restart themselves through a privileged Job; no cloud API is needed.
+                      type: object
+                      properties:
+                        command:
+                          description: The restart command and its arguments. It runs as root in the mount namespace of the node, without a shell.
+                          x-kubernetes-list-type: atomic
+                          minItems: 1
+                          maxItems: 64
+                          type: array
+                          items:
+                            description: One word.
+                            minLength: 1
+                            maxLength: 4096
+                            type: string
+                          default:
+                            - systemctl
+                            - reboot
+                        image:
+                          description: Image of the pods. It needs `sh` and `nsenter`.
+                          minLength: 1
+                          maxLength: 512
+                          type: string
+                          default: busybox:1.37
+                        imagePullSecret:
+                          description: Secret in `namespace` to pull the image with.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                        namespace:
+                          description: Namespace of the pods in the managed cluster. It must admit privileged pods.
+                          minLength: 1
+                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxLength: 63
+                          type: string
+                          default: kube-system
+                        timeout:
+                          description: How long the Job may take to start, and then the node to go down. The boot itself counts towards `nodeTimeout`.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 5m
+                        markerFile:
+                          description: A node on which this file exists asks for a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.
+                          minLength: 1
+                          pattern: ^(/[^/]+)+$
+                          maxLength: 1024
+                          type: string
+                    webhook:
+                      description: "Your own HTTP service switches the machines: docs/reference/webhook-protocol.md."
+                      type: object
+                      properties:
+                        url:
+                          description: "Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed."
+                          minLength: 1
+                          maxLength: 2048
+                          pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
+                          type: string
+                        secretRef:
+                          description: "Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. With several, one per line, each signs."
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            key:
+                              description: Key in it.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                              default: secret
+                          required:
+                            - name
+                        caSecretRef:
+                          description: Secret with the CA certificates to trust, in PEM; the well-known ones when left out.
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            key:
+                              description: Key in it.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                              default: ca.crt
+                          required:
+                            - name
+                        timeout:
+                          description: How long one request may take.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 15s
+                        allowTerminate:
+                          description: Whether machines may be created and terminated. A Destroy needs it.
+                          type: boolean
+                          default: false
+                        controlPlaneHealth:
+                          type: string
+                          enum:
+                            - StaticPods
+                            - Webhook
+                          description: "Who reports on etcd and the API servers. `StaticPods`: the pods of kubeadm. `Webhook`: the action `health`; needed for other distributions and for machines of type `etcd`."
+                          default: StaticPods
+                      required:
+                        - url
+                        - secretRef
                     simulated:
                       description: Machines that exist in an object only, under the simulated nodes of an embedded control plane.
                       type: object
@@ -102,6 +216,14 @@ spec:
                       description: Settings of the Cluster API provider.
                       x-kubernetes-preserve-unknown-fields: true
                   x-kubernetes-validations:
+                    - rule: self.type == 'reboot' || !has(self.reboot)
+                      message: provider.reboot is only for type reboot
+                      reason: FieldValueForbidden
+                      fieldPath: .reboot
+                    - rule: self.type == 'webhook' || !has(self.webhook)
+                      message: provider.webhook is only for type webhook
+                      reason: FieldValueForbidden
+                      fieldPath: .webhook
                     - rule: self.type == 'simulated' || !has(self.simulated)
                       message: provider.simulated is only for type simulated
                       reason: FieldValueForbidden
@@ -118,6 +240,10 @@ spec:
                       message: provider.clusterApi is only for type clusterApi
                       reason: FieldValueForbidden
                       fieldPath: .clusterApi
+                    - rule: self.type != 'webhook' || has(self.webhook)
+                      message: type webhook needs provider.webhook with url and secretRef
+                      reason: FieldValueRequired
+                      fieldPath: .webhook
                   required:
                     - type
                 nodeGroups:

@@ -57,3 +57,28 @@ subjects:
   - kind: ServiceAccount
     name: kobe-operator
     namespace: kobe-system
+---
+# Control nodes of kubeadm: the API server on each is asked for /readyz.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: kobe-nodes
+  namespace: kube-system
+rules:
+  - apiGroups: [""]
+    resources: [pods/proxy]
+    verbs: [get]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: kobe-nodes
+  namespace: kube-system
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: kobe-nodes
+subjects:
+  - kind: ServiceAccount
+    name: kobe-operator
+    namespace: kobe-system

@@ -167,6 +167,25 @@ spec:
     ])
   })
 
+  test('create fills the block of the provider from its options, over the file', async () => {
+    bench.answers['POST /v1/clusters'] = json(201, CLUSTER)
+    writeFileSync(join(bench.dir, 'c.yaml'), 'provider: {type: reboot, reboot: {image: mine, command: [old]}}')
+    writeFileSync(join(bench.dir, 'secret'), 'whsec_x')
+    const create = (...args: string[]) =>
+      bench.kobe('cluster', 'create', 'demo', '--in-cluster', '-f', 'c.yaml', ...args)
+    await create('--reboot-command', 'echo now')
+    await create('--reboot-command', '["echo", "a b"]')
+    await create('--provider', 'webhook', '--webhook-url', 'https://w', '--webhook-secret-file', 'secret')
+    expect((await create('--reboot-command', 'echo a; echo b')).stderr).toContain('not run by a shell')
+    expect((await create('--webhook-url', 'https://w')).stderr).toContain('not for provider reboot')
+    expect((await create('--provider', 'webhook')).stderr).toContain('--webhook-url')
+    expect(bench.sent('POST /v1/clusters').map(({ body }) => JSON.parse(body))).toMatchObject([
+      { provider: { reboot: { image: 'mine', command: ['echo', 'now'] } } },
+      { provider: { reboot: { command: ['echo', 'a b'] } } },
+      { provider: { type: 'webhook', webhook: { url: 'https://w' } }, webhookSecret: 'whsec_x' },
+    ])
+  })
+
   test('destroy asks for the name, and does nothing with another one', async () => {
     const ask = (answer: string) =>
       bench.kobeWith({ ask: async () => answer }, 'cluster', 'destroy', 'demo', '--no-wait')

@@ -12,7 +12,9 @@ import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { Provider } from '../providers/provider.ts'
+import { createRebootProvider } from '../providers/reboot/reboot-provider.ts'
 import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
+import { createWebhookProvider } from '../providers/webhook/webhook-provider.ts'
 
 export interface ProviderContext {
   /** Client of the host cluster. */
@@ -66,6 +68,11 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
 }
 
 export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
+  reboot: {
+    summary: 'Restarts the nodes of any Linux cluster with a Job; no cloud API.',
+    create: createRebootProvider,
+  },
+  webhook: { summary: 'Any machine that your own script or service can switch.', create: createWebhookProvider },
   simulated: {
     summary: 'Machines that exist only in a ConfigMap, under simulated nodes.',
     create: createSimulatedProvider,

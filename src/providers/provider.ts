@@ -6,7 +6,9 @@
  * remembered between two calls, so a call of another process, or after a restart, continues where the last one was.
  * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
  */
-import type { Node } from '../api/core-resources.ts'
+
+import type { ContainerStatus, CoreCondition, Node } from '../api/core-resources.ts'
+import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client.ts'
 
 export const MACHINE_TYPES = { control: 'control', worker: 'worker', etcd: 'etcd' } as const
@@ -27,8 +29,20 @@ export interface ClusterTarget {
 
 export interface ClusterApi {
   readonly client: KubeClient
-  /** Served by a watch: costs no request. */
+  /** Served by watches: they cost no request. */
   readonly nodes: { list(): readonly Node[] }
+  readonly pods: { list(): readonly ClusterPod[] }
+}
+
+/** Only Kobe's own pods and those of the control plane are sure to have all of these fields. */
+export interface ClusterPod extends KubeObject {
+  readonly spec?: { readonly nodeName?: string }
+  readonly status?: {
+    readonly reason?: string
+    readonly message?: string
+    readonly conditions?: readonly CoreCondition[]
+    readonly containerStatuses?: readonly Partial<ContainerStatus>[]
+  }
 }
 
 /** What a machine has, or should have. A field that is absent is not known, or not asked for. */
@@ -39,6 +53,8 @@ export interface MachineSettings {
   readonly affinityGroups?: readonly string[]
   readonly image?: string
 }
+
+export const SETTING_NAMES = ['offering', 'rootDiskSizeGB', 'affinityGroups', 'image'] as const
 
 export const MACHINE_STATES = {
   Creating: 'Creating',
@@ -65,6 +81,8 @@ export interface Machine {
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
+  /** What a machine that is starting or stopping waits for. */
+  readonly activity?: string
   /** What it has now, not what was asked for. */
   readonly settings: MachineSettings
   /** Groups that dedicate hosts to an account: kept on every change, never compared [C]. */

@@ -18,10 +18,19 @@ export interface ProviderHarness {
   full(cluster: ClusterTarget, offering: string, isFull: boolean): Promise<void>
   /** The next calls are answered with "too many requests", until called with false. */
   throttle(cluster: ClusterTarget, isThrottled: boolean): Promise<void>
+  /** For providers that cannot create machines: adds a running one, and answers its ID. */
+  addMachine?(cluster: ClusterTarget, request: MachineRequest): Promise<string>
+  /** For providers that restart in place: the boot IDs that the machine has had, the present one last. */
+  boots?(cluster: ClusterTarget, machineId: string): Promise<readonly string[]>
+  /** From now on its restart command fails with these words; undefined: it works again. */
+  inhibit?(cluster: ClusterTarget, machineId: string, message: string | undefined): Promise<void>
   close(): Promise<void>
 }
 
-const deadlineMs = 20_000
+const CAPABILITIES = ['restart', 'replace', 'upgrade', 'reboot'] as const
+type Capability = (typeof CAPABILITIES)[number]
+
+const deadlineMs = 55_000
 let serial = 0
 
 const request = (name: string, changes: Partial<MachineRequest> = {}): MachineRequest => ({
@@ -33,7 +42,16 @@ const request = (name: string, changes: Partial<MachineRequest> = {}): MachineRe
   ...changes,
 })
 
-export function providerContract(title: string, createHarness: () => Promise<ProviderHarness>): void {
+/** What a provider has no capability for, it must refuse. */
+export function providerContract(
+  title: string,
+  createHarness: () => Promise<ProviderHarness>,
+  capabilities: readonly Capability[] = ['restart', 'replace', 'upgrade'],
+): void {
+  const can = (capability: Capability): boolean => capabilities.includes(capability)
+  const testWith = (capability: Capability, name: string, body: () => Promise<void>): void => {
+    if (can(capability)) test(name, body)
+  }
   describe(`contract of a provider: ${title}`, () => {
     let harness: ProviderHarness
     let provider: Provider
@@ -54,6 +72,7 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       return (await find(id))!
     }
     const running = async (name: string, changes: Partial<MachineRequest> = {}): Promise<Machine> => {
+      if (harness.addMachine) return await until(await harness.addMachine(cluster, request(name, changes)), 'Running')
       const [made] = await provider.createMachines(cluster, [request(name, changes)])
       return await until(made!.id, 'Running')
     }
@@ -68,7 +87,58 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
         (error: unknown) => (isProviderError(error) ? error.code : `another error: ${String(error)}`),
       )
 
-    test('a machine is made once for a name, as it was asked for', async () => {
+    test('it declares its capabilities, and refuses the rest without touching the machine', async () => {
+      const declared = provider.capabilities(cluster.config)
+      expect(CAPABILITIES.filter((one) => declared[one])).toEqual(capabilities)
+      expect(provider.reboot !== undefined).toBe(can('reboot'))
+      const machine = await running('w1')
+      const { id } = machine
+      const calls: [Capability, () => Promise<unknown>][] = [
+        ['restart', () => provider.stop(cluster, id)],
+        ['restart', () => provider.start(cluster, id)],
+        ['restart', () => provider.applySettings(cluster, id, { offering: 'large' })],
+        ['replace', () => provider.terminate(cluster, id)],
+        ['replace', () => provider.createMachines(cluster, [request('w2')])],
+        ['upgrade', () => provider.upgradeMachine(cluster, id, 'v1.37.0')],
+        ['upgrade', () => provider.clusterUpgradeStep(cluster, id, 'v1.37.0')],
+      ]
+      for (const [needs, call] of calls) if (!can(needs)) expect(await codeOf(call())).toBe('Refused')
+      expect(await all()).toEqual([machine])
+      const problems = await provider.validateSettings(cluster, 'worker', { offering: 'large' })
+      expect(problems.length === 0).toBe(declared.changes.has('offering'))
+    })
+
+    const reboot = async (id: string) => provider.reboot!(cluster, id, (await harness.boots!(cluster, id))[0]!)
+
+    testWith('reboot', 'a boot is ended once, however often, late, and by whichever instance it is asked', async () => {
+      const { id } = await running('w1')
+      expect(await Promise.all([reboot(id), reboot(id)])).toMatchObject([{ state: 'Starting' }, { state: 'Starting' }])
+      provider = harness.open()
+      await reboot(id)
+      await until(id, 'Running')
+      expect((await reboot(id)).state).toBe('Running')
+      expect((await find(id))?.state).toBe('Running')
+      expect(await harness.boots!(cluster, id)).toHaveLength(2)
+      expect(await codeOf(provider.reboot!(cluster, 'none', 'boot'))).toBe('NotFound')
+    })
+
+    testWith(
+      'reboot',
+      'a restart that did not happen is a failure with its reason, and can be tried again',
+      async () => {
+        const { id } = await running('w1')
+        await harness.inhibit!(cluster, id, 'a backup is running')
+        await reboot(id)
+        expect((await until(id, 'Running')).failure?.message).toContain('a backup is running')
+        expect(await harness.boots!(cluster, id)).toHaveLength(1)
+        await harness.inhibit!(cluster, id, undefined)
+        await reboot(id)
+        expect((await until(id, 'Running')).failure).toBeUndefined()
+        expect(await harness.boots!(cluster, id)).toHaveLength(2)
+      },
+    )
+
+    testWith('replace', 'a machine is made once for a name, as it was asked for', async () => {
       const machine = await running('w1')
       expect(machine).toMatchObject({ name: 'w1', type: 'worker', group: 'workers', zone: 'z1', nodeName: 'w1' })
       expect(machine.settings).toEqual({ offering: 'small', rootDiskSizeGB: 20, affinityGroups: ['a'] })
@@ -82,15 +152,19 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       expect(await provider.listMachines(await harness.cluster(`c-${++serial}`))).toEqual([])
     })
 
-    test('stop, change and start end in a running machine with the same id and new settings', async () => {
-      const { id } = await stopped('w1')
-      const changed = await provider.applySettings(cluster, id, { offering: 'large', rootDiskSizeGB: 40 })
-      expect(changed.settings).toEqual({ offering: 'large', rootDiskSizeGB: 40, affinityGroups: ['a'] })
-      await provider.start(cluster, id)
-      expect(await until(id, 'Running')).toMatchObject({ id, name: 'w1', settings: { offering: 'large' } })
-    })
+    testWith(
+      'restart',
+      'stop, change and start end in a running machine with the same id and new settings',
+      async () => {
+        const { id } = await stopped('w1')
+        const changed = await provider.applySettings(cluster, id, { offering: 'large', rootDiskSizeGB: 40 })
+        expect(changed.settings).toEqual({ offering: 'large', rootDiskSizeGB: 40, affinityGroups: ['a'] })
+        await provider.start(cluster, id)
+        expect(await until(id, 'Running')).toMatchObject({ id, name: 'w1', settings: { offering: 'large' } })
+      },
+    )
 
-    test('every call may be repeated', async () => {
+    testWith('restart', 'every call may be repeated', async () => {
       const { id } = await running('w1')
       await provider.stop(cluster, id)
       await provider.stop(cluster, id)
@@ -109,7 +183,7 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       expect(await all()).toEqual([])
     })
 
-    test('another instance goes on where the last one was', async () => {
+    testWith('restart', 'another instance goes on where the last one was', async () => {
       const { id } = await running('w1')
       await provider.stop(cluster, id)
       provider = harness.open()
@@ -120,20 +194,24 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       await until(id, 'Running')
     })
 
-    test('settings are changed while the machine is stopped only; those it has already are fine at any time', async () => {
-      const { id } = await running('w1')
-      expect(await codeOf(provider.applySettings(cluster, id, { offering: 'large' }))).toBe('Conflict')
-      expect((await provider.applySettings(cluster, id, { offering: 'small' })).state).toBe('Running')
-    })
+    testWith(
+      'restart',
+      'settings are changed while the machine is stopped only; those it has already are fine at any time',
+      async () => {
+        const { id } = await running('w1')
+        expect(await codeOf(provider.applySettings(cluster, id, { offering: 'large' }))).toBe('Conflict')
+        expect((await provider.applySettings(cluster, id, { offering: 'small' })).state).toBe('Running')
+      },
+    )
 
-    test('disks never shrink, and images are not changed in place', async () => {
+    testWith('restart', 'disks never shrink, and images are not changed in place', async () => {
       const { id } = await stopped('w1')
       expect(await codeOf(provider.applySettings(cluster, id, { rootDiskSizeGB: 10 }))).toBe('Refused')
       expect(await codeOf(provider.applySettings(cluster, id, { image: 'v2' }))).toBe('Refused')
       expect((await find(id))?.settings.rootDiskSizeGB).toBe(20)
     })
 
-    test('a start without room fails, and works with the settings from before', async () => {
+    testWith('restart', 'a start without room fails, and works with the settings from before', async () => {
       const { id } = await stopped('w1')
       await harness.full(cluster, 'large', true)
       await provider.applySettings(cluster, id, { offering: 'large' })
@@ -147,28 +225,25 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       expect((await until(id, 'Running')).failure).toBeUndefined()
     })
 
-    test('a machine that is not there is NotFound; terminating it is done', async () => {
-      for (const call of [
-        provider.stop(cluster, 'none'),
-        provider.start(cluster, 'none'),
-        provider.applySettings(cluster, 'none', {}),
-        provider.upgradeMachine(cluster, 'none', 'v1.36.3'),
-      ]) {
-        expect(await codeOf(call)).toBe('NotFound')
-      }
+    testWith('restart', 'a machine that is not there is NotFound; terminating it is done', async () => {
+      expect(await codeOf(provider.stop(cluster, 'none'))).toBe('NotFound')
+      expect(await codeOf(provider.start(cluster, 'none'))).toBe('NotFound')
+      expect(await codeOf(provider.applySettings(cluster, 'none', {}))).toBe('NotFound')
+      if (can('upgrade')) expect(await codeOf(provider.upgradeMachine(cluster, 'none', 'v1.36.3'))).toBe('NotFound')
       expect(await provider.terminate(cluster, 'none')).toBeUndefined()
     })
 
     test('too many requests are told with a wait, and do nothing', async () => {
       const { id } = await running('w1')
       await harness.throttle(cluster, true)
-      const error: unknown = await provider.stop(cluster, id).catch((thrown: unknown) => thrown)
+      const call = can('restart') ? provider.stop(cluster, id) : reboot(id)
+      const error: unknown = await call.catch((thrown: unknown) => thrown)
       expect(isProviderError(error, 'Throttled') && error.retryAfterMs).toBeGreaterThan(0)
       await harness.throttle(cluster, false)
       expect((await find(id))?.state).toBe('Running')
     })
 
-    test('a version is reached by running machines', async () => {
+    testWith('upgrade', 'a version is reached by running machines', async () => {
       const { id } = await running('c1', { type: 'control', group: 'control' })
       await untilTrue(
         async () => (await provider.clusterUpgradeStep(cluster, id, 'v1.37.0')).done,
@@ -182,25 +257,34 @@ export function providerContract(title: string, createHarness: () => Promise<Pro
       )
     })
 
-    test('etcd is that of the control machines, or an external one; its members are those of running machines', async () => {
+    test('stacked etcd and the API are served by the control machines', async () => {
       const first = await running('c1', { type: 'control', group: 'control' })
       expect(await provider.etcdHealth(cluster)).toMatchObject({
         members: [{ machineId: first.id, healthy: true, voter: true }],
       })
       expect(await provider.serves(cluster, first.id)).toBe(true)
-      const external = await running('e1', { type: 'etcd', group: 'etcd' })
-      expect(external.nodeName).toBeUndefined()
-      await provider.stop(cluster, external.id)
-      await until(external.id, 'Stopped')
-      expect(await provider.etcdHealth(cluster)).toMatchObject({
-        members: [{ machineId: external.id, healthy: false }],
-      })
-      await provider.stop(cluster, first.id)
-      await until(first.id, 'Stopped')
-      expect(await provider.serves(cluster, first.id)).toBe(false)
+      expect(await provider.serves(cluster, 'none')).toBe(false)
     })
 
-    test('settings that cannot be are told before anything is done', async () => {
+    testWith(
+      'restart',
+      'an external etcd takes the place of the stacked one; stopped machines serve nothing',
+      async () => {
+        const first = await running('c1', { type: 'control', group: 'control' })
+        const external = await running('e1', { type: 'etcd', group: 'etcd' })
+        expect(external.nodeName).toBeUndefined()
+        await provider.stop(cluster, external.id)
+        await until(external.id, 'Stopped')
+        expect(await provider.etcdHealth(cluster)).toMatchObject({
+          members: [{ machineId: external.id, healthy: false }],
+        })
+        await provider.stop(cluster, first.id)
+        await until(first.id, 'Stopped')
+        expect(await provider.serves(cluster, first.id)).toBe(false)
+      },
+    )
+
+    testWith('restart', 'settings that cannot be are told before anything is done', async () => {
       await running('w1')
       const problems = await provider.validateSettings(cluster, 'worker', { rootDiskSizeGB: 10 })
       expect(problems).toMatchObject([{ field: 'rootDiskSizeGB', onlyForExisting: true }])

@@ -15,9 +15,9 @@ providerContract('fake', async () => {
   /** One fake has one cloud; the suite has a cluster per test. */
   const open = (): Provider =>
     new Proxy(createFakeProvider({ clock: systemClock, cloud: createFakeCloud() }), {
-      get: (_, method: keyof Provider) =>
-        method === 'type'
-          ? 'fake'
+      get: (fake, method: keyof Provider) =>
+        typeof fake[method] !== 'function'
+          ? fake[method]
           : (cluster: ClusterTarget, ...rest: never[]) => {
               const provider = createFakeProvider({ clock: systemClock, cloud: of(cluster), times })
               return (provider[method] as (...args: unknown[]) => unknown)(cluster, ...rest)

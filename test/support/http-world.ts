@@ -123,7 +123,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       caPem: 'TEST CA\n',
       random: { hex: (bytes) => randomBytes(bytes).toString('hex'), uuid: () => randomUUID() },
       guestKubeconfig: async () => undefined,
-      providerTypes: ['simulated'],
+      providerTypes: ['reboot', 'webhook', 'simulated'],
       insight: QUIET_INSIGHT,
       registry: metrics,
       ...options.deps,

@@ -40,9 +40,9 @@ export type Comparison = (typeof COMPARISONS)[number]
 /** No user and password: a URL is shown in messages. */
 const WEB_URL = '^https?://[^/?#@\\s]+([/?][^\\s]*)?$'
 
-const url = (description: string) => name(description, { maxLength: 2048, pattern: WEB_URL })
+export const url = (description: string) => name(description, { maxLength: 2048, pattern: WEB_URL })
 
-const secretKey = (description: string, key: string) =>
+export const secretKey = (description: string, key: string) =>
   object(description, {
     name: name('Name of the Secret, in the namespace of the ManagedCluster.', { maxLength: 253 }),
     key: defaulted(name('Key in it.', { maxLength: 253 }), key),

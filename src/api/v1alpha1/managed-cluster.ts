@@ -19,6 +19,7 @@ import type { DraftObject } from '../resource.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema } from './node-group.ts'
+import { RebootSettingsSchema, WebhookSettingsSchema } from './provider-settings.ts'
 
 export type { NodeHealthCheck } from './health-check.ts'
 export type {
@@ -32,7 +33,7 @@ export type {
 export { MAX_BATCH } from './managed-cluster-status.ts'
 export type { NodeGroup, NodeSelector, NodeSettings, NodeType } from './node-group.ts'
 
-export const PROVIDER_TYPES = ['simulated', 'cloudstack', 'awsAutoScaling', 'clusterApi'] as const
+export const PROVIDER_TYPES = ['reboot', 'webhook', 'simulated', 'cloudstack', 'awsAutoScaling', 'clusterApi'] as const
 export type ProviderType = (typeof PROVIDER_TYPES)[number]
 
 const ConnectionSchema = withRules(
@@ -65,6 +66,8 @@ const ConnectionSchema = withRules(
 const ProviderSchema = withRules(
   object('What runs the machines under the nodes.', {
     type: choice(PROVIDER_TYPES, 'Which provider.'),
+    reboot: optional(RebootSettingsSchema),
+    webhook: optional(WebhookSettingsSchema),
     simulated: optional(
       object('Machines that exist in an object only, under the simulated nodes of an embedded control plane.', {
         configMap: defaulted(name('Name of the ConfigMap that holds them.', { maxLength: 253 }), 'machines'),
@@ -74,12 +77,20 @@ const ProviderSchema = withRules(
     awsAutoScaling: optional(anyObject('Settings of the provider for AWS Auto Scaling groups.')),
     clusterApi: optional(anyObject('Settings of the Cluster API provider.')),
   }),
-  PROVIDER_TYPES.map((type) => ({
-    rule: `self.type == '${type}' || !has(self.${type})`,
-    message: `provider.${type} is only for type ${type}`,
-    reason: 'FieldValueForbidden' as const,
-    fieldPath: `.${type}`,
-  })),
+  [
+    ...PROVIDER_TYPES.map((type) => ({
+      rule: `self.type == '${type}' || !has(self.${type})`,
+      message: `provider.${type} is only for type ${type}`,
+      reason: 'FieldValueForbidden' as const,
+      fieldPath: `.${type}`,
+    })),
+    {
+      rule: "self.type != 'webhook' || has(self.webhook)",
+      message: 'type webhook needs provider.webhook with url and secretRef',
+      reason: 'FieldValueRequired',
+      fieldPath: '.webhook',
+    },
+  ],
 )
 
 export const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const

@@ -1695,9 +1695,17 @@ export interface Operations {
         /**
          * Which provider.
          */
-        type: 'simulated' | 'cloudstack' | 'awsAutoScaling' | 'clusterApi'
+        type: 'reboot' | 'webhook' | 'simulated' | 'cloudstack' | 'awsAutoScaling' | 'clusterApi'
         [k: string]: unknown
       }
+      /**
+       * The signing secret for provider `webhook`; replaces `provider.webhook.secretRef`. Kept in a Secret and never shown again.
+       */
+      webhookSecret?: string
+      /**
+       * CA certificates of the webhook, in PEM; replaces `provider.webhook.caSecretRef`.
+       */
+      webhookCa?: string
       /**
        * The groups, as in `spec.nodeGroups` of a ManagedCluster.
        *

@@ -83,6 +83,12 @@ export const CreateClusterBody = Type.Object(
       required: ['type'],
       additionalProperties: true,
     }),
+    webhookSecret: Type.Optional(
+      text(
+        'The signing secret for provider `webhook`; replaces `provider.webhook.secretRef`. Kept in a Secret and never shown again.',
+      ),
+    ),
+    webhookCa: Type.Optional(text('CA certificates of the webhook, in PEM; replaces `provider.webhook.caSecretRef`.')),
     nodeGroups: Type.Array(
       Type.Object(
         {

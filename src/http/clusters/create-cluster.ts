@@ -1,4 +1,4 @@
-/** Describes a cluster that exists: a ManagedCluster, and a Secret of its own for a kubeconfig that was sent along. */
+/** Describes a cluster that exists: a ManagedCluster, and a Secret of its own for the credentials that were sent along. */
 
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
@@ -16,6 +16,7 @@ import { refusedByServer } from '../server/refused-by-server.ts'
 import type { CreateClusterBody } from './cluster-schema.ts'
 import type { ClusterServices } from './cluster-services.ts'
 import { refuseKubeconfig } from './kubeconfig-check.ts'
+import { invalid, webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
@@ -25,12 +26,16 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
   if (!DNS_LABEL.test(body.name))
     throw invalid('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
   const secretName = `${body.name}-kubeconfig-${deps.random.hex(3)}`
-  const cluster = parseCluster(services, body, secretName)
+  const { entries, provider } = webhookCredentials(body, secretName)
+  const cluster = parseCluster(services, { ...body, provider }, secretName)
+  refuseUnknownProviderFields(cluster)
   const { type } = cluster.spec.provider
   if (!deps.providerTypes.includes(type))
     throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await checkConnection(services, body)
-  const secret = body.kubeconfig === undefined ? undefined : await keep(services, secretName, body.kubeconfig)
+  await checkWebhookSecrets(services, cluster, secretName)
+  if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
+  const secret = Object.keys(entries).length === 0 ? undefined : await keep(services, secretName, entries)
   try {
     const created = await deps.client.create(MANAGED_CLUSTERS, cluster)
     services.clusters.wrote(created)
@@ -41,8 +46,6 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
     throw translated(error, body.name)
   }
 }
-
-const invalid = (field: string, detail: string): ApiError => new ApiError('invalid_request', { detail, field })
 
 function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: string): ManagedCluster {
   const { name, kubeconfig, kubeconfigSecret, inCluster, endpoints = [], ...spec } = body
@@ -65,6 +68,16 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
   throw invalid(field, parsed.errors.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
 }
 
+/** The API server would drop a misspelt `command`, and the default one would run on the nodes. */
+function refuseUnknownProviderFields(cluster: ManagedCluster): void {
+  if (cluster.spec.provider.type === 'simulated') return
+  const strict = parseObject('ManagedCluster', cluster, { unknownFields: 'reject' })
+  const unknown = strict.ok ? undefined : strict.errors.find(({ field }) => field.startsWith('spec.provider.'))
+  if (unknown === undefined) return
+  const field = unknown.field.slice('spec.'.length)
+  throw invalid(field, `${field} ${unknown.message}`)
+}
+
 const FIELDS = ['provider', 'nodeGroups', 'drain', 'nodeTimeout', 'healthChecks', 'pace', 'order'] as const
 
 /** Whatever else the body has, was named in the `Warning` header. */
@@ -77,7 +90,7 @@ async function checkConnection(services: Stores, body: CreateClusterBody): Promi
   if (ways.length !== 1)
     throw invalid('kubeconfig', 'exactly one of kubeconfig, kubeconfigSecret and inCluster: true says how to reach it')
   if (kubeconfig !== undefined) requireSafe(kubeconfig, 'kubeconfig')
-  if (kubeconfigSecret !== undefined) requireSafe(await textOf(services, kubeconfigSecret), 'kubeconfigSecret')
+  if (kubeconfigSecret !== undefined) requireSafe(await kubeconfigIn(services, kubeconfigSecret), 'kubeconfigSecret')
 }
 
 function requireSafe(text: string, field: string): void {
@@ -85,25 +98,39 @@ function requireSafe(text: string, field: string): void {
   if (refused !== undefined) throw new ApiError('invalid_kubeconfig', { detail: refused, field })
 }
 
+const noSuchSecret = (name: string, key: string): string =>
+  `there is no Secret ${name.slice(0, 80)} with the key ${key} that may be used here`
+
+async function kubeconfigIn(services: Stores, name: string): Promise<string> {
+  const text = await readUserSecret(services, name, KUBECONFIG_KEY)
+  if (text !== undefined) return text
+  throw new ApiError('invalid_kubeconfig', { detail: noSuchSecret(name, KUBECONFIG_KEY), field: 'kubeconfigSecret' })
+}
+
+async function checkWebhookSecrets(services: Stores, { spec }: ManagedCluster, ownSecret: string): Promise<void> {
+  for (const field of ['secretRef', 'caSecretRef'] as const) {
+    const ref = spec.provider.webhook?.[field]
+    if (ref === undefined || ref.name === ownSecret) continue
+    if ((await readUserSecret(services, ref.name, ref.key)) === undefined)
+      throw invalid(`provider.webhook.${field}`, noSuchSecret(ref.name, ref.key))
+  }
+}
+
 /** Secrets of leased clusters, and whatever else the operator made, are nobody's to point at. */
-async function textOf({ deps }: Stores, name: string): Promise<string> {
-  const unusable = new ApiError('invalid_kubeconfig', {
-    detail: `there is no Secret ${name.slice(0, 80)} with the key ${KUBECONFIG_KEY} that may be used here`,
-    field: 'kubeconfigSecret',
-  })
+async function readUserSecret({ deps }: Stores, name: string, key: string): Promise<string | undefined> {
   const secret = await readObject(deps.client, SECRETS, { name, namespace: deps.namespace })
   const isOurs = secret?.metadata.labels?.[Label.managedBy] === OPERATOR_NAME
-  const data = secret?.data?.[KUBECONFIG_KEY]
-  if (data === undefined || isOurs || secret?.metadata.ownerReferences !== undefined) throw unusable
+  const data = secret?.data?.[key]
+  if (typeof data !== 'string' || isOurs || secret?.metadata.ownerReferences !== undefined) return undefined
   return Buffer.from(data, 'base64').toString('utf8')
 }
 
 /** Before the cluster, so that the first look at it finds the way there. */
-async function keep({ deps }: Stores, name: string, kubeconfig: string): Promise<Secret> {
+async function keep({ deps }: Stores, name: string, entries: Record<string, string>): Promise<Secret> {
   return await deps.client.create(SECRETS, {
     metadata: { name, namespace: deps.namespace, labels: { [Label.managedBy]: OPERATOR_NAME } },
     type: 'Opaque',
-    data: { [KUBECONFIG_KEY]: Buffer.from(kubeconfig).toString('base64') },
+    data: Object.fromEntries(Object.entries(entries).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
   })
 }
 

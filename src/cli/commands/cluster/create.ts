@@ -1,5 +1,6 @@
 import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -7,10 +8,10 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
-import { PROVIDERS } from '../../generated/providers.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
+import { PROVIDER_OPTIONS, providerOf, usage } from '../../nodes/provider-options.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
@@ -26,6 +27,11 @@ export const createClusterCommand = defineCommand({
     'refused: `kubectl config view --flatten --minify --raw` writes one that holds everything itself.',
   ].join('\n'),
   examples: [
+    ['kobe cluster create prod --kubeconfig ./prod.yaml --provider reboot', 'nodes that restart themselves'],
+    [
+      'kobe cluster create lab --kubeconfig ./lab.yaml --provider webhook --webhook-url https://vms.example.com --webhook-secret-file ./secret',
+      'machines behind your own service',
+    ],
     ['kobe cluster create prod-1 --kubeconfig ./prod-1.yaml --file ./prod-1-cluster.yaml', 'with provider and groups'],
     ['kobe cluster create here --in-cluster --provider simulated', 'the cluster that the operator runs in'],
     ['kobe cluster create prod-2 --kubeconfig-secret prod-2 --file ./c.yaml --group big=worker', 'one group more'],
@@ -41,11 +47,7 @@ export const createClusterCommand = defineCommand({
       description: 'another API server of it, tried while the first is down; may be repeated',
       repeatable: true,
     },
-    {
-      flags: '--provider <type>',
-      description: 'what runs its machines',
-      choices: PROVIDERS,
-    },
+    ...PROVIDER_OPTIONS,
     {
       flags: '--group <name=type>',
       description: `a group of nodes; the type is one of ${TYPES.join(', ')}; may be repeated`,
@@ -68,24 +70,19 @@ async function bodyOf({ cwd }: CommandContext, input: CommandInput): Promise<Clu
   const { kubeconfig, kubeconfigSecret, inCluster, ...described } =
     file === undefined ? {} : await readDescription(resolve(cwd, file))
   const endpoints = listOption(input, 'apiServer')
-  return {
+  const secretFile = stringOption(input, 'webhookSecretFile')
+  const caFile = stringOption(input, 'webhookCaFile')
+  return omitUndefined({
     ...described,
     ...(givenConnection(input, cwd) ?? describedConnection({ kubeconfig, kubeconfigSecret, inCluster })),
     ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),
     name: input.args[0] ?? '',
     provider: providerOf(input, described.provider),
     nodeGroups: groupsOf(input, described.nodeGroups ?? []),
-  }
-}
-
-type Provider = ClusterDescription['provider']
-
-/** Settings of one provider are none of another. */
-function providerOf(input: CommandInput, described: Provider | undefined): Provider {
-  const type = PROVIDERS.find((known) => known === stringOption(input, 'provider'))
-  if (type !== undefined) return described?.type === type ? described : { type }
-  if (described !== undefined) return described
-  throw usage('what runs its machines?', 'add --provider, or `provider` to --file')
+    webhookSecret:
+      secretFile === undefined ? described.webhookSecret : readText('--webhook-secret-file', secretFile, cwd),
+    webhookCa: caFile === undefined ? described.webhookCa : readText('--webhook-ca-file', caFile, cwd),
+  })
 }
 
 type Connection = Pick<ClusterDescription, 'kubeconfig' | 'kubeconfigSecret' | 'inCluster'>
@@ -105,17 +102,17 @@ function givenConnection(input: CommandInput, cwd: string): Connection | undefin
   const isInside = input.options['inCluster'] === true
   const given = [path !== undefined, secret !== undefined, isInside].filter(Boolean)
   if (given.length > 1) throw usage('the connection is given twice', 'keep one of the options')
-  if (path !== undefined) return { kubeconfig: readKubeconfig(path, cwd) }
+  if (path !== undefined) return { kubeconfig: readText('--kubeconfig', path, cwd) }
   if (secret !== undefined) return { kubeconfigSecret: secret }
   return isInside ? { inCluster: true } : undefined
 }
 
-function readKubeconfig(path: string, cwd: string): string {
+function readText(option: string, path: string, cwd: string): string {
   try {
     return readFileSync(path === '-' ? 0 : resolve(cwd, path), 'utf8')
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : undefined
-    throw new UserError(`--kubeconfig ${path} cannot be read`, { why, fix: 'name a file that you can read', cause })
+    throw new UserError(`${option} ${path} cannot be read`, { why, fix: 'name a file that you can read', cause })
   }
 }
 
@@ -134,5 +131,3 @@ function groupOf(text: string): ClusterDescription['nodeGroups'][number] {
   if (known !== undefined && name !== '') return { name, type: known }
   throw usage(`--group ${text} is not a name and a type`, 'write it like --group workers=worker')
 }
-
-const usage = (message: string, fix: string): UserError => new UserError(message, { fix, exitCode: EXIT.usage })

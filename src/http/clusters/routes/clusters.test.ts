@@ -94,8 +94,35 @@ describe('GET /v1/clusters', () => {
 describe('POST /v1/clusters', () => {
   it('refuses a provider that the operator cannot run, and stores nothing', async () => {
     const { body } = await post({ ...BODY, provider: { type: 'cloudstack' } })
-    const detail = 'the operator cannot run provider cloudstack; it can run: simulated'
+    const detail = 'the operator cannot run provider cloudstack; it can run: reboot, webhook, simulated'
     expect(body).toMatchObject({ reason: 'invalid_request', field: 'provider.type', detail })
+    expect(await secrets()).toEqual([])
+  })
+
+  const webhookSecret = `whsec_${btoa('k'.repeat(32))}`
+  const webhook = (more: object = {}) => ({ type: 'webhook', webhook: { url: 'https://machines.test', ...more } })
+
+  it('keeps the signing secret of a webhook in the Secret of the cluster, where no other cluster may use it', async () => {
+    const answer = await post({ ...BODY, provider: webhook(), webhookSecret })
+    const [secret] = await secrets()
+    const secretRef = { name: secret?.metadata.name, key: 'webhook-secret' }
+    const cluster = await clusterNow(world, 'prod-1')
+    expect(cluster.spec.provider.webhook).toMatchObject({ secretRef })
+    expect(secret?.data?.[secretRef.key]).toBe(btoa(webhookSecret))
+    expect(JSON.stringify([answer.body, cluster])).not.toContain('whsec_')
+    const other = await post({ ...BODY, name: 'other', provider: webhook({ secretRef }) })
+    expect(other.body.field).toBe('provider.webhook.secretRef')
+  })
+
+  it.each([
+    ['webhookSecret', { provider: webhook() }],
+    ['webhookSecret', { provider: webhook(), webhookSecret: 'password' }],
+    ['webhookSecret', { webhookSecret }],
+    ['webhookCa', { provider: webhook(), webhookSecret, webhookCa: 'no PEM' }],
+    ['provider.webhook.url', { provider: webhook({ url: 'machines.test' }), webhookSecret }],
+    ['provider.reboot.comand', { provider: { type: 'reboot', reboot: { comand: ['true'] } } }],
+  ])('refuses a wrong %s, and stores nothing', async (field, changes) => {
+    expect((await post({ ...BODY, ...changes })).body).toMatchObject({ reason: 'invalid_request', field })
     expect(await secrets()).toEqual([])
   })
 

@@ -1,0 +1,78 @@
+/** The blocks of `spec.provider` of a ManagedCluster. */
+import type { Static } from '@sinclair/typebox'
+import { choice, DNS_LABEL, defaulted, duration, flag, list, name, object, optional } from '../field.ts'
+import { secretKey, url } from './health-check.ts'
+
+export const RebootSettingsSchema = object(
+  'Nodes restart themselves through a privileged Job; no cloud API is needed.',
+  {
+    command: defaulted(
+      list(
+        'The restart command and its arguments. It runs as root in the mount namespace of the node, without a shell.',
+        name('One word.', { maxLength: 4096 }),
+        { minItems: 1, maxItems: 64 },
+      ),
+      ['systemctl', 'reboot'],
+    ),
+    image: defaulted(name('Image of the pods. It needs `sh` and `nsenter`.', { maxLength: 512 }), 'busybox:1.37'),
+    imagePullSecret: optional(name('Secret in `namespace` to pull the image with.', { maxLength: 253 })),
+    namespace: defaulted(
+      name('Namespace of the pods in the managed cluster. It must admit privileged pods.', {
+        pattern: DNS_LABEL,
+        maxLength: 63,
+      }),
+      'kube-system',
+    ),
+    timeout: defaulted(
+      duration(
+        'How long the Job may take to start, and then the node to go down. The boot itself counts towards `nodeTimeout`.',
+      ),
+      '5m',
+    ),
+    markerFile: optional(
+      name(
+        'A node on which this file exists asks for a restart, such as `/var/run/reboot-required`. An unprivileged DaemonSet watches it.',
+        { pattern: '^(/[^/]+)+$', maxLength: 1024 },
+      ),
+    ),
+  },
+)
+export type RebootSettings = Static<typeof RebootSettingsSchema>
+
+export const WebhookSettingsSchema = object(
+  'Your own HTTP service switches the machines: docs/reference/webhook-protocol.md.',
+  {
+    url: url(
+      'Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed.',
+    ),
+    secretRef: secretKey(
+      'Secret with the signing secret: `whsec_` and 24 to 64 random bytes in base64. With several, one per line, each signs.',
+      'secret',
+    ),
+    caSecretRef: optional(
+      secretKey('Secret with the CA certificates to trust, in PEM; the well-known ones when left out.', 'ca.crt'),
+    ),
+    timeout: defaulted(duration('How long one request may take.'), '15s'),
+    allowTerminate: defaulted(flag('Whether machines may be created and terminated. A Destroy needs it.'), false),
+    controlPlaneHealth: defaulted(
+      choice(
+        ['StaticPods', 'Webhook'] as const,
+        'Who reports on etcd and the API servers. `StaticPods`: the pods of kubeadm. `Webhook`: the action `health`; needed for other distributions and for machines of type `etcd`.',
+      ),
+      'StaticPods',
+    ),
+  },
+)
+export type WebhookSettings = Static<typeof WebhookSettingsSchema>
+
+export const WEBHOOK_SECRET_FORMAT =
+  'whsec_ and 24 to 64 random bytes in base64; make one with: echo "whsec_$(openssl rand -base64 32)"'
+
+/** The base64 keys of a signing secret; undefined when any is malformed. The prefix keeps other credentials from being used as one. */
+export function parseWebhookSecret(text: string): readonly string[] | undefined {
+  const keys = text
+    .trim()
+    .split(/\s+/)
+    .map((word) => /^whsec_([A-Za-z0-9+/]{32,86}={0,2})$/.exec(word)?.[1])
+  return keys.every((key) => key !== undefined) ? keys : undefined
+}

@@ -1,0 +1,57 @@
+/** The options of `kobe cluster create` that fill `spec.provider`. They go before what --file says. */
+import { isRecord } from '../../base/is-record.ts'
+import { type CommandInput, stringOption } from '../define-command.ts'
+import { PROVIDERS } from '../generated/providers.ts'
+import { EXIT, UserError } from '../user-error.ts'
+import type { ClusterDescription } from './cluster-file.ts'
+
+type Provider = ClusterDescription['provider']
+
+export const PROVIDER_OPTIONS = [
+  { flags: '--provider <type>', description: 'what runs its machines', choices: PROVIDERS },
+  {
+    flags: '--reboot-command <command>',
+    description: 'reboot: the restart command, as words or a JSON array; default: systemctl reboot',
+  },
+  { flags: '--reboot-image <image>', description: 'reboot: image of the pods, with sh and nsenter' },
+  { flags: '--reboot-marker <path>', description: 'reboot: a node on which this file exists asks for a restart' },
+  { flags: '--webhook-url <url>', description: 'webhook: where requests are posted' },
+  { flags: '--webhook-secret-file <path>', description: 'webhook: the signing secret; `-`: stdin', complete: 'file' },
+  { flags: '--webhook-ca-file <path>', description: 'webhook: CA certificates to trust, in PEM', complete: 'file' },
+] as const
+
+export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
+  const type = PROVIDERS.find((known) => known === stringOption(input, 'provider')) ?? described?.type
+  if (type === undefined) throw usage('what runs its machines?', 'add --provider, or `provider` to --file')
+  // Settings of one provider are none of another.
+  const provider: Provider = described?.type === type ? { ...described } : { type }
+  const blocks = {
+    reboot: {
+      command: parseCommand(stringOption(input, 'rebootCommand')),
+      image: stringOption(input, 'rebootImage'),
+      markerFile: stringOption(input, 'rebootMarker'),
+    },
+    webhook: { url: stringOption(input, 'webhookUrl') },
+  }
+  for (const [block, fields] of Object.entries(blocks)) {
+    const given = Object.entries(fields).filter(([, value]) => value !== undefined)
+    if (given.length === 0) continue
+    if (block !== type) throw usage(`the --${block}-* options are not for provider ${type}`, `use --provider ${block}`)
+    provider[block] = Object.assign({}, provider[block], Object.fromEntries(given))
+  }
+  if (type === 'webhook' && !isRecord(provider['webhook']))
+    throw usage('provider webhook needs a URL and a signing secret', 'add --webhook-url and --webhook-secret-file')
+  return provider
+}
+
+function parseCommand(text: string | undefined): unknown {
+  if (text === undefined) return undefined
+  if (!/["'\\;&|<>$`[]/.test(text)) return text.trim().split(/\s+/)
+  try {
+    return JSON.parse(text)
+  } catch {
+    throw usage('--reboot-command is not run by a shell', `write it as a JSON array: '["sh", "-c", "..."]'`)
+  }
+}
+
+export const usage = (message: string, fix: string): UserError => new UserError(message, { fix, exitCode: EXIT.usage })

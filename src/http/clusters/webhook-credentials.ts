@@ -1,0 +1,60 @@
+/** The signing secret and CA of a webhook, when they come as text with a new cluster. They are stored beside its kubeconfig. */
+import { X509Certificate } from 'node:crypto'
+import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { ApiError } from '../errors.ts'
+import type { CreateClusterBody } from './cluster-schema.ts'
+
+const CREDENTIALS = [
+  {
+    field: 'webhookSecret',
+    ref: 'secretRef',
+    key: 'webhook-secret',
+    isValid: parseWebhookSecret,
+    format: WEBHOOK_SECRET_FORMAT,
+  },
+  {
+    field: 'webhookCa',
+    ref: 'caSecretRef',
+    key: 'webhook-ca.crt',
+    isValid: isCertificate,
+    format: 'certificates in PEM',
+  },
+] as const
+
+export const invalid = (field: string, detail: string): ApiError => new ApiError('invalid_request', { detail, field })
+
+/** The entries for the Secret `secretName`, and the provider that refers to them. @throws ApiError */
+export function webhookCredentials(body: CreateClusterBody, secretName: string) {
+  const entries: Record<string, string> = {}
+  const { provider } = body
+  const webhook = isRecord(provider['webhook']) ? { ...provider['webhook'] } : {}
+  for (const { field, ref, key, isValid, format } of CREDENTIALS) {
+    const text = body[field]
+    if (text === undefined) continue
+    if (provider.type !== 'webhook') throw invalid(field, `${field} is only for provider webhook`)
+    if (!isValid(text)) throw invalid(field, `${field} must be ${format}`)
+    entries[key] = text
+    webhook[ref] = { name: secretName, key }
+  }
+  return {
+    entries,
+    provider: provider.type === 'webhook' ? { ...provider, webhook: requireSecret(webhook) } : provider,
+  }
+}
+
+function requireSecret(webhook: Record<string, unknown>): Record<string, unknown> {
+  if (webhook['secretRef'] !== undefined) return webhook
+  throw invalid(
+    'webhookSecret',
+    'provider webhook needs a signing secret: webhookSecret (--webhook-secret-file) or provider.webhook.secretRef',
+  )
+}
+
+function isCertificate(pem: string): boolean {
+  try {
+    return new X509Certificate(pem).raw.length > 0
+  } catch {
+    return false
+  }
+}

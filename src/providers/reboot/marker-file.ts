@@ -1,0 +1,153 @@
+/**
+ * The DaemonSet that watches the marker file on every node.
+ *
+ * When the file appears or goes, the container exits once and says so in its termination message. That needs no credentials on
+ * the nodes and, unlike a failing readiness probe, leaves no pod unready for weeks.
+ */
+import { createHash } from 'node:crypto'
+import { posix } from 'node:path'
+import type { Node } from '../../api/core-resources.ts'
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { RebootSettings } from '../../api/v1alpha1/provider-settings.ts'
+import { GROUP } from '../../api/v1alpha1/resources.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { ClusterApi, ClusterPod, Machine } from '../provider.ts'
+import { componentLabels, nodePodSpec, podsOf, verbatim, whyNotRunning } from './node-pod.ts'
+
+const DAEMON_SETS: ResourceType<KubeObject> = {
+  group: 'apps',
+  version: 'v1',
+  plural: 'daemonsets',
+  kind: 'DaemonSet',
+  namespaced: true,
+}
+const COMPONENT = 'restart-marker'
+const HASH_ANNOTATION = `${GROUP}/template-hash`
+
+/** `/state/reported` is read once: if the container is killed, its last message is gone and the next one must report again. */
+const SCRIPT = `
+[ -x /marker ] || { echo "user 65534 may not search the directory of the marker file" >/dev/termination-log; exit 1; }
+read -r boot </boot-id
+read -r reported 2>/dev/null </state/reported || reported=absent
+rm -f /state/reported /state/settled
+while :; do
+  if [ -e "/marker/$1" ]; then state="present $boot"; else state=absent; fi
+  [ "$state" = "$reported" ] || break
+  touch /state/settled
+  sleep 5
+done
+rm -f /state/settled
+echo "$state" | tee /state/reported /dev/termination-log
+`
+
+type RestartRequest = Pick<Machine, 'restartRequired' | 'restartUnknown'>
+
+/** Brings the DaemonSet in line with the settings, and answers what its pods say of each node. */
+export async function observeMarkers(
+  api: ClusterApi,
+  cluster: string,
+  settings: RebootSettings,
+): Promise<(node: Node) => RestartRequest> {
+  const { markerFile, namespace } = settings
+  const name = `kobe-marker-${cluster}`
+  const pods = podsOf(api, COMPONENT).filter(({ metadata }) => metadata.ownerReferences?.[0]?.name === name)
+  try {
+    await removeUnwanted(
+      api,
+      pods.filter(({ metadata }) => markerFile === undefined || metadata.namespace !== namespace),
+    )
+    if (markerFile === undefined) return () => ({})
+    const hash = await applyDaemonSet(api, renderDaemonSet(name, settings, markerFile))
+    const current = pods.filter(({ metadata }) => metadata.annotations?.[HASH_ANNOTATION] === hash)
+    const byNode = new Map(current.map((pod) => [pod.spec?.nodeName, pod]))
+    return (node) => restartRequest(node, byNode.get(node.metadata.name), markerFile)
+  } catch (error) {
+    // Restarts that do not depend on the marker still work.
+    if (!isKubeError(error, 'Forbidden', 'Invalid', 'NotFound')) throw error
+    return () => ({ restartUnknown: `DaemonSet ${namespace}/${name} cannot be written: ${error.message}` })
+  }
+}
+
+export function restartRequest(node: Node, pod: ClusterPod | undefined, markerFile: string): RestartRequest {
+  const container = pod?.status?.containerStatuses?.[0]
+  const lastExit = container?.state?.terminated ?? container?.lastState?.terminated
+  const report = lastExit?.message?.trim()
+  if (report === `present ${node.status?.nodeInfo?.bootID}`) return { restartRequired: `${markerFile} exists` }
+  const unknown = (why: string) => ({ restartUnknown: `no report on ${markerFile}: ${why}` })
+  if (container?.ready !== true) return unknown(lastExit?.exitCode === 1 && report ? report : whyNotRunning(pod))
+  if (container.restartCount !== 0 && lastExit === undefined)
+    return unknown(`it was lost; delete pod ${pod?.metadata.name}`)
+  return {}
+}
+
+async function removeUnwanted({ client }: ClusterApi, pods: readonly ClusterPod[]): Promise<void> {
+  const { namespace, ownerReferences } =
+    pods.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata ?? {}
+  const owner = ownerReferences?.[0]
+  if (owner === undefined || namespace === undefined) return
+  try {
+    await client.delete(DAEMON_SETS, { name: owner.name, namespace }, { uid: owner.uid })
+  } catch (error) {
+    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
+  }
+}
+
+/** Answers the hash that its up-to-date pods carry. */
+async function applyDaemonSet({ client }: ClusterApi, wanted: ReturnType<typeof renderDaemonSet>): Promise<string> {
+  const hash = wanted.metadata.annotations[HASH_ANNOTATION]
+  const present = await getIfPresent(client, DAEMON_SETS, wanted.metadata)
+  if (present?.metadata.annotations?.[HASH_ANNOTATION] !== hash)
+    await client.patch(DAEMON_SETS, wanted.metadata, { type: 'apply', body: wanted }, { force: true })
+  return hash
+}
+
+const shortHash = (value: unknown): string =>
+  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
+
+function renderDaemonSet(name: string, settings: RebootSettings, markerFile: string) {
+  const spec = renderPodSpec(settings, markerFile)
+  const labels = { ...componentLabels(COMPONENT), 'app.kubernetes.io/instance': shortHash(name) }
+  const annotations = { [HASH_ANNOTATION]: shortHash(spec) }
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'DaemonSet',
+    metadata: { name, namespace: settings.namespace, labels, annotations },
+    spec: {
+      selector: { matchLabels: labels },
+      updateStrategy: { rollingUpdate: { maxUnavailable: '100%' } },
+      template: { metadata: { labels, annotations }, spec },
+    },
+  }
+}
+
+const renderPodSpec = (settings: RebootSettings, markerFile: string) => ({
+  ...nodePodSpec(settings),
+  nodeSelector: { 'kubernetes.io/os': 'linux' },
+  containers: [
+    {
+      name: 'marker',
+      image: settings.image,
+      command: ['sh', '-c', SCRIPT, 'kobe', posix.basename(markerFile)].map(verbatim),
+      startupProbe: { exec: { command: ['test', '-e', '/state/settled'] }, periodSeconds: 2, failureThreshold: 60 },
+      resources: { requests: { memory: '4Mi' } },
+      securityContext: {
+        runAsUser: 65534,
+        runAsGroup: 65534,
+        allowPrivilegeEscalation: false,
+        readOnlyRootFilesystem: true,
+        capabilities: { drop: ['ALL'] },
+      },
+      volumeMounts: [
+        { name: 'marker', mountPath: '/marker', readOnly: true, mountPropagation: 'HostToContainer' },
+        { name: 'boot-id', mountPath: '/boot-id', readOnly: true },
+        { name: 'state', mountPath: '/state' },
+      ],
+    },
+  ],
+  volumes: [
+    { name: 'marker', hostPath: { path: posix.dirname(markerFile), type: 'Directory' } },
+    { name: 'boot-id', hostPath: { path: '/proc/sys/kernel/random/boot_id' } },
+    { name: 'state', emptyDir: { medium: 'Memory' } },
+  ],
+})

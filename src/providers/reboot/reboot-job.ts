@@ -1,0 +1,117 @@
+/**
+ * The Job that restarts one boot of one node, and what its state means.
+ *
+ * A restart kills the pod that asked for it, so a failed Job proves nothing. A restart counts as failed only when the script says
+ * so, or when the node is still Ready well after the last moment at which the script would have acted.
+ */
+import { createHash } from 'node:crypto'
+import type { Job, Node } from '../../api/core-resources.ts'
+import { parseDuration } from '../../api/duration.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import type { Draft } from '../../api/resource.ts'
+import type { RebootSettings } from '../../api/v1alpha1/provider-settings.ts'
+import { GROUP } from '../../api/v1alpha1/resources.ts'
+import { DRAIN_LABELS } from '../../core/drain/filters.ts'
+import type { ClusterPod, Machine } from '../provider.ts'
+import { componentLabels, nodePodSpec, verbatim, whyNotRunning } from './node-pod.ts'
+
+export const REBOOT_COMPONENT = 'node-reboot'
+export const NODE_ANNOTATION = `${GROUP}/node`
+const START_BY_ANNOTATION = `${GROUP}/start-by`
+const DOWN_BY_ANNOTATION = `${GROUP}/down-by`
+
+/** Exit code of the script when the node certainly stays up. */
+export const NOT_RESTARTED = 64
+/** A node that went down stays Ready for 50 s by default; the rest is for clock skew. */
+const READY_LAG_MS = 90_000
+const KEPT_SECONDS = 86_400
+
+/**
+ * A pod may start late: after the restart, or after the rollout gave up and uncordoned the node. Hence the two checks.
+ * A status above 128 is a signal, as the shutdown sends it.
+ */
+const SCRIPT = `
+fail() { echo "$*" | tee /dev/termination-log; exit ${NOT_RESTARTED}; }
+on_node() { nsenter -t 1 -m -- "$@" 2>&1; }
+boot=$(on_node cat /proc/sys/kernel/random/boot_id) || fail "cannot enter the node: $boot"
+[ "$boot" = "$BOOT_ID" ] || exit 0
+[ "$(date +%s)" -le "$START_BY" ] || fail "it started after its deadline, by the clock of the node: $(date -u)"
+output=$(on_node "$@")
+status=$?
+[ $status -eq 0 ] || [ $status -gt 128 ] || fail "$1 exited with $status: $output"
+`
+
+/** The same for every attempt on one boot: two operators cannot make two Jobs. */
+export function rebootJobName({ metadata: { name }, status }: Node): string {
+  const hash = createHash('sha256').update(`${name}/${status?.nodeInfo?.bootID}`).digest('hex')
+  return `kobe-reboot-${name.slice(0, 30).replaceAll('.', '-')}-${hash.slice(0, 10)}`
+}
+
+export function renderRebootJob(settings: RebootSettings, node: Node, now: number) {
+  const timeoutMs = parseDuration(settings.timeout) ?? 0
+  const startBy = now + timeoutMs
+  const labels = componentLabels(REBOOT_COMPONENT)
+  const container = {
+    name: 'reboot',
+    image: settings.image,
+    command: ['sh', '-c', verbatim(SCRIPT), 'kobe'],
+    args: settings.command.map(verbatim),
+    env: [
+      { name: 'BOOT_ID', value: node.status?.nodeInfo?.bootID },
+      { name: 'START_BY', value: String(Math.floor(startBy / 1000)) },
+    ],
+    securityContext: { privileged: true, runAsUser: 0 },
+  }
+  return {
+    metadata: {
+      name: rebootJobName(node),
+      namespace: settings.namespace,
+      labels,
+      annotations: {
+        [NODE_ANNOTATION]: node.metadata.name,
+        [START_BY_ANNOTATION]: new Date(startBy).toISOString(),
+        [DOWN_BY_ANNOTATION]: new Date(startBy + timeoutMs).toISOString(),
+      },
+    },
+    spec: {
+      backoffLimit: 0,
+      activeDeadlineSeconds: KEPT_SECONDS,
+      ttlSecondsAfterFinished: KEPT_SECONDS,
+      template: {
+        metadata: { labels: { ...labels, [DRAIN_LABELS[0]]: 'skip' } },
+        spec: {
+          ...nodePodSpec(settings),
+          nodeName: node.metadata.name,
+          hostPID: true,
+          priorityClassName: 'system-node-critical',
+          restartPolicy: 'Never',
+          containers: [container],
+        },
+      },
+    },
+  } satisfies Draft<Job>
+}
+
+type RebootState = Pick<Machine, 'state' | 'activity' | 'failure'>
+
+/** `job` is the one for the boot that the node reports. */
+export function rebootState(node: Node, job: Job, pods: readonly ClusterPod[], now: number): RebootState {
+  const { namespace, name, uid, annotations } = job.metadata
+  const title = `Job ${namespace}/${name}`
+  const pod = pods.find(({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid))
+  const { running, terminated } = pod?.status?.containerStatuses?.[0]?.state ?? {}
+  if (terminated?.exitCode === NOT_RESTARTED || terminated?.reason === 'StartError')
+    return failed(`${terminated.message?.trim()} (${title})`)
+  // A pod that was deleted may have run.
+  const mayHaveRun =
+    pod === undefined ? Boolean(job.status?.succeeded || job.status?.failed) : (running ?? terminated) !== undefined
+  const activity = mayHaveRun
+    ? `${title} ran the restart command`
+    : `${title} has not reported a start: ${whyNotRunning(pod)}`
+  if (!hasReadyCondition(node)) return { state: 'Starting', activity: 'the node is down' }
+  const deadline = Date.parse(String(annotations?.[mayHaveRun ? DOWN_BY_ANNOTATION : START_BY_ANNOTATION]))
+  if (now > deadline + READY_LAG_MS) return failed(`the node is still up after provider.reboot.timeout; ${activity}`)
+  return { state: 'Starting', activity }
+}
+
+const failed = (message: string): RebootState => ({ state: 'Running', failure: { code: 'Refused', message } })

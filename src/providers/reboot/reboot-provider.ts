@@ -1,0 +1,133 @@
+/** Restarts nodes from the inside, with a Job. Every Node is a machine, and its name is the machine's ID. */
+import { JOBS, type Job, type Node, PODS } from '../../api/core-resources.ts'
+import { applyDefaults } from '../../api/defaults.ts'
+import { isControlNode } from '../../api/node-facts.ts'
+import { quantityOf } from '../../api/quantity.ts'
+import { toStructural } from '../../api/structural.ts'
+import { MANAGED_BY_SELECTOR } from '../../api/v1alpha1/labels.ts'
+import { type RebootSettings, RebootSettingsSchema } from '../../api/v1alpha1/provider-settings.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { refOf } from '../../kube/request-path.ts'
+import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
+import {
+  type ClusterApi,
+  type ClusterTarget,
+  type Machine,
+  type Provider,
+  ProviderError,
+  SETTING_NAMES,
+} from '../provider.ts'
+import { withClusterApi } from '../with-cluster-api.ts'
+import { observeMarkers } from './marker-file.ts'
+import { COMPONENT_LABEL, podsOf } from './node-pod.ts'
+import { NODE_ANNOTATION, REBOOT_COMPONENT, rebootJobName, rebootState, renderRebootJob } from './reboot-job.ts'
+
+const ONLY_RESTARTS = 'provider reboot only restarts nodes; use provider webhook to stop or change machines'
+
+export function createRebootProvider({ clock }: { readonly clock: Clock }): Provider {
+  const refuse = () => Promise.reject(new ProviderError('Refused', ONLY_RESTARTS))
+  return {
+    type: 'reboot',
+    capabilities: () => ({ reboot: true, restart: false, replace: false, upgrade: false, changes: new Set() }),
+    listMachines: (cluster) => withClusterApi(cluster, (api) => listMachines(api, cluster, clock.now())),
+    reboot: (cluster, name, bootId) =>
+      withClusterApi(cluster, async (api) => {
+        const node = api.nodes.list().find(({ metadata }) => metadata.name === name)
+        if (node === undefined) throw new ProviderError('NotFound', `there is no node ${name}`)
+        if (node.status?.nodeInfo?.bootID !== bootId) return machineOf(node)
+        await ensureJob(api, settingsOf(cluster), node, clock.now())
+        return { ...machineOf(node), state: 'Starting' }
+      }),
+    stop: refuse,
+    start: refuse,
+    applySettings: refuse,
+    terminate: refuse,
+    createMachines: refuse,
+    upgradeMachine: refuse,
+    clusterUpgradeStep: refuse,
+    etcdHealth: kubeadmEtcdHealth,
+    serves: kubeadmServes,
+    validateSettings: async (_cluster, _type, settings) =>
+      SETTING_NAMES.filter((field) => settings[field] !== undefined).map((field) => ({
+        field,
+        message: ONLY_RESTARTS,
+        onlyForExisting: false,
+      })),
+  }
+}
+
+/** The API server has validated the block, which may be left out as a whole. */
+const settingsOf = ({ config }: ClusterTarget) =>
+  applyDefaults(toStructural(RebootSettingsSchema), config['reboot'] ?? {}) as RebootSettings
+
+async function listMachines(api: ClusterApi, cluster: ClusterTarget, now: number): Promise<readonly Machine[]> {
+  const settings = settingsOf(cluster)
+  const labelSelector = `${MANAGED_BY_SELECTOR},${COMPONENT_LABEL}=${REBOOT_COMPONENT}`
+  const [jobs, restartRequest] = await Promise.all([
+    api.client.list(JOBS, { namespace: settings.namespace, labelSelector }),
+    observeMarkers(api, cluster.name, settings),
+  ])
+  const jobsByNode = Map.groupBy(jobs.items, ({ metadata }) => metadata.annotations?.[NODE_ANNOTATION])
+  const pods = podsOf(api, REBOOT_COMPONENT)
+  const ofEarlierBoots: Job[] = []
+  const machines = api.nodes.list().map((node) => {
+    const own = jobsByNode.get(node.metadata.name) ?? []
+    const job = own.find(({ metadata }) => metadata.name === rebootJobName(node))
+    ofEarlierBoots.push(...own.filter((other) => other !== job))
+    const machine = { ...machineOf(node), ...restartRequest(node) }
+    return job === undefined ? machine : { ...machine, ...rebootState(node, job, pods, now) }
+  })
+  // Killed by the restart they caused, they would set off alerts for failed Jobs.
+  await Promise.all(ofEarlierBoots.map((job) => deleteJob(api.client, job)))
+  return machines
+}
+
+async function ensureJob(api: ClusterApi, settings: RebootSettings, node: Node, now: number): Promise<void> {
+  const { client } = api
+  const os = node.metadata.labels?.['kubernetes.io/os'] ?? 'linux'
+  if (os !== 'linux')
+    throw new ProviderError('Refused', `provider reboot restarts Linux nodes only; ${node.metadata.name} runs ${os}`)
+  const job = renderRebootJob(settings, node, now)
+  const earlier = await getIfPresent(client, JOBS, job.metadata)
+  if (earlier !== undefined) {
+    if (rebootState(node, earlier, podsOf(api, REBOOT_COMPONENT), now).failure === undefined) return
+    await deleteJob(client, earlier)
+  }
+  // Pod Security and most policies accept a Job and then deny its pods. A dry run gets their reason at once.
+  const { metadata, spec } = job.spec.template
+  await client.create(PODS, { metadata: { ...job.metadata, ...metadata }, spec }, { dryRun: true })
+  try {
+    await client.create(JOBS, job)
+  } catch (error) {
+    if (!isKubeError(error, 'AlreadyExists')) throw error
+  }
+}
+
+async function deleteJob(client: KubeClient, job: Job): Promise<void> {
+  try {
+    await client.delete(JOBS, refOf(job), { uid: job.metadata.uid, propagationPolicy: 'Background' })
+  } catch (error) {
+    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
+  }
+}
+
+function machineOf(node: Node): Machine {
+  const { metadata, spec, status } = node
+  return omitUndefined<Machine>({
+    id: metadata.name,
+    name: metadata.name,
+    nodeName: metadata.name,
+    providerID: spec?.providerID,
+    type: isControlNode(node) ? 'control' : 'worker',
+    state: 'Running',
+    settings: {},
+    dedicationGroups: [],
+    cpu: Math.round(quantityOf(status?.capacity?.['cpu'])),
+    memoryMiB: Math.round(quantityOf(status?.capacity?.['memory']) / 2 ** 20),
+    kubernetesVersion: status?.nodeInfo?.kubeletVersion,
+  })
+}

@@ -1,0 +1,142 @@
+/** One signed request. Redirects are not followed, and messages leave out the path and query of the URL, which may be secret. */
+import { randomUUID } from 'node:crypto'
+import { Agent, request } from 'undici'
+import { SECRETS } from '../../api/core-resources.ts'
+import { applyDefaults } from '../../api/defaults.ts'
+import { parseDuration } from '../../api/duration.ts'
+import { toStructural } from '../../api/structural.ts'
+import {
+  parseWebhookSecret,
+  WEBHOOK_SECRET_FORMAT,
+  type WebhookSettings,
+  WebhookSettingsSchema,
+} from '../../api/v1alpha1/provider-settings.ts'
+import { isRecord } from '../../base/is-record.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
+import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
+import { ERROR_CODES, invalidResponse, oneLine, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
+import { signatureHeaders } from './signature.ts'
+
+export interface WebhookDeps {
+  /** Of the host cluster, which holds the Secrets. */
+  readonly client: KubeClient
+  readonly clock: Clock
+}
+
+const MAX_RESPONSE_MIB = 16
+const DEFAULT_RETRY_AFTER_SECONDS = 5
+const MAX_RETRY_AFTER_SECONDS = 300
+
+/** The API server has validated the block. */
+export const webhookSettings = (config: ClusterTarget['config']) =>
+  applyDefaults(toStructural(WebhookSettingsSchema), config['webhook'] ?? {}) as WebhookSettings
+
+/** Answers the parsed JSON of the response. @throws ProviderError */
+export async function callWebhook(
+  { client, clock }: WebhookDeps,
+  cluster: ClusterTarget,
+  message: WebhookRequest,
+): Promise<unknown> {
+  const settings = webhookSettings(cluster.config)
+  const { namespace, name, uid } = cluster
+  const origin = URL.parse(settings.url)?.origin
+  if (origin === undefined) throw new ProviderError('Refused', 'provider.webhook.url is not a valid URL')
+  // Read for each request, so that a rotated secret counts at once.
+  const keys = parseWebhookSecret(await readSecret(client, namespace, settings.secretRef))
+  if (keys === undefined)
+    throw new ProviderError('Refused', `Secret ${settings.secretRef.name} must hold ${WEBHOOK_SECRET_FORMAT}`)
+  const ca = settings.caSecretRef && (await readSecret(client, namespace, settings.caSecretRef))
+  const body = JSON.stringify({ version: PROTOCOL_VERSION, cluster: { namespace, name, uid }, ...message })
+  const title = `webhook ${origin}: ${message.action}`
+  const response = await post(settings, title, {
+    body,
+    ca,
+    headers: signatureHeaders(keys, randomUUID(), clock.now(), body),
+  })
+  if (response.status === 501 && message.action === 'validate') return { problems: [] }
+  if (response.status >= 300) throw responseError(title, response)
+  const json = parseJson(response.text)
+  if (json === undefined) throw invalidResponse(`the answer to ${message.action} is not JSON`)
+  return json
+}
+
+async function readSecret(
+  client: KubeClient,
+  namespace: string,
+  { name, key }: WebhookSettings['secretRef'],
+): Promise<string> {
+  const secret = await getIfPresent(client, SECRETS, { namespace, name }).catch((cause: unknown) => {
+    if (!isKubeError(cause)) throw cause
+    throw new ProviderError('Transient', `Secret ${namespace}/${name} cannot be read: ${cause.message}`, { cause })
+  })
+  const value = secret?.data?.[key]
+  if (typeof value !== 'string')
+    throw new ProviderError('Refused', `there is no Secret ${namespace}/${name} with the key ${key}`)
+  return Buffer.from(value, 'base64').toString('utf8')
+}
+
+interface SignedRequest {
+  readonly body: string
+  readonly headers: Record<string, string>
+  readonly ca: string | undefined
+}
+
+async function post(
+  { url, timeout }: WebhookSettings,
+  title: string,
+  { body, headers, ca }: SignedRequest,
+): Promise<HttpAnswer> {
+  const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
+  const dispatcher = new Agent({ connect: { ca, signal }, maxResponseSize: MAX_RESPONSE_MIB * 2 ** 20, allowH2: false })
+  try {
+    const response = await request(url, {
+      method: 'POST',
+      headers: { ...headers, 'content-type': 'application/json', 'user-agent': 'kobe' },
+      body,
+      signal,
+      dispatcher,
+    })
+    return answerOf(response.statusCode, response.headers, await response.body.text())
+  } catch (cause) {
+    const code = isRecord(cause) ? (cause['code'] ?? cause['name']) : cause
+    if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') throw invalidResponse(`it is larger than ${MAX_RESPONSE_MIB} MiB`)
+    throw new ProviderError('Transient', `${title}: no answer ${signal.aborted ? `within ${timeout}` : `(${code})`}`, {
+      cause,
+    })
+  } finally {
+    await dispatcher.destroy()
+  }
+}
+
+function responseError(title: string, { status, text, retryAfterSeconds }: HttpAnswer): ProviderError {
+  const json = parseJson(text)
+  const body = isRecord(json) ? json : {}
+  const code = ERROR_CODES.find((known) => known === body['code']) ?? codeOfStatus(status)
+  const reason = typeof body['message'] === 'string' ? `: ${oneLine(body['message'])}` : ''
+  const hint = status === 401 ? '; check that both sides have the same secret and the right time' : ''
+  const retryAfterMs = Math.min(retryAfterSeconds || DEFAULT_RETRY_AFTER_SECONDS, MAX_RETRY_AFTER_SECONDS) * 1000
+  return new ProviderError(
+    code,
+    `${title}: HTTP ${status}${reason}${hint}`,
+    code === 'Throttled' ? { retryAfterMs } : {},
+  )
+}
+
+/** IMPORTANT: a bare 404 comes from a wrong URL or from a proxy whose backend is away. It never means that a machine is gone. */
+function codeOfStatus(status: number): ProviderErrorCode {
+  if (status === 429) return 'Throttled'
+  if (status === 409) return 'Conflict'
+  return status === 404 || status === 408 || (status >= 500 && status !== 501) ? 'Transient' : 'Refused'
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text)
+  } catch {
+    return undefined
+  }
+}

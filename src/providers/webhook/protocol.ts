@@ -1,0 +1,114 @@
+/** The messages of docs/reference/webhook-protocol.md. */
+import { type Static, type TSchema, Type } from '@sinclair/typebox'
+import { applyDefaults } from '../../api/defaults.ts'
+import { createValidator } from '../../api/parse.ts'
+import { once } from '../../base/once.ts'
+import {
+  MACHINE_STATES,
+  MACHINE_TYPES,
+  type MachineRequest,
+  type MachineSettings,
+  type MachineType,
+  ProviderError,
+  SETTING_NAMES,
+} from '../provider.ts'
+
+export const PROTOCOL_VERSION = 1
+
+export type WebhookRequest =
+  | { readonly action: 'list' | 'health' }
+  | { readonly action: 'stop' | 'start' | 'terminate'; readonly machineId: string }
+  | { readonly action: 'change'; readonly machineId: string; readonly settings: MachineSettings }
+  | { readonly action: 'create'; readonly machine: MachineRequest }
+  | { readonly action: 'validate'; readonly type: MachineType; readonly settings: MachineSettings }
+
+export const ERROR_CODES = [
+  'NotFound',
+  'InsufficientCapacity',
+  'Throttled',
+  'Conflict',
+  'Refused',
+  'Transient',
+] as const
+
+const oneOf = <T extends string>(values: readonly T[]) => Type.Unsafe<T>({ type: 'string', enum: values })
+const Name = Type.String({ minLength: 1, maxLength: 253 })
+const Count = Type.Integer({ minimum: 0, maximum: 2 ** 31 - 1 })
+const { Optional } = Type
+
+const MachineSchema = Type.Object({
+  id: Name,
+  name: Name,
+  state: oneOf(Object.values(MACHINE_STATES)),
+  type: Optional(oneOf(Object.values(MACHINE_TYPES))),
+  nodeName: Optional(Name),
+  group: Optional(Name),
+  zone: Optional(Name),
+  settings: Type.Object(
+    {
+      offering: Optional(Name),
+      rootDiskSizeGB: Optional(Count),
+      affinityGroups: Optional(Type.Array(Name, { maxItems: 64 })),
+      image: Optional(Type.String({ minLength: 1, maxLength: 512 })),
+    },
+    { default: {} },
+  ),
+  cpu: Optional(Count),
+  memoryMiB: Optional(Count),
+  restartRequired: Optional(Type.String()),
+  failure: Optional(Type.Object({ code: oneOf(ERROR_CODES), message: Type.String() })),
+})
+export type WireMachine = Static<typeof MachineSchema>
+
+/** Unknown fields are ignored, and null counts as absent. */
+function parser<S extends TSchema>(schema: S): (body: unknown) => Static<S> {
+  const validator = once(() => createValidator(schema))
+  return (body) => {
+    const validate = validator()
+    const value = applyDefaults(schema, body)
+    if (validate(value)) return value
+    const [error] = validate.errors ?? []
+    const allowed: unknown = error?.params['allowedValues']
+    const problem = Array.isArray(allowed) ? `must be one of ${allowed.join(', ')}` : error?.message
+    throw invalidResponse(`${error?.instancePath || 'the body'} ${problem}`)
+  }
+}
+
+/** Transient, because the request may have had its effect. */
+export const invalidResponse = (problem: string): ProviderError =>
+  new ProviderError('Transient', `invalid response from the webhook: ${problem}`)
+
+export const parseList = parser(Type.Object({ machines: Type.Array(MachineSchema) }))
+export const parseMachine = parser(Type.Object({ machine: MachineSchema }))
+export const parseHealth = parser(
+  Type.Object({
+    etcd: Type.Array(
+      Type.Object({
+        name: Name,
+        machineId: Optional(Name),
+        healthy: Type.Boolean(),
+        voter: Type.Boolean({ default: true }),
+        message: Type.String({ default: '' }),
+      }),
+    ),
+    apiServers: Type.Array(Name),
+  }),
+)
+export const parseProblems = parser(
+  Type.Object({
+    problems: Type.Array(
+      Type.Object({
+        field: oneOf(SETTING_NAMES),
+        message: Type.String(),
+        onlyForExisting: Type.Boolean({ default: false }),
+      }),
+    ),
+  }),
+)
+
+/** Text of the webhook ends up in statuses and on terminals. */
+export const oneLine = (text: string): string =>
+  text
+    .replace(/[\p{Cc}\s]+/gu, ' ')
+    .trim()
+    .slice(0, 300)

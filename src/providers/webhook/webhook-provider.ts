@@ -1,0 +1,194 @@
+/** Machines behind the user's own HTTP service. */
+import { isControlNode } from '../../api/node-facts.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
+import {
+  type ClusterTarget,
+  type EtcdMember,
+  isProviderError,
+  type Machine,
+  type MachineSettings,
+  type Provider,
+  ProviderError,
+  type SettingsProblem,
+} from '../provider.ts'
+import { callWebhook, type WebhookDeps, webhookSettings } from './call-webhook.ts'
+import {
+  invalidResponse,
+  oneLine,
+  parseHealth,
+  parseList,
+  parseMachine,
+  parseProblems,
+  type WebhookRequest,
+  type WireMachine,
+} from './protocol.ts'
+
+const CHANGEABLE = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
+
+export function createWebhookProvider(deps: WebhookDeps): Provider {
+  const act = async (cluster: ClusterTarget, request: WebhookRequest): Promise<Machine> =>
+    toMachine(parseMachine(await callWebhook(deps, cluster, request)).machine, controlNodes(cluster))
+  const noUpgrades = () => Promise.reject(new ProviderError('Refused', 'provider webhook does not upgrade machines'))
+  const reads = createReads(deps)
+  return {
+    type: 'webhook',
+    capabilities: (config) => ({
+      restart: true,
+      replace: webhookSettings(config).allowTerminate,
+      changes: new Set(CHANGEABLE),
+      upgrade: false,
+    }),
+    ...reads,
+    stop: (cluster, machineId) => act(cluster, { action: 'stop', machineId }),
+    start: (cluster, machineId) => act(cluster, { action: 'start', machineId }),
+    async applySettings(cluster, machineId, settings) {
+      if (settings.image !== undefined) throw new ProviderError('Refused', 'an image cannot be changed in place')
+      return await act(cluster, { action: 'change', machineId, settings })
+    },
+    async terminate(cluster, machineId) {
+      requireAllowTerminate(cluster)
+      return await act(cluster, { action: 'terminate', machineId }).catch((error: unknown) => {
+        if (isProviderError(error, 'NotFound')) return undefined
+        throw error
+      })
+    },
+    async createMachines(cluster, requests) {
+      requireAllowTerminate(cluster)
+      return await Promise.all(requests.map((machine) => act(cluster, { action: 'create', machine })))
+    },
+    upgradeMachine: noUpgrades,
+    clusterUpgradeStep: noUpgrades,
+    async validateSettings(cluster, type, settings) {
+      const [machines, response] = await Promise.all([
+        reads.listMachines(cluster),
+        callWebhook(deps, cluster, { action: 'validate', type, settings }),
+      ])
+      const reported = parseProblems(response).problems.map((problem) => ({
+        ...problem,
+        message: oneLine(problem.message),
+      }))
+      return [
+        ...evidentProblems(
+          machines.filter((machine) => machine.type === type),
+          settings,
+        ),
+        ...reported,
+      ]
+    },
+  }
+}
+
+function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves'> {
+  /** Control machines of the last list, by cluster: pairing them with their Nodes is not worth another request. */
+  const controls = new Map<string, readonly Machine[]>()
+  /** One pass asks about etcd and about every API server at once; one request answers all. */
+  const pendingHealth = new Map<string, Promise<unknown>>()
+  const listMachines = async (cluster: ClusterTarget): Promise<readonly Machine[]> => {
+    const labelled = controlNodes(cluster)
+    const machines = parseList(await callWebhook(deps, cluster, { action: 'list' })).machines.map((wire) =>
+      toMachine(wire, labelled),
+    )
+    requireUnique(machines)
+    controls.set(
+      cluster.uid,
+      machines.filter(({ type }) => type === 'control'),
+    )
+    return machines
+  }
+  const controlsOf = async (cluster: ClusterTarget) => controls.get(cluster.uid) ?? (await listMachines(cluster))
+  const health = async (cluster: ClusterTarget) => {
+    const response =
+      pendingHealth.get(cluster.uid) ??
+      callWebhook(deps, cluster, { action: 'health' }).finally(() => pendingHealth.delete(cluster.uid))
+    pendingHealth.set(cluster.uid, response)
+    return parseHealth(await response)
+  }
+  return {
+    listMachines,
+    async etcdHealth(cluster) {
+      if (reportsHealth(cluster))
+        return {
+          members: (await health(cluster)).etcd.map((member) => ({ ...member, message: oneLine(member.message) })),
+        }
+      const [machines, { members }] = await Promise.all([controlsOf(cluster), kubeadmEtcdHealth(cluster)])
+      const ids = new Map(machines.map(({ nodeName, id }) => [nodeName, id]))
+      return {
+        members: members.map((member) => omitUndefined<EtcdMember>({ ...member, machineId: ids.get(member.name) })),
+      }
+    },
+    async serves(cluster, machineId) {
+      try {
+        if (reportsHealth(cluster)) return (await health(cluster)).apiServers.includes(machineId)
+        return await kubeadmServes(cluster, (await controlsOf(cluster)).find(({ id }) => id === machineId)?.nodeName)
+      } catch (error) {
+        if (isProviderError(error)) return false
+        throw error
+      }
+    },
+  }
+}
+
+const reportsHealth = ({ config }: ClusterTarget): boolean => webhookSettings(config).controlPlaneHealth === 'Webhook'
+
+function requireAllowTerminate({ config }: ClusterTarget): void {
+  if (!webhookSettings(config).allowTerminate)
+    throw new ProviderError('Refused', 'set provider.webhook.allowTerminate to create and terminate machines')
+}
+
+const controlNodes = ({ api }: ClusterTarget): ReadonlySet<string> =>
+  new Set(
+    api?.nodes
+      .list()
+      .filter(isControlNode)
+      .map(({ metadata }) => metadata.name),
+  )
+
+/** The label of the Node overrules the webhook: a control node taken for a worker would be stopped without a quorum check. */
+function toMachine(wire: WireMachine, labelledControl: ReadonlySet<string>): Machine {
+  const { id, name, state, group, zone, settings, cpu, memoryMiB, failure, restartRequired, nodeName = name } = wire
+  const type = labelledControl.has(nodeName) ? 'control' : (wire.type ?? 'worker')
+  return omitUndefined<Machine>({
+    id,
+    name,
+    type,
+    state,
+    group,
+    zone,
+    settings,
+    cpu,
+    memoryMiB,
+    nodeName: type === 'etcd' ? undefined : nodeName,
+    dedicationGroups: [],
+    restartRequired: restartRequired ? oneLine(restartRequired) : undefined,
+    failure: failure && { code: failure.code, message: oneLine(failure.message) },
+  })
+}
+
+/** Otherwise one node would be drained and another one stopped. */
+function requireUnique(machines: readonly Machine[]): void {
+  const seen = new Set<string>()
+  for (const key of machines.flatMap(({ id, name, nodeName }) => [`id ${id}`, `node ${nodeName ?? name}`])) {
+    if (seen.has(key)) throw invalidResponse(`two machines have the ${oneLine(key)}`)
+    seen.add(key)
+  }
+}
+
+function evidentProblems(machines: readonly Machine[], wanted: MachineSettings): readonly SettingsProblem[] {
+  // A setting that is not reported never differs, so its rollout would succeed without doing anything.
+  const problems = CHANGEABLE.flatMap((field): SettingsProblem[] => {
+    const silent = machines.find(({ settings }) => settings[field] === undefined)
+    if (wanted[field] === undefined || silent === undefined) return []
+    return [
+      {
+        field,
+        message: `the webhook reports no ${field} for ${silent.name}, so a change cannot be verified`,
+        onlyForExisting: true,
+      },
+    ]
+  })
+  const larger = machines.find(({ settings }) => (settings.rootDiskSizeGB ?? 0) > (wanted.rootDiskSizeGB ?? Infinity))
+  if (larger === undefined) return problems
+  const message = `${larger.name} has a root disk of ${larger.settings.rootDiskSizeGB} GB; disks never shrink`
+  return [...problems, { field: 'rootDiskSizeGB', message, onlyForExisting: true }]
+}

@@ -1,0 +1,21 @@
+import { isKubeError } from '../kube/errors.ts'
+import { type ClusterApi, type ClusterTarget, ProviderError } from './provider.ts'
+
+/** Runs `call` against the cluster's own API. @throws ProviderError for every failure of that API */
+export async function withClusterApi<T>(
+  { api, name }: ClusterTarget,
+  call: (api: ClusterApi) => Promise<T>,
+): Promise<T> {
+  if (api === undefined) throw new ProviderError('Transient', `the API of cluster ${name} cannot be reached`)
+  try {
+    return await call(api)
+  } catch (cause) {
+    if (!isKubeError(cause)) throw cause
+    const { message, details } = cause
+    if (cause.code === 'TooManyRequests')
+      throw new ProviderError('Throttled', message, { cause, retryAfterMs: (details.retryAfterSeconds ?? 1) * 1000 })
+    // NotFound is a missing namespace here, never a missing machine.
+    const isRefusal = isKubeError(cause, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound')
+    throw new ProviderError(isRefusal ? 'Refused' : 'Transient', message, { cause })
+  }
+}
