@@ -32,6 +32,7 @@ boot() {
     echo "${setting#*=}" >"$file"
     mount --bind "$file" "${setting%=*}"
   done
+  cat /run/boot_id >>/var/log/boots
   ip link set lo up
   echo 1 >/proc/sys/net/ipv4/ip_forward
   echo 1 >/proc/sys/net/ipv4/tcp_orphan_retries # a connection to a machine that is gone would keep this network for minutes
