@@ -7,9 +7,10 @@ const children: ChildProcess[] = []
 
 /** A process that waits to be ended. */
 async function waitingProcess(argument = 'waits'): Promise<{ child: ChildProcess; pid: number }> {
-  const child = spawn(process.execPath, ['-e', 'setInterval(() => {}, 1000)', argument], { stdio: 'ignore' })
+  const child = spawn(process.execPath, ['-e', 'console.log(); setInterval(() => {}, 1000)', argument])
   children.push(child)
-  await once(child, 'spawn')
+  // 'spawn' can come before the kernel has filled in the command line.
+  await once(child.stdout, 'data')
   return { child, pid: child.pid! }
 }
 
