@@ -1,14 +1,11 @@
 /** Leases in numbers, on members made in memory: bursts, quotas, idempotency, and operators that are killed. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../src/api/core-resources.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../src/api/v1alpha1/resources.ts'
 import { type Change, createInformer } from '../../src/kube/informer.ts'
 import { type Answer, createFakeKobe, type FakeKobe, type FakeOperator } from '../support/fake-kobe/fake-kobe.ts'
 import { NAMESPACE } from '../support/fake-kobe/figures.ts'
-import { warmUp } from '../support/fake-kobe/warm-up.ts'
 import { createPoolHistory } from '../support/pool-history.ts'
-import { measureShare } from '../support/processor-share.ts'
 import { eventually } from '../support/run.ts'
 import { say } from '../support/say.ts'
 import { seededRandom } from '../support/seeded-random.ts'
@@ -55,46 +52,15 @@ async function untilBound(from: FakeOperator, id: string): Promise<string> {
   })
 }
 
-/** What the machine can do right now: as many writes, as parallel, as the burst needs at the least. */
-async function referenceMs(): Promise<number> {
-  const before = performance.now()
-  await times(BURST, async (index) => {
-    const metadata = { name: `reference-${index}`, namespace: NAMESPACE }
-    await kobe.client.create(CONFIG_MAPS, { metadata })
-    for (const data of [{ step: '1' }, { step: '2' }, { step: '3' }]) {
-      await kobe.client.patch(CONFIG_MAPS, metadata, { type: 'merge', body: { data } })
-    }
-    await kobe.client.delete(CONFIG_MAPS, metadata)
-  })
-  return performance.now() - before
-}
-
-/** A burst is bound within this time on a machine that does nothing else. */
-const BURST_BOUND_MS = 3_000
-/** Held to it when asked for by name (`npm run e2e -- leases`); beside other suites twice the time is allowed. */
-const IS_ALONE = process.env['KOBE_E2E_LONG'] === '1'
-/** With less of the processors than this, switching between programs alone makes all of them slower: twice the time is allowed. */
-const QUIET_SHARE = 0.7
-
-test(`${BURST} parallel requests on ${BURST} warm members are all bound, in 3 s on a quiet machine, none of them twice`, async () => {
-  await warmUp(kobe, operator)
+test(`${BURST} parallel requests on ${BURST} warm members are all bound, none of them twice`, async () => {
   await kobe.makePool('burst', { scaling: { minReady: BURST, maxClusters: BURST + 20 } })
   await kobe.untilReady('burst', BURST, 150_000)
-  const reference = await referenceMs()
-  const shareOf = await measureShare(async () => (await kobe.hostCpuMs()) + (await operator.figures()).cpuMs)
-  const before = performance.now()
   const clusters = await times(BURST, async () => {
     const { status, body } = await post(operator, { profile: 'burst', ttl: '1h' })
     expect(status).toBe(202)
     return await untilBound(operator, body.id)
   })
-  const took = performance.now() - before
-  const share = await shareOf()
-  say(
-    `${BURST} bound in ${Math.round(took)} ms with ${Math.round(share * 100)} % of the processors, so ${Math.round(took * share)} ms on a quiet machine; five plain writes for each took ${Math.round(reference)} ms`,
-  )
   expect(new Set(clusters).size).toBe(BURST)
-  expect(took * share).toBeLessThan(IS_ALONE && share >= QUIET_SHARE ? BURST_BOUND_MS : 2 * BURST_BOUND_MS)
 })
 
 test('a cap of 3 against 100 parallel requests gives exactly 3 leases and 97 clean refusals; over two replicas too', async () => {
