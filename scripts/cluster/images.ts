@@ -1,6 +1,5 @@
 /** The images of a cluster: unpacked once, by containerd itself, into a store with which each node begins. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
-import { createHash } from 'node:crypto'
 import {
   existsSync,
   mkdirSync,
@@ -12,9 +11,9 @@ import {
   utimesSync,
   writeFileSync,
 } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { sharedCache } from '../assets/cache.ts'
+import { digestOfFiles, sharedCache } from '../assets/cache.ts'
 
 /** Stores of images that were changed since are of no use to anybody. */
 const KEPT_STORES = 3
@@ -23,7 +22,7 @@ const START_TIMEOUT_MS = 60_000
 /** The folder of the store with the images in these archives, after making it if it is not there. */
 export async function imageStore(containers: string, archives: readonly string[]): Promise<string> {
   const stores = sharedCache('image-stores')
-  const store = join(stores, digestOf(archives))
+  const store = join(stores, digestOfFiles(archives))
   if (!existsSync(store)) {
     mkdirSync(stores, { recursive: true })
     const work = mkdtempSync(join(stores, 'new-'))
@@ -38,16 +37,6 @@ export async function imageStore(containers: string, archives: readonly string[]
   utimesSync(store, new Date(), new Date())
   removeOldStores(stores)
   return store
-}
-
-/** Another file, or the same one changed, is another store. */
-function digestOf(archives: readonly string[]): string {
-  const hash = createHash('sha256')
-  for (const archive of archives) {
-    const { size, mtimeMs } = statSync(archive)
-    hash.update(`${resolve(archive)} ${size} ${mtimeMs}\n`)
-  }
-  return hash.digest('hex').slice(0, 16)
 }
 
 function removeOldStores(stores: string): void {

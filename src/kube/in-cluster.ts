@@ -7,7 +7,7 @@ import { type Connection, createTokenFile, KubeconfigError } from './connection.
 export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
 /** Every cluster serves its API under this name, and its certificate carries it. */
-const DEFAULT_SERVER = 'https://kubernetes.default.svc'
+export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'
 
 export interface InClusterOptions {
   /** Default `https://kubernetes.default.svc`. */
@@ -34,7 +34,7 @@ export function inClusterConnection(clock: Clock, options: InClusterOptions = {}
   const namespace = read(dir, 'namespace').trim()
   const token = createTokenFile(join(dir, 'token'), clock)
   return {
-    server: options.server ?? DEFAULT_SERVER,
+    server: options.server ?? IN_CLUSTER_SERVER,
     namespace,
     trust: { ca },
     credentials: async () => ({ headers: { authorization: `Bearer ${await token()}` } }),

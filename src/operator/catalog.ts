@@ -6,6 +6,7 @@ import type { BackendType } from '../api/v1alpha1/backend.ts'
 import type { ProviderType } from '../api/v1alpha1/managed-cluster.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
+import { createK3sBackend } from '../backends/k3s/k3s-backend.ts'
 import { k3sRenderer } from '../backends/k3s/k3s-renderer.ts'
 import { vkobeRenderer } from '../backends/vkobe/vkobe-renderer.ts'
 import type { KubeClient } from '../kube/client.ts'
@@ -27,6 +28,8 @@ export interface BackendContext extends ProviderContext {
   readonly namespace: string
   readonly stateDir: string
   readonly compileCacheDir: string
+  /** The operator runs in a pod of the host cluster. */
+  readonly inCluster: boolean
 }
 
 interface BackendEntry {
@@ -51,6 +54,7 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     summary: 'k3s servers and agents in privileged pods of the host cluster.',
     needsRealHost: true,
     renderer: k3sRenderer,
+    create: createK3sBackend,
   },
   embedded: {
     summary: 'An API server beside the operator. It runs no containers.',

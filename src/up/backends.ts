@@ -3,6 +3,8 @@ import type { Backend } from '../backends/backend.ts'
 import type { EmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { destroyOrphans } from '../backends/embedded/lifecycle/orphans.ts'
 import { systemClock } from '../kube/clock.ts'
+import { IN_CLUSTER_SERVER } from '../kube/in-cluster.ts'
+import type { ClosableKubeClient } from '../kube/kube-client.ts'
 import { type BackendContext, createBackends } from '../operator/catalog.ts'
 import { readHostFeatures } from '../operator/host-features.ts'
 import { compileCacheDir } from './compile-cache.ts'
@@ -16,8 +18,13 @@ export interface OpenBackends {
   close(): Promise<void>
 }
 
-export async function openBackends(options: Omit<BackendContext, 'clock' | 'compileCacheDir'>): Promise<OpenBackends> {
-  const context = { ...options, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
+interface OpenBackendsOptions extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster'> {
+  readonly client: ClosableKubeClient
+}
+
+export async function openBackends(options: OpenBackendsOptions): Promise<OpenBackends> {
+  const inCluster = options.client.server === IN_CLUSTER_SERVER
+  const context = { ...options, inCluster, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
   const all = await createBackends(await readHostFeatures(options.client), context)
   const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')
   return {

@@ -29,10 +29,13 @@ export interface ServerHarness {
   leftovers(name: string): Promise<string[]>
 }
 
-const deadlineMs = 20_000
 let serial = 0
 
-export function backendContract(title: string, createHarness: () => Promise<BackendHarness>): void {
+export function backendContract(
+  title: string,
+  createHarness: () => Promise<BackendHarness>,
+  deadlineMs = 20_000,
+): void {
   describe(`contract of a backend: ${title}`, () => {
     let harness: BackendHarness
     let backend: Backend
@@ -64,24 +67,34 @@ export function backendContract(title: string, createHarness: () => Promise<Back
       await state(target, 'Running')
       return target
     }
+    let shared: MemberTarget | undefined
+    /** One running member for all tests that leave it running: a real one takes long to start. */
+    const standing = async (): Promise<MemberTarget> => {
+      if (shared === undefined) {
+        shared = await running()
+        made.splice(made.indexOf(shared), 1)
+      }
+      return shared
+    }
     const gone = (target: MemberTarget) =>
       untilTrue(async () => (await backend.destroy(target)).gone, `${target.name} is gone`, deadlineMs)
 
     beforeAll(async () => {
       harness = await createHarness()
       backend = await harness.open()
-    })
+    }, 3 * deadlineMs)
     afterEach(async () => {
       for (const target of made.splice(0)) await gone(target)
-    })
+    }, 3 * deadlineMs)
     afterAll(async () => {
+      if (shared !== undefined) await gone(shared)
       await backend.close()
       await harness.close()
-    })
+    }, 3 * deadlineMs)
 
     describe('ensure', () => {
       test('a member becomes Running', async () => {
-        await running()
+        await standing()
       })
 
       test('is idempotent: calls at the same time make one member', async () => {
@@ -102,7 +115,7 @@ export function backendContract(title: string, createHarness: () => Promise<Back
       })
 
       test('a name that another member holds is not taken over', async () => {
-        const first = await running()
+        const first = await standing()
         const second = member({ name: first.name, uid: `${first.uid}-other` })
         expect((await backend.ensure(second)).state).toBe('Failed')
         expect((await backend.ensure(first)).state).toBe('Running')
@@ -111,7 +124,7 @@ export function backendContract(title: string, createHarness: () => Promise<Back
 
     describe('probe', () => {
       test('a running member is healthy', async () => {
-        expect(await backend.probe(await running())).toEqual({ healthy: true })
+        expect(await backend.probe(await standing())).toEqual({ healthy: true })
       })
 
       test('a member that does not exist is unhealthy, and is not made', async () => {
@@ -128,12 +141,12 @@ export function backendContract(title: string, createHarness: () => Promise<Back
       })
 
       test('of a running member stays the same', async () => {
-        const target = await running()
+        const target = await standing()
         expect(await backend.kubeconfig(target)).toBe(await backend.kubeconfig(target))
       })
 
       test('is not given to somebody with another UID', async () => {
-        const target = await running()
+        const target = await standing()
         const error = await backend.kubeconfig({ ...target, uid: 'somebody' }).catch((thrown: unknown) => thrown)
         expect(isBackendError(error, 'NotFound')).toBe(true)
       })
@@ -157,7 +170,7 @@ export function backendContract(title: string, createHarness: () => Promise<Back
       })
 
       test('never touches a member with another UID', async () => {
-        const target = await running()
+        const target = await standing()
         expect((await backend.destroy({ ...target, uid: 'somebody' })).gone).toBe(true)
         expect(await backend.probe(target)).toEqual({ healthy: true })
       })
@@ -184,7 +197,7 @@ export function backendContract(title: string, createHarness: () => Promise<Back
     })
 
     test('a new instance finds running members again', async () => {
-      const target = await running()
+      const target = await standing()
       const before = await backend.kubeconfig(target)
       const pid = await harness.servers?.pid(target.name)
       await backend.close()
@@ -208,15 +221,16 @@ export function backendContract(title: string, createHarness: () => Promise<Back
 
       test('answers with its kubeconfig, and reports the version asked for', async ({ skip }) => {
         if (harness.servers === undefined) return skip('members are not servers')
-        const target = await running()
+        const target = await standing()
         const { status, body } = await call(target, 'GET', '/version')
         expect(status).toBe(200)
-        expect(body).toMatchObject({ gitVersion: harness.cluster.version })
+        const withoutBuild = (version: string) => version.split('+')[0]
+        expect(withoutBuild((body as { gitVersion: string }).gitVersion)).toBe(withoutBuild(harness.cluster.version))
       })
 
       test('sees nothing of another one, and does not trust its keys', async ({ skip }) => {
         if (harness.servers === undefined) return skip('members are not servers')
-        const [one, two] = [await running(), await running()]
+        const [one, two] = [await standing(), await running()]
         expect((await call(one, 'POST', '/api/v1/namespaces', namespace('only-in-one'))).status).toBe(201)
         expect((await call(one, 'GET', '/api/v1/namespaces/only-in-one')).status).toBe(200)
         expect((await call(two, 'GET', '/api/v1/namespaces/only-in-one')).status).toBe(404)
@@ -236,7 +250,7 @@ export function backendContract(title: string, createHarness: () => Promise<Back
       test('comes back with its data, address and keys when its process is killed', async ({ skip }) => {
         if (harness.servers === undefined) return skip('members are not servers')
         if (harness.spec.embedded?.storage === 'memory') return skip('nothing is kept')
-        const target = await running()
+        const target = await standing()
         const before = await backend.kubeconfig(target)
         expect((await call(target, 'POST', '/api/v1/namespaces', namespace('kept'))).status).toBe(201)
         const pid = await harness.servers.pid(target.name)

@@ -50,7 +50,8 @@ type Any = any
 
 const documents = (): Any[] =>
   readdirSync(RBAC)
-    .filter((name) => name !== 'kustomization.yaml')
+    // The rights on members need a real cluster: test/e2e/cluster/k3s-contract.test.ts.
+    .filter((name) => name !== 'kustomization.yaml' && name !== 'members.yaml')
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 
 async function apply(client: KubeClient, object: Any): Promise<void> {

@@ -1,11 +1,12 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
+import { K3S_DEFAULTS } from '../../../api/v1alpha1/backend-k3s.ts'
 import type { ClusterTemplate } from '../../../api/v1alpha1/cluster-pool.ts'
 import { canonicalJson } from '../../../core/fleet/canonical-json.ts'
 import { FINGERPRINT_NAME, type Manifest } from '../../render/manifest.ts'
 import { k3sRenderer } from '../k3s-renderer.ts'
 import type { K3sInput } from './input.ts'
-import { k3sManifests, k3sWorkload } from './manifests.ts'
+import { k3sWorkload } from './manifests.ts'
 
 const cluster = (over: Partial<ClusterTemplate> = {}): ClusterTemplate => ({
   version: 'v1.31.3+k3s1',
@@ -24,12 +25,6 @@ const WITH_DATASTORE = {
   type: 'k3s' as const,
   datastore: { secretRef: 'pg', secretKey: 'url', goldenTemplates: false },
 }
-const SECRETS = {
-  token: 'SECRET-token',
-  nodePassword: 'SECRET-node',
-  authorities: { 'server-ca.crt': 'SECRET-ca' },
-  datastoreEndpoint: 'postgres://k3s:SECRET@db/k3s',
-}
 
 // biome-ignore lint/suspicious/noExplicitAny: manifests are looked into by path
 function part(manifests: readonly Manifest[], kind: string): any {
@@ -38,6 +33,8 @@ function part(manifests: readonly Manifest[], kind: string): any {
 const server = (over: Partial<ClusterTemplate> = {}, rest: Partial<K3sInput> = {}) =>
   part(k3sWorkload(inputOf(over, rest)), 'StatefulSet').spec
 const pod = (over: Partial<ClusterTemplate> = {}, rest: Partial<K3sInput> = {}) => server(over, rest).template.spec
+const agents = (over: Partial<ClusterTemplate> = {}, rest: Partial<K3sInput> = {}) =>
+  part(k3sWorkload(inputOf({ agents: 1, ...over }, rest)).reverse(), 'StatefulSet').spec.template.spec
 const args = (over: Partial<ClusterTemplate> = {}): string[] => pod(over).containers[0].args
 
 describe('a k3s pool without gates', () => {
@@ -49,35 +46,44 @@ describe('a k3s pool without gates', () => {
 })
 
 describe('the manifests of a k3s member', () => {
-  it('are Secrets, Service and StatefulSet, in this order, named after the member', () => {
-    expect(k3sManifests(inputOf(), SECRETS).map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
-      'Secret pool-ci-1-token',
-      'Secret pool-ci-1-authorities',
+  it('put the network policy before any pod, and gain what the template asks for', () => {
+    const names = (over: Partial<ClusterTemplate>) =>
+      k3sWorkload(inputOf(over)).map(({ kind, metadata }) => `${kind} ${metadata.name}`)
+    expect(names({})).toHaveLength(4)
+    expect(names({ agents: 2, registryMirrors: { 'docker.io': ['https://mirror'] } })).toEqual([
+      'NetworkPolicy pool-ci-1-isolation',
+      'ConfigMap pool-ci-1-registries',
       'Service pool-ci-1-server',
+      'PodDisruptionBudget pool-ci-1-server',
       'StatefulSet pool-ci-1-server',
+      'StatefulSet pool-ci-1-agent',
     ])
   })
 
-  it('gain what the template asks for', () => {
-    const input = inputOf(
-      { servers: 3, agents: 2, registryMirrors: { 'docker.io': ['https://mirror'] } },
-      { backend: WITH_DATASTORE },
-    )
-    expect(k3sManifests(input, SECRETS).map(({ kind, metadata }) => `${kind} ${metadata.name}`)).toEqual([
-      'Secret pool-ci-1-token',
-      'Secret pool-ci-1-authorities',
-      'Secret pool-ci-1-datastore',
-      'ConfigMap pool-ci-1-registries',
-      'Service pool-ci-1-server',
-      'StatefulSet pool-ci-1-server',
-      'PodDisruptionBudget pool-ci-1-server',
-      'Deployment pool-ci-1-agent',
-    ])
+  it('give servers and agents the image, pull secrets and resources of the pool', () => {
+    const k3s = { ...K3S_DEFAULTS, image: 'registry.example:5000/k3s', imagePullSecrets: [{ name: 'pull' }] }
+    const rest = {
+      backend: { type: 'k3s' as const, k3s },
+      resources: { limits: { cpu: '2500m', memory: '1Gi' }, requests: { cpu: 1 } },
+    }
+    for (const spec of [pod({}, rest), agents({}, rest)]) {
+      expect(spec.imagePullSecrets).toEqual([{ name: 'pull' }])
+      expect(spec.containers[0]).toMatchObject({
+        image: 'registry.example:5000/k3s:v1.31.3-k3s1',
+        resources: { limits: rest.resources.limits, requests: { cpu: 1, memory: '1Gi' } },
+        env: [{ name: 'GOMAXPROCS', value: '2' }],
+      })
+    }
+  })
+
+  it('keep the arguments of the user out of the start script', () => {
+    const serverArgs = ['--node-label=a=b c; "d"']
+    expect(pod({ serverArgs }).containers[0].command).toEqual(pod().containers[0].command)
   })
 
   it('belong to the instance, are labelled, and have distinct names by kind', () => {
     const owner = { apiVersion: 'kobe.kunobi.ninja/v1alpha1', kind: 'ClusterInstance', name: 'pool-ci-1', uid: 'u' }
-    for (const { metadata } of k3sManifests(inputOf({ agents: 1 }, { owner }), SECRETS)) {
+    for (const { metadata } of k3sWorkload(inputOf({ agents: 1 }, { owner }))) {
       expect(metadata).toMatchObject({
         namespace: 'kobe-system',
         ownerReferences: [owner],
@@ -87,9 +93,8 @@ describe('the manifests of a k3s member', () => {
   })
 
   it('hold secret values in Secrets only, never on a command line', () => {
-    const others = k3sManifests(inputOf({ agents: 1 }, { backend: WITH_DATASTORE }), SECRETS).filter(
-      ({ kind }) => kind !== 'Secret',
-    )
+    const datastoreEndpoint = 'postgres://k3s:SECRET@db/k3s'
+    const others = k3sWorkload(inputOf({ agents: 1 }, { backend: WITH_DATASTORE, datastoreEndpoint }))
     expect(JSON.stringify(others)).not.toContain('SECRET')
     expect(JSON.stringify(pod({}, { backend: WITH_DATASTORE }).containers[0].args)).not.toContain('datastore')
     expect(pod({}, { backend: WITH_DATASTORE }).containers[0].env).toEqual([
@@ -101,9 +106,7 @@ describe('the manifests of a k3s member', () => {
   })
 
   it('give no pod a credential of the host cluster', () => {
-    const workload = k3sWorkload(inputOf({ agents: 1 }))
-    for (const kind of ['StatefulSet', 'Deployment']) {
-      const { spec } = part(workload, kind).spec.template
+    for (const spec of [pod(), agents()]) {
       expect(spec.automountServiceAccountToken).toBe(false)
       expect(spec).not.toHaveProperty('serviceAccountName')
     }
@@ -120,10 +123,9 @@ describe('the server of a k3s member', () => {
 
   it('answers for the names of its Service, in the domain of the host', () => {
     expect(args()).toEqual([
-      'server',
+      '--token-file=/var/lib/kobe/token/token',
       '--tls-san=pool-ci-1-server.kobe-system.svc',
       '--tls-san=pool-ci-1-server.kobe-system.svc.cluster.local',
-      '--token-file=/var/lib/kobe/token/token',
       '--write-kubeconfig-mode=600',
       '--service-cidr=10.243.0.0/20',
       '--cluster-cidr=10.248.0.0/20',
@@ -136,7 +138,7 @@ describe('the server of a k3s member', () => {
       { key: 'a', value: 'b', effect: 'NoSchedule' as const },
       { key: 'c', effect: 'NoExecute' as const },
     ]
-    expect(args({ taints, serverArgs: ['--disable=traefik'] }).slice(-3)).toEqual([
+    expect(args({ taints, serverArgs: ['--disable=traefik'] }).filter((arg) => /taint|disable/.test(arg))).toEqual([
       '--node-taint=a=b:NoSchedule',
       '--node-taint=c=:NoExecute',
       '--disable=traefik',
@@ -144,7 +146,7 @@ describe('the server of a k3s member', () => {
   })
 
   it.each([
-    [1, undefined],
+    [1, 0],
     [2, 1],
     [3, 2],
     [5, 4],
@@ -171,14 +173,17 @@ describe('the server of a k3s member', () => {
     expect(part(k3sWorkload(inputOf()), 'Service').spec.type).toBe('ClusterIP')
   })
 
-  it('shares its kubelet directory when told to, each pod in a folder of its own', () => {
+  it('cannot be evicted while a lease would lose its data', () => {
+    const leased = (over: Partial<ClusterTemplate>) =>
+      part(k3sWorkload(inputOf(over, { leased: true })), 'PodDisruptionBudget').spec.minAvailable
+    expect([leased({}), leased({ persistence: {} })]).toEqual([1, 0])
+  })
+
+  it('shares its mounts unless told not to, and never with the host', () => {
     const kubeletSharedMount = { server: true, agents: false, hostPathRoot: '/srv' }
-    const spec = pod({ kubeletSharedMount })
-    const volume = spec.volumes.find(({ name }: { name: string }) => name === 'kubelet-root')
-    expect(volume.hostPath).toEqual({ path: '/srv/pool-ci-1/kubelets', type: 'DirectoryOrCreate' })
-    expect(spec.containers[0].env[0].name).toBe('POD_NAME')
-    const agents = part(k3sWorkload(inputOf({ agents: 1, kubeletSharedMount })), 'Deployment').spec.template.spec
-    expect(JSON.stringify(agents)).not.toContain('kubelet-root')
+    expect(JSON.stringify(pod({ kubeletSharedMount }))).toContain('make-rshared')
+    expect(JSON.stringify(pod({ kubeletSharedMount }))).not.toContain('hostPath')
+    expect(JSON.stringify(agents({ kubeletSharedMount }))).not.toContain('make-rshared')
   })
 
   it('mounts every volume it declares, and declares every volume it mounts', () => {
@@ -187,7 +192,7 @@ describe('the server of a k3s member', () => {
       registryMirrors: { a: ['b'] },
     }
     const spec = pod(full)
-    const mounted = [...spec.initContainers, ...spec.containers].flatMap(({ volumeMounts }) =>
+    const mounted = [...spec.containers].flatMap(({ volumeMounts }) =>
       volumeMounts.map(({ name }: { name: string }) => name),
     )
     expect(new Set(mounted)).toEqual(new Set(spec.volumes.map(({ name }: { name: string }) => name)))
@@ -218,8 +223,7 @@ describe('the placement of a k3s member', () => {
   })
 
   it('SameHost runs agents on the node of their server', () => {
-    const input = inputOf({ agents: 1, placement: { intraInstance: { mode: 'SameHost' } } })
-    const { affinity } = part(k3sWorkload(input), 'Deployment').spec.template.spec
+    const { affinity } = agents({ placement: { intraInstance: { mode: 'SameHost' } } })
     expect(affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution[0].labelSelector.matchLabels).toEqual({
       'kobe.kunobi.ninja/cluster': 'pool-ci-1',
       'kobe.kunobi.ninja/role': 'server',
@@ -248,6 +252,6 @@ describe('the fingerprint of a k3s pool', () => {
   it('is pinned: a change of it rolls every pool of this backend, so it has to be meant', () => {
     const template = { version: '1.32', servers: 1, serverArgs: [] }
     const text = canonicalJson(k3sRenderer.fingerprint({ type: 'k3s' }, template))
-    expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe('2a814c3aaed73817')
+    expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe('6a7ffa5a7d2e9864')
   })
 })

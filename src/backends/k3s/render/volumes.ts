@@ -1,6 +1,6 @@
 /** Volumes of the pods of a k3s member, each with where it is mounted. */
-import type { Block } from '../../render/manifest.ts'
-import { hasMirrors, type K3sInput, TOKEN_DIR } from './input.ts'
+import { type Block, labelsOf } from '../../render/manifest.ts'
+import { hasMirrors, type K3sInput, type K3sRole, usesClaim } from './input.ts'
 
 interface Mounted {
   readonly mount: Block
@@ -8,47 +8,34 @@ interface Mounted {
   readonly volume?: Block
 }
 
-export interface PodVolumes {
-  readonly volumeMounts: readonly Block[]
-  readonly volumes: readonly Block[]
-}
-
 export const DATA_DIR = '/var/lib/rancher/k3s'
-/** Where the init container finds the authorities it installs. */
+export const TOKEN_DIR = '/var/lib/kobe/token'
 export const AUTHORITIES_DIR = '/etc/kobe/authorities'
-const DEFAULT_HOST_ROOT = '/var/lib/kobe/leases'
+const AUTHORITY_FILES = ['server-ca.crt', 'server-ca.key', 'client-ca.crt', 'client-ca.key']
 const DEFAULT_CLAIM_SIZE = '10Gi'
 
-export const serverVolumes = (input: K3sInput): PodVolumes =>
-  collect([token(input), nodePassword(input), data(input), ...registries(input), ...kubelet(input, 'server')])
+export function podVolumes(input: K3sInput, role: K3sRole): { volumeMounts: Block[]; volumes: Block[] } {
+  const all = [token(input), nodePassword(input), data(input, role), KUBELET]
+  if (role === 'server') all.push(authorities(input))
+  if (hasMirrors(input)) all.push(registries(input))
+  return { volumeMounts: all.map(({ mount }) => mount), volumes: all.flatMap(({ volume }) => (volume ? [volume] : [])) }
+}
 
-export const agentVolumes = (input: K3sInput): PodVolumes =>
-  collect([token(input), nodePassword(input), ...registries(input), ...kubelet(input, 'agents')])
-
-export const authoritiesVolume = ({ name }: K3sInput): Block => ({
-  name: 'authorities',
-  secret: { secretName: `${name}-authorities`, defaultMode: 0o400 },
-})
-
-/** Absent: the data of the control plane lives as long as its pod. */
-export function dataClaim({ cluster }: K3sInput): Block | undefined {
-  const { persistence } = cluster
-  if (persistence === undefined || persistence.storageType === 'emptyDir') return undefined
-  const { storageClassName, storageRequestSize } = persistence
+export function dataClaim(input: K3sInput): Block {
+  const { storageClassName, storageRequestSize = DEFAULT_CLAIM_SIZE } = input.cluster.persistence ?? {}
   return {
-    metadata: { name: 'data' },
+    metadata: { name: 'data', labels: labelsOf(input) },
     spec: {
       accessModes: ['ReadWriteOnce'],
-      ...(storageClassName === undefined ? {} : { storageClassName }),
-      resources: { requests: { storage: storageRequestSize ?? DEFAULT_CLAIM_SIZE } },
+      storageClassName,
+      resources: { requests: { storage: storageRequestSize } },
     },
   }
 }
 
-const collect = (all: readonly Mounted[]): PodVolumes => ({
-  volumeMounts: all.map(({ mount }) => mount),
-  volumes: all.flatMap(({ volume }) => (volume === undefined ? [] : [volume])),
-})
+/** The claims that the StatefulSet controller makes from `dataClaim`. */
+export const claimNames = (input: K3sInput): string[] =>
+  Array.from({ length: usesClaim(input) ? input.cluster.servers : 0 }, (_, n) => `data-${input.name}-server-${n}`)
 
 const token = ({ name }: K3sInput): Mounted => ({
   mount: { name: 'token', mountPath: TOKEN_DIR, readOnly: true },
@@ -58,7 +45,7 @@ const token = ({ name }: K3sInput): Mounted => ({
   },
 })
 
-/** k3s knows a node again by it; made anew with each pod, a restarted node would be refused. */
+/** k3s refuses a node that comes back under the same name with another password. */
 const nodePassword = ({ name }: K3sInput): Mounted => ({
   mount: { name: 'node-password', mountPath: '/etc/rancher/node/password', subPath: 'password', readOnly: true },
   volume: {
@@ -67,42 +54,36 @@ const nodePassword = ({ name }: K3sInput): Mounted => ({
   },
 })
 
-function data(input: K3sInput): Mounted {
+const authorities = ({ name }: K3sInput): Mounted => ({
+  mount: { name: 'authorities', mountPath: AUTHORITIES_DIR, readOnly: true },
+  volume: {
+    name: 'authorities',
+    secret: {
+      secretName: `${name}-authorities`,
+      items: AUTHORITY_FILES.map((key) => ({ key, path: key })),
+      defaultMode: 0o400,
+    },
+  },
+})
+
+/** Agents need one too: containerd cannot put its overlays on the overlay that is the container's root. */
+function data(input: K3sInput, role: K3sRole): Mounted {
   const mount = { name: 'data', mountPath: DATA_DIR }
-  return dataClaim(input) === undefined ? { mount, volume: { name: 'data', emptyDir: {} } } : { mount }
+  return role === 'server' && usesClaim(input) ? { mount } : { mount, volume: { name: 'data', emptyDir: {} } }
 }
 
-function registries(input: K3sInput): Mounted[] {
-  if (!hasMirrors(input)) return []
-  const mountPath = '/etc/rancher/k3s/registries.yaml'
-  return [
-    {
-      mount: { name: 'registries', mountPath, subPath: 'registries.yaml', readOnly: true },
-      volume: { name: 'registries', configMap: { name: `${input.name}-registries` } },
-    },
-  ]
+/** Holds the emptyDir volumes of guest pods, which should survive a restart of the container. */
+const KUBELET: Mounted = {
+  mount: { name: 'kubelet', mountPath: '/var/lib/kubelet' },
+  volume: { name: 'kubelet', emptyDir: {} },
 }
 
-/** For storage drivers in the member: what they mount has to be seen by the host, each pod in a folder of its own. */
-function kubelet({ name, cluster }: K3sInput, who: 'server' | 'agents'): Mounted[] {
-  const shared = cluster.kubeletSharedMount
-  if (shared === undefined || !shared[who]) return []
-  const root = shared.hostPathRoot || DEFAULT_HOST_ROOT
-  return [
-    {
-      mount: {
-        name: 'kubelet-root',
-        mountPath: '/var/lib/kubelet',
-        mountPropagation: 'Bidirectional',
-        subPathExpr: '$(POD_NAME)',
-      },
-      volume: { name: 'kubelet-root', hostPath: { path: `${root}/${name}/kubelets`, type: 'DirectoryOrCreate' } },
-    },
-  ]
-}
-
-/** What `subPathExpr` of the shared kubelet directory is filled from. */
-export const podNameEnv = ({ cluster }: K3sInput, who: 'server' | 'agents'): Block[] =>
-  cluster.kubeletSharedMount?.[who]
-    ? [{ name: 'POD_NAME', valueFrom: { fieldRef: { fieldPath: 'metadata.name' } } }]
-    : []
+const registries = ({ name }: K3sInput): Mounted => ({
+  mount: {
+    name: 'registries',
+    mountPath: '/etc/rancher/k3s/registries.yaml',
+    subPath: 'registries.yaml',
+    readOnly: true,
+  },
+  volume: { name: 'registries', configMap: { name: `${name}-registries` } },
+})

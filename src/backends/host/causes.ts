@@ -1,0 +1,117 @@
+/** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. Pure. */
+import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { MemberProblem } from '../backend.ts'
+import type { VolumeClaim } from './kinds.ts'
+
+/** A replacement would meet the same obstacle, so the member waits instead of timing out. */
+export const held = (reason: Reason, message: string): MemberProblem => ({ state: 'Unschedulable', reason, message })
+/** The host keeps trying until the pool's `creatingTimeout`. */
+export const retrying = (reason: Reason, message: string): MemberProblem => ({ state: 'Provisioning', reason, message })
+export const failed = (reason: Reason, message: string): MemberProblem => ({ state: 'Failed', reason, message })
+
+const PULL_FAILURES = new Set(['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'])
+const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError'])
+const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
+const MAX_LOG_LINE = 240
+
+export const isReady = ({ metadata, status }: Pod): boolean =>
+  metadata.deletionTimestamp === undefined &&
+  (status?.conditions?.some(({ type, status: holds }) => type === 'Ready' && holds === 'True') ?? false)
+
+/** What the status of a pod shows to be wrong with it. */
+export function podCause(pod: Pod): MemberProblem | undefined {
+  const { metadata, status = {} } = pod
+  const scheduled = status.conditions?.find(({ type }) => type === 'PodScheduled')
+  if (scheduled?.status === 'False') {
+    // The rest is about preemption and dynamic resources, which nobody asked for.
+    const why = scheduled.message?.split(/\.? (?:no new claims|preemption:)/)[0] ?? scheduled.reason
+    const fix = 'Add capacity, or change spec.resources or spec.cluster.placement'
+    return held(Reason.Unschedulable, `no room on the host for pod ${metadata.name}: ${why}. ${fix}`)
+  }
+  if (status.phase === 'Failed' && status.reason !== undefined) {
+    return retrying(Reason.HostRefused, `the host ended pod ${metadata.name} (${status.reason}): ${status.message}`)
+  }
+  const container = status.containerStatuses?.find(({ ready }) => !ready)
+  return container && (waitingCause(pod, container) ?? exitCause(pod, container))
+}
+
+function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
+  const { reason, message } = container.state?.waiting ?? {}
+  if (reason === undefined) return undefined
+  if (START_FAILURES.has(reason)) {
+    return retrying(Reason.HostRefused, `the host cannot start pod ${pod.metadata.name}: ${message}`)
+  }
+  if (!PULL_FAILURES.has(reason)) return undefined
+  // The kubelet alternates between the error and a back-off that wraps it; both give the same sentence.
+  const why =
+    message?.replace(/^.*ErrImagePull: /, '').replace(/^.*failed to resolve reference "[^"]*": /, '') ?? reason
+  const fix = 'Check spec.cluster.version, and the image and pull secrets in spec.backend'
+  return retrying(Reason.ImagePullFailed, `cannot pull image ${specOf(pod, container)?.image}: ${why}. ${fix}`)
+}
+
+function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
+  const exit = container.state?.terminated ?? container.lastState?.terminated
+  if (exit === undefined || pod.metadata.deletionTimestamp !== undefined) return undefined
+  const subject = `pod ${pod.metadata.name}`
+  if (exit.reason === 'OOMKilled') {
+    const limit = specOf(pod, container)?.resources?.limits?.memory
+    const message =
+      limit === undefined
+        ? `${subject} was killed because its node ran out of memory. Raise spec.resources.requests.memory`
+        : `${subject} was killed for exceeding its memory limit of ${limit}. Raise spec.resources.limits.memory`
+    return retrying(Reason.OOMKilled, message)
+  }
+  const exits = container.restartCount + (container.state?.running === undefined ? 1 : 0)
+  if (exits < 2) return undefined
+  const line = lastLogLine(exit.message)
+  const log = line === undefined ? 'its log is empty' : `last log line: ${line}`
+  return retrying(Reason.CrashLooping, `${subject} keeps crashing with exit code ${exit.exitCode}; ${log}`)
+}
+
+interface ContainerSpec {
+  readonly name: string
+  readonly image: string
+  readonly resources?: { readonly limits?: { readonly memory?: string } }
+}
+
+const specOf = ({ spec }: Pod, { name }: ContainerStatus): ContainerSpec | undefined =>
+  (spec?.['containers'] as ContainerSpec[] | undefined)?.find((container) => container.name === name)
+
+/** Anybody who may lease sees this line, so passwords are masked. A fatal line wins over the noise of a shutdown. */
+function lastLogLine(log: string | undefined): string | undefined {
+  const lines = log?.split('\n').filter((line) => line.trim() !== '') ?? []
+  const line = lines.findLast((each) => /level=fatal|^panic: /.test(each)) ?? lines.at(-1)
+  return line
+    ?.replace(/^time="[^"]*" /, '')
+    .replace(/(:\/\/[^:/\s]*:)\S*@/g, '$1***@')
+    .replace(/\b[0-9a-f]{64}\b/g, '***')
+    .trim()
+    .slice(0, MAX_LOG_LINE)
+}
+
+/** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
+export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {
+  if (latest?.type !== 'Warning' || latest.reason === undefined || latest.reason === 'FailedScheduling')
+    return undefined
+  const reason = VOLUME_EVENTS.has(latest.reason) ? Reason.VolumePending : Reason.HostRefused
+  return retrying(reason, `the host cannot start pod ${metadata.name}: ${latest.message}`)
+}
+
+/** Undefined while the claim merely waits for its pod to be scheduled: then the pod has the cause. */
+export function claimCause({ metadata }: VolumeClaim, events: readonly KubeEvent[]): MemberProblem | undefined {
+  const event = events.find(({ type }) => type === 'Warning') ?? events[0]
+  if (event?.reason === 'WaitForFirstConsumer' || event?.reason === 'WaitForPodScheduled') return undefined
+  const why = event?.message?.replace(/\.$/, '') ?? 'no volume is bound to it yet'
+  return held(Reason.VolumePending, `volume claim ${metadata.name} is pending: ${why}. Check spec.cluster.persistence`)
+}
+
+/** Pod Security, quotas and admission webhooks reject a pod before it exists: only its StatefulSet gets an Event. */
+export function admissionCause([latest]: readonly KubeEvent[], namespace: string): MemberProblem | undefined {
+  if (latest?.reason !== 'FailedCreate') return undefined
+  const why = latest.message?.replace(/^.*? failed error: /, '')
+  const fix = why?.includes('PodSecurity')
+    ? `Label namespace ${namespace} pod-security.kubernetes.io/enforce=privileged, or run members in another one`
+    : `Change the quota or admission policy of namespace ${namespace}, or the pool`
+  return held(Reason.HostRefused, `the host refuses the pod: ${why}. ${fix}`)
+}

@@ -1,0 +1,42 @@
+/** The operator creates a member's certificate authorities, so nothing in the pod has to hand out a kubeconfig. */
+import { randomBytes } from 'node:crypto'
+import type { Secret } from '../../api/core-resources.ts'
+import { createPki, renderKubeconfig } from '../../control-plane/index.ts'
+
+export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('hex')
+
+export const newTokens = (): Record<string, string> => ({ token: newPassword(), 'node-password': newPassword(16) })
+
+/** By the file names that k3s looks for. The admin pair is never mounted. */
+export async function newAuthorities(): Promise<Record<string, string>> {
+  const server = await createPki({ commonName: 'k3s-server-ca', hosts: [] })
+  const client = await createPki({ commonName: 'k3s-client-ca', hosts: [] })
+  return {
+    'server-ca.crt': server.caCert,
+    'server-ca.key': server.caKey,
+    'client-ca.crt': client.caCert,
+    'client-ca.key': client.caKey,
+    'admin.crt': client.adminCert,
+    'admin.key': client.adminKey,
+  }
+}
+
+export function secretValue({ metadata, data }: Secret, key: string): string {
+  const value = data?.[key]
+  if (value === undefined) throw new Error(`Secret ${metadata.name} has no key ${key}`)
+  return Buffer.from(value, 'base64').toString('utf8')
+}
+
+interface Endpoint {
+  readonly name: string
+  readonly server: string
+  readonly tlsServerName: string
+}
+
+export const adminKubeconfig = (authorities: Secret, endpoint: Endpoint): string =>
+  renderKubeconfig({
+    ...endpoint,
+    caCert: secretValue(authorities, 'server-ca.crt'),
+    clientCert: secretValue(authorities, 'admin.crt'),
+    clientKey: secretValue(authorities, 'admin.key'),
+  })

@@ -1,0 +1,55 @@
+/** How the operator reaches the API server of a member. */
+import { isIPv6 } from 'node:net'
+import { NAMESPACES, PODS, SECRETS, SERVICES, type Service } from '../../api/core-resources.ts'
+import { createKubeClient } from '../../kube/kube-client.ts'
+import { BackendError } from '../backend.ts'
+import { adminKubeconfig } from './credentials.ts'
+import { findOwn, GUEST_KIND, type K3sMember, recorded } from './member.ts'
+import { API_PORT, serverHost } from './render/input.ts'
+
+const REQUEST_TIMEOUT_MS = 5000
+
+/** @throws BackendError NotFound, or NotReady while the Service has no address */
+export async function guestAccess(member: K3sMember): Promise<{ server: string; kubeconfig: string }> {
+  const { name } = member.target
+  const authorities = await findOwn(member, SECRETS, 'authorities')
+  const service = await findOwn(member, SERVICES, 'server')
+  if (authorities === undefined || service === undefined) throw new BackendError('NotFound', `${name} does not exist`)
+  // Once recorded the URL stays, so that probes test the address that leases use.
+  const server = recorded(member, GUEST_KIND)[0]?.name ?? serverUrl(member, service)
+  if (server === undefined) {
+    const message = `the host has not given ${service.spec?.type} Service ${service.metadata.name} an address yet`
+    throw new BackendError('NotReady', message)
+  }
+  // The address is assigned after the certificate's names are chosen.
+  const tlsServerName = serverHost({ name, namespace: member.host.name })
+  return { server, kubeconfig: adminKubeconfig(authorities, { name, server, tlsServerName }) }
+}
+
+function serverUrl({ host, target, inCluster }: K3sMember, { spec, status }: Service): string | undefined {
+  const type = inCluster ? 'ClusterIP' : spec?.type
+  if (type === 'NodePort') {
+    // By name, servers come last.
+    return urlOf(host.cached(PODS, target.uid).at(-1)?.status?.hostIP, spec?.ports?.[0]?.nodePort)
+  }
+  const [ingress] = status?.loadBalancer?.ingress ?? []
+  return urlOf(type === 'LoadBalancer' ? (ingress?.ip ?? ingress?.hostname) : spec?.clusterIP)
+}
+
+function urlOf(host: string | undefined, port = API_PORT): string | undefined {
+  return host && `https://${isIPv6(host) ? `[${host}]` : host}:${port}`
+}
+
+/**
+ * The UID of the guest's `kube-system`, which changes exactly when its data is lost.
+ * @throws KubeError unless the API server is ready
+ */
+export async function guestIdentity(kubeconfig: string): Promise<string> {
+  const client = createKubeClient({ kubeconfig, requestTimeoutMs: REQUEST_TIMEOUT_MS })
+  try {
+    await client.raw('GET', '/readyz')
+    return (await client.get(NAMESPACES, { name: 'kube-system' })).metadata.uid
+  } finally {
+    client.close()
+  }
+}

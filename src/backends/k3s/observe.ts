@@ -1,0 +1,89 @@
+/** The state of a member whose objects exist: its pods first, then its API server, then whether it is still the same cluster. */
+import { PODS } from '../../api/core-resources.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import { Label } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isKubeError, type KubeError } from '../../kube/errors.ts'
+import { isBackendError, type MemberProblem, type MemberState } from '../backend.ts'
+import { failed, isReady, retrying } from '../host/causes.ts'
+import { diagnosePods } from '../host/diagnose.ts'
+import { typeOf, VOLUME_CLAIMS, VOLUMES } from '../host/kinds.ts'
+import { guestAccess, guestIdentity } from './guest.ts'
+import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
+import { isEphemeral, K3S_ROLES } from './render/input.ts'
+
+/** kube-proxy needs a moment to route to a pod that has just become ready. */
+const ROUTING_GRACE_MS = 10_000
+
+/** Whether something is gone that cannot be created again without making it another cluster. */
+export async function findLoss(member: K3sMember): Promise<MemberProblem | undefined> {
+  const { host, target } = member
+  const server = recorded(member, PODS.kind).filter(({ name }) => name === `${target.name}-server-0`)
+  const vital = [...(isEphemeral(target) ? server : []), ...recorded(member, 'Secret'), ...recorded(member, 'Service')]
+  for (const entry of vital) {
+    if ((await host.find(typeOf(entry), entry.name))?.metadata.uid === entry.uid) continue
+    const message =
+      entry.kind === PODS.kind
+        ? `server pod ${entry.name} was deleted or evicted, and the cluster's data with it. Set spec.cluster.persistence to survive this`
+        : `${entry.kind} ${entry.name} was deleted from the host, and the cluster cannot be used without it`
+    return failed(Reason.DataLost, message)
+  }
+  return undefined
+}
+
+export async function observe(member: K3sMember): Promise<MemberState> {
+  const { host, target, clock } = member
+  const problem = await diagnosePods(host, target.uid, clock.now())
+  const [known] = recorded(member, GUEST_KIND)
+  const serving = host
+    .cached(PODS, target.uid)
+    .some((pod) => pod.metadata.labels?.[Label.role] === K3S_ROLES.server && isReady(pod))
+  if (!serving) return problem ?? { state: 'Provisioning', message: 'waiting for the server pod' }
+  const guest = await reachGuest(member)
+  if ('state' in guest) return problem ?? guest
+  if (known !== undefined && known.uid !== guest.uid) {
+    return failed(Reason.DataLost, 'the server came back as an empty cluster: its volume or database was lost')
+  }
+  if (problem !== undefined) return problem
+  const creationManifest = target.creationManifest ?? [guest, ...(await inventory(member))]
+  return { state: 'Running', message: `the API server answers at ${guest.name}`, creationManifest }
+}
+
+async function reachGuest(member: K3sMember): Promise<ManifestEntry | MemberProblem> {
+  const access = await guestAccess(member).catch((error: unknown) => {
+    if (!isBackendError(error)) throw error
+    return retrying(Reason.MemberUnreachable, `${error.message}. Check spec.cluster.expose`)
+  })
+  if ('state' in access) return access
+  try {
+    return { kind: GUEST_KIND, name: access.server, uid: await guestIdentity(access.kubeconfig) }
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+    return notAnswering(member, access.server, error)
+  }
+}
+
+function notAnswering({ host, target, clock, inCluster }: K3sMember, server: string, error: KubeError): MemberProblem {
+  const { status } = error.details
+  if (status !== undefined) return { state: 'Provisioning', message: `the API server is not ready (HTTP ${status})` }
+  const justChanged = host
+    .cached(PODS, target.uid)
+    .flatMap((pod) => pod.status?.conditions ?? [])
+    .some(({ lastTransitionTime: at }) => at !== undefined && clock.now() - Date.parse(at) < ROUTING_GRACE_MS)
+  if (justChanged) return { state: 'Provisioning', message: `waiting for the API server at ${server}` }
+  const fix = inCluster
+    ? 'Check the network policies of the host'
+    : 'An operator outside the host cluster needs a route to that address; spec.cluster.expose selects it'
+  return retrying(Reason.MemberUnreachable, `no answer from the API server at ${server}: ${error.message}. ${fix}`)
+}
+
+async function inventory({ host, target }: K3sMember): Promise<ManifestEntry[]> {
+  const names = host.cached(VOLUME_CLAIMS, target.uid).flatMap(({ spec }) => spec.volumeName ?? [])
+  const volumes = await Promise.all(names.map((name) => host.client.get(VOLUMES, { name })))
+  return [...(await host.listAll(target.uid)), ...volumes].map(entryOf)
+}
+
+const entryOf = ({ apiVersion, kind = 'Unknown', metadata: { namespace, name, uid } }: KubeObject): ManifestEntry =>
+  omitUndefined({ apiVersion, kind, namespace, name, uid })

@@ -1,0 +1,70 @@
+/**
+ * Deletes a member in stages, each object by its UID: StatefulSets, stray pods, the database, everything else. The network
+ * policy therefore outlives the pods, and the datastore Secret outlives the database that it stands for.
+ */
+import { PODS, type Pod } from '../../api/core-resources.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { refOf } from '../../kube/request-path.ts'
+import type { DestroyState } from '../backend.ts'
+import { MEMBER_KINDS, STATEFUL_SETS, typeOf, VOLUMES } from '../host/kinds.ts'
+import { type K3sMember, recorded } from './member.ts'
+
+export async function teardown(member: K3sMember): Promise<DestroyState> {
+  const { host, target } = member
+  const cached = MEMBER_KINDS.flatMap((type) => host.cached(type, target.uid))
+  // The cache is good enough to go on waiting, but not to delete from or to call the member gone.
+  if (cached.length > 0 && nextStage(cached).every(isTerminating)) return remains(cached)
+  const objects = await host.listAll(target.uid)
+  const due = nextStage(objects).filter((object) => !isTerminating(object))
+  await Promise.all(due.map((object) => remove(member, object)))
+  if (objects.length > 0) return remains(objects)
+  const remaining = await remainingVolumes(member)
+  return { gone: remaining.length === 0, remaining }
+}
+
+const isTerminating = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined
+const isWorkload = ({ kind }: KubeObject): boolean => kind === STATEFUL_SETS.kind || kind === PODS.kind
+
+function nextStage(objects: readonly KubeObject[]): readonly KubeObject[] {
+  const stages = [objects.filter(({ kind }) => kind === STATEFUL_SETS.kind), objects.filter(isWorkload)]
+  return stages.find((stage) => stage.length > 0) ?? objects
+}
+
+async function remove({ host }: K3sMember, object: KubeObject): Promise<void> {
+  try {
+    await host.client.delete(typeOf(object), refOf(object), {
+      uid: object.metadata.uid,
+      propagationPolicy: 'Background',
+    })
+  } catch (error) {
+    // Conflict: the name has passed to another object.
+    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
+  }
+}
+
+/** A volume with reclaim policy Retain is meant to stay. */
+async function remainingVolumes(member: K3sMember): Promise<string[]> {
+  const remaining: string[] = []
+  for (const { name, uid } of recorded(member, VOLUMES.kind)) {
+    const volume = await getIfPresent(member.host.client, VOLUMES, { name })
+    if (volume?.metadata.uid !== uid || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') continue
+    remaining.push(`${VOLUMES.kind} ${name} (${volume.status?.message ?? 'its provisioner has not deleted it yet'})`)
+  }
+  return remaining
+}
+
+const remains = (objects: readonly KubeObject[]): DestroyState => ({
+  gone: false,
+  remaining: nextStage(objects).map(describe),
+})
+
+function describe(object: KubeObject): string {
+  const { name, finalizers = [] } = object.metadata
+  const subject = `${object.kind} ${name}`
+  if (!isTerminating(object)) return subject
+  if (finalizers.length > 0) return `${subject} (held by finalizer ${finalizers.join(', ')})`
+  const node = (object as Pod).spec?.nodeName
+  return node === undefined ? subject : `${subject} (node ${node} has not confirmed that it stopped)`
+}

@@ -1,0 +1,188 @@
+/** A Kobe on a real cluster whose nodes have the k3s image, for suites that lease clusters which run containers. */
+import { ensureK3sImage } from '../../scripts/assets/k3s-image.ts'
+import type { K3sImage } from '../../scripts/assets/k3s-standin.ts'
+import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
+import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
+import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../src/api/v1alpha1/resources.ts'
+import { MEMBER_KINDS } from '../../src/backends/host/kinds.ts'
+import { createInformer, type Informer } from '../../src/kube/informer.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../src/kube/kube-client.ts'
+import { untilTrue } from '../contract/until.ts'
+import { createTestKobe, type TestKobe } from './kobe.ts'
+import { createPoolHistory } from './pool-history.ts'
+import { type RealCluster, startRealCluster, whyNoRealCluster } from './real-cluster.ts'
+import { hasKubectl, kubectl, type Running, type RunOptions } from './run.ts'
+
+export const NAMESPACE = 'kobe-system'
+/** For one step. A member starts in 20 s on a quiet machine and takes ten times that on a busy one. */
+export const K3S_STEP_MS = 360_000
+/** For a test or a hook. */
+export const K3S_TEST_MS = 1_200_000
+
+function findImage(): K3sImage | { readonly skipped: string } {
+  if (process.env['KOBE_E2E_LONG'] !== '1') return { skipped: 'run `npm run e2e -- cluster`' }
+  if (whyNoRealCluster !== undefined) return { skipped: whyNoRealCluster }
+  return hasKubectl ? ensureK3sImage() : { skipped: 'kubectl for tests is not here' }
+}
+
+const found = findImage()
+
+/** Why suites with k3s members are skipped; undefined when they can run. */
+export const whyNoK3s = 'skipped' in found ? found.skipped : undefined
+export const k3sTitle = (title: string): string => (whyNoK3s ? `${title} (skipped: ${whyNoK3s})` : title)
+
+export function k3sImage(): K3sImage {
+  if ('skipped' in found) throw new Error(found.skipped)
+  return found
+}
+
+/** A member without a node costs half as much, for tests that run no pod in it. */
+export const API_ONLY = {
+  cluster: {
+    serverArgs: ['--disable-agent', '--disable=coredns', '--kube-controller-manager-arg=controllers=serviceaccount'],
+  },
+  readinessGates: [{ type: 'AddonsReady' }],
+}
+
+/** A pool spec. `backend`, `k3s` (for `backend.k3s`) and `cluster` are merged over what selects the test image. */
+export interface K3sPoolSpec {
+  readonly backend?: object
+  readonly k3s?: object
+  readonly cluster?: object
+  readonly [field: string]: unknown
+}
+
+export interface K3sLease {
+  readonly id: string
+  readonly cluster_name: string
+  readonly kubeconfigPath: string
+  /** Through `/connect`. Guests have the images busybox:1.35 and registry.k8s.io/pause:3.10. */
+  kubectl(args: readonly string[], options?: RunOptions): Promise<string>
+}
+
+export async function startK3sWorld({ nodes = 1 } = {}): Promise<K3sWorld> {
+  const world = new K3sWorld(await startRealCluster({ nodes, images: [k3sImage().archive] }))
+  try {
+    await world.startOperator()
+  } catch (error) {
+    await world.dispose()
+    throw error
+  }
+  return world
+}
+
+export class K3sWorld {
+  readonly cluster: RealCluster
+  readonly kobe: TestKobe
+  /** Admin of the host. */
+  readonly client: ClosableKubeClient
+  readonly instances: Informer<ClusterInstance>
+  readonly history = createPoolHistory()
+  readonly #stop = new AbortController()
+  #operator: Running | undefined
+
+  constructor(cluster: RealCluster) {
+    this.cluster = cluster
+    this.kobe = createTestKobe({ hostKubeconfig: cluster.kubeconfigPath })
+    this.client = createKubeClient({ kubeconfigPath: cluster.kubeconfigPath })
+    this.instances = createInformer(this.client, CLUSTER_INSTANCES, { namespace: NAMESPACE })
+    this.instances.on(this.history.record)
+  }
+
+  async startOperator(): Promise<void> {
+    this.#operator = await this.kobe.up(['--no-pool'])
+    if (!this.instances.hasSynced()) await this.instances.start(this.#stop.signal)
+  }
+
+  async killOperator(): Promise<void> {
+    this.#operator?.child.kill('SIGKILL')
+    await this.#operator?.exited
+  }
+
+  /** kubectl on the host, in the operator's namespace. */
+  host(...args: string[]): Promise<string> {
+    return this.cluster.kubectl(['-n', NAMESPACE, ...args], { timeoutMs: K3S_STEP_MS })
+  }
+
+  async apply(...items: readonly object[]): Promise<void> {
+    await this.cluster.kubectl(['apply', '-f', '-'], {
+      input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }),
+    })
+  }
+
+  /** Size 1 unless given. Does not wait for members. */
+  async makePool(name: string, { backend, k3s, cluster, ...rest }: K3sPoolSpec = {}): Promise<void> {
+    const { repository, versions } = k3sImage()
+    await this.apply({
+      apiVersion: 'kobe.kunobi.ninja/v1alpha1',
+      kind: 'ClusterPool',
+      metadata: { name, namespace: NAMESPACE },
+      spec: {
+        size: 1,
+        backend: { type: 'k3s', k3s: { image: repository, imagePullPolicy: 'Never', ...k3s }, ...backend },
+        cluster: { version: versions[0], ...cluster },
+        ...rest,
+      },
+    })
+  }
+
+  pool(name: string): Promise<ClusterPool> {
+    return this.client.get(CLUSTER_POOLS, { namespace: NAMESPACE, name })
+  }
+
+  async patchPool(name: string, spec: object): Promise<void> {
+    await this.client.patch(CLUSTER_POOLS, { namespace: NAMESPACE, name }, { type: 'merge', body: { spec } })
+  }
+
+  /** Ends all leases and pools, and waits until their members are gone. */
+  async clear(): Promise<void> {
+    await this.host('delete', 'clusterpools,clusterleases', '--all')
+    await this.until('no member is left', () => this.instances.list().length === 0)
+  }
+
+  members(pool: string, phase?: string): ClusterInstance[] {
+    const all = this.instances.list().filter(({ spec }) => spec.poolRef?.name === pool)
+    return all.filter(({ status }) => phase === undefined || status?.phase === phase)
+  }
+
+  async ready(pool: string, count = 1): Promise<ClusterInstance[]> {
+    await this.until(`${count} members of ${pool} are Ready`, () => this.members(pool, 'Ready').length >= count)
+    return this.members(pool, 'Ready')
+  }
+
+  /** Waits for a Ready member and leases it with the CLI. */
+  async lease(pool: string, ...flags: string[]): Promise<K3sLease> {
+    await this.ready(pool)
+    const lease = await this.kobe.json<Omit<K3sLease, 'kubectl'>>('lease', pool, ...flags)
+    const defaults = { env: this.kobe.env, timeoutMs: K3S_STEP_MS }
+    return { ...lease, kubectl: (args, options) => kubectl(lease.kubeconfigPath, args, { ...defaults, ...options }) }
+  }
+
+  /** UIDs by `Kind name`. Found by name in all namespaces, so that a missing label hides nothing. */
+  async objectsOf(member: string): Promise<Map<string, string>> {
+    const lists = await Promise.all(MEMBER_KINDS.map((type) => this.client.list(type)))
+    const objects = lists.flatMap(({ items }) => items).filter(({ metadata }) => metadata.name.includes(`${member}-`))
+    return new Map(objects.map(({ kind, metadata }) => [`${kind} ${metadata.name}`, metadata.uid]))
+  }
+
+  /** Fails with the state of every member. */
+  async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+    try {
+      await untilTrue(async () => await condition(), what, K3S_STEP_MS)
+    } catch (cause) {
+      const states = this.instances
+        .list()
+        .map(({ metadata, status }) => `${metadata.name} ${status?.phase}: ${status?.message}`)
+      throw new Error([`gave up waiting until ${what}`, ...states].join('\n'), { cause })
+    }
+  }
+
+  async dispose(): Promise<void> {
+    this.#stop.abort()
+    await this.instances.stopped()
+    this.client.close()
+    // The operator talks to members by their addresses, so it ends before the cluster.
+    await this.kobe.dispose()
+    await this.cluster.dispose()
+  }
+}
