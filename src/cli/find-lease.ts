@@ -25,11 +25,12 @@ export async function findLease(
   target: string | undefined,
   among: Among = 'active',
 ): Promise<string> {
-  if (target?.startsWith('lease-')) return target
   const named = fitting(await allLeases(context), target, among)
   const [only, ...others] = named
   const kind = among === 'active' ? 'active lease' : 'lease'
   if (only === undefined) {
+    // An ended lease may no longer be listed; the server decides whether the ID exists.
+    if (target?.startsWith('lease-')) return target
     throw new UserError(
       target === undefined ? `you have no ${kind}` : `no ${kind} is called ${target} or comes from such a pool`,
       { fix: '`kobe list` shows your leases', exitCode: EXIT.notFound },
@@ -52,8 +53,8 @@ function fitting(all: readonly LeaseSummary[], target: string | undefined, among
   return named.find((leases) => leases.length > 0) ?? []
 }
 
-/** An alias is more precise than a pool name. */
+/** An ID takes precedence over an alias, and an alias over a pool name. */
 export function matching(leases: readonly LeaseSummary[], target: string): readonly LeaseSummary[] {
-  const byAlias = leases.filter((lease) => lease.alias === target)
-  return byAlias.length > 0 ? byAlias : leases.filter((lease) => lease.profile === target)
+  const matches = (['id', 'alias', 'profile'] as const).map((key) => leases.filter((lease) => lease[key] === target))
+  return matches.find((candidates) => candidates.length > 0) ?? []
 }
