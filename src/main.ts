@@ -1,7 +1,7 @@
 /** Process entry, and the only file that ends the process: signals in, exit code out. */
 import { basename } from 'node:path'
 import type { CliIo } from './cli/cli-io.ts'
-import { ENDING_SIGNALS, type EndingSignal, Interrupt } from './cli/interrupt.ts'
+import { ENDING_SIGNALS, type EndingSignal, Interrupt, interruptCode, SIGNALS_TO_FORCE } from './cli/interrupt.ts'
 import { runCli } from './cli/program.ts'
 import { processEnv } from './config.ts'
 
@@ -10,11 +10,15 @@ const listeners = new Set<(signal: EndingSignal) => void>()
 let signals = 0
 for (const signal of ENDING_SIGNALS) {
   process.on(signal, () => {
-    signals += 1
-    // The first signal asks for a clean stop; a third one means that the user has waited long enough.
-    if (signals >= 3) process.exit(130)
     interrupt.abort(new Interrupt(signal))
     for (const listener of listeners) listener(signal)
+    // A listener escalates on its own, and must get the chance to clean up afterwards.
+    if (listeners.size === 0) signals += 1
+    if (signals < SIGNALS_TO_FORCE) return
+    process.stderr.write(
+      'kobe: exiting without cleanup; `kobe list` shows leftover leases, `kobe down` stops leftover servers\n',
+    )
+    process.exit(interruptCode(interrupt.signal))
   })
 }
 // `kobe list | head` closes the pipe early: that is the reader's right, not a failure.

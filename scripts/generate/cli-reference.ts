@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { usageOf } from '../../src/cli/build-command.ts'
 import { COMMANDS } from '../../src/cli/command-table.ts'
 import type { CommandDefinition, CommandEntry, OptionDefinition } from '../../src/cli/define-command.ts'
-import { OUTPUT_OPTION, TARGET_OPTIONS } from '../../src/cli/global-options.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../../src/cli/global-options.ts'
 import { EXIT_MEANINGS } from '../../src/cli/user-error.ts'
 import type { Generator } from './generated-files.ts'
 
@@ -16,7 +16,7 @@ export const cliReference: Generator = {
     const text = await readFile(join(import.meta.dirname, '..', '..', FILE), 'utf8')
     const parts: Readonly<Record<string, string>> = {
       commands: commandTable(),
-      'options of every command': optionTable([...TARGET_OPTIONS, OUTPUT_OPTION]),
+      'options of every command': optionTable([...TARGET_OPTIONS, ...OUTPUT_OPTIONS]),
       'exit codes': exitCodeTable(),
       'each command': (await Promise.all(COMMANDS.map((entry) => section(entry, 'kobe')))).join('\n\n'),
     }

@@ -1,7 +1,7 @@
 /** From the data of a command to its parser. */
 import { Argument, type Command, Option } from 'commander'
 import type { ArgumentDefinition, CommandDefinition, CommandInput, OptionDefinition } from './define-command.ts'
-import { OUTPUT_OPTION, TARGET_OPTIONS } from './global-options.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 
 /** Called with what was typed, once it is known to be well-formed. */
 export type Invoke = (command: Command, definition: CommandDefinition, input: CommandInput) => Promise<void>
@@ -13,7 +13,7 @@ export async function fillCommand(command: Command, definition: CommandDefinitio
   // What belongs to another program stands behind two dashes.
   if (args.some(({ rest }) => rest === true)) command.usage(`[options] ${args.map(usageOf).join(' ')}`)
   for (const option of options) command.addOption(toOption(option))
-  for (const option of [...(offline ? [] : TARGET_OPTIONS), OUTPUT_OPTION]) {
+  for (const option of [...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]) {
     command.addOption(toOption(option).helpGroup('Options of every command:'))
   }
   const more = [definition.details, examplesText(definition, programName(command))].filter((text) => text !== undefined)

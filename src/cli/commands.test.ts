@@ -55,7 +55,7 @@ describe('waiting for a lease', () => {
 
   test('says place, reason and estimate once per change, on stderr', async () => {
     const { stderr } = await kobe('lease', 'ci')
-    expect(stderr).toBe(`${ID}: place 2 in the queue - AllLeased - about 9 s\n`)
+    expect(stderr).toBe(`${ID}: place 2 in the queue - AllLeased - about 9s\n`)
   })
 
   test('with -o json each line of stderr is JSON, and stdout is one value without a credential', async () => {
@@ -94,6 +94,18 @@ describe('waiting for a lease', () => {
       expect((await kobe(...argv)).code).toBe(code)
       expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(before + 1)
     }
+  })
+
+  test.each([
+    ['Unsupported', 0, 'AllLeased', 8],
+    ['Unsupported', 1, 'QuotaReached', 0],
+    ['FloorNeverSatisfied', 0, 'Warming', 0],
+    ['FloorNeverSatisfied', 1, 'UpgradeFloor', 8],
+  ])('pool stalled by %s with %i ready, lease waits for %s: exit code %i', async (stall, ready, reason, code) => {
+    answers['GET /v1/pools/ci'] = json(200, { ...POOL, ready, stalled: { reason: stall, message: 'cause' } })
+    answers[`GET /v1/leases/${ID}`] = inTurn(json(200, { ...PENDING, reason }), json(200, BOUND))
+    expect((await kobe('lease', 'ci')).code).toBe(code)
+    expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(code === 0 ? 0 : 1)
   })
 
   test('--wait-timeout leaves the lease in its place and says how to go on', async () => {

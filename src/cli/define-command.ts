@@ -70,6 +70,8 @@ export interface CommandContext {
   readonly cwd: string
   readonly output: Output
   readonly format: OutputFormat
+  /** `--quiet`. */
+  readonly quiet: boolean
   /** Stdout, where a person looks at it and it can be drawn on; absent for pipes, for `-o json` and for plain terminals. */
   readonly terminal: Sink | undefined
   /** Aborted by Ctrl-C, SIGTERM or SIGHUP. */

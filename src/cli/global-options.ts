@@ -2,11 +2,10 @@
 import type { OptionDefinition } from './define-command.ts'
 import { OUTPUT_FORMATS } from './output.ts'
 
-export const OUTPUT_OPTION: OptionDefinition = {
-  flags: '-o, --output <format>',
-  description: 'how to print (default: text)',
-  choices: OUTPUT_FORMATS,
-}
+export const OUTPUT_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '-o, --output <format>', description: 'output format (default: text)', choices: OUTPUT_FORMATS },
+  { flags: '-q, --quiet', description: 'print only results, warnings and errors' },
+]
 
 /** Which endpoint, and with which token. */
 export const TARGET_OPTIONS: readonly OptionDefinition[] = [

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest'
 import { COMMANDS } from './command-table.ts'
 import type { CommandDefinition, CommandEntry } from './define-command.ts'
-import { OUTPUT_OPTION, TARGET_OPTIONS } from './global-options.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { runCli } from './program.ts'
 
 interface Listed {
@@ -44,7 +44,7 @@ const unwrapped = (text: string) => text.replaceAll(/\s+/g, ' ')
 describe.each(listed.map((one) => [one.path.join(' '), one] as const))(
   'kobe %s',
   (_name, { path, entry, definition }) => {
-    const options = [...(definition.options ?? []), ...(definition.offline ? [] : TARGET_OPTIONS), OUTPUT_OPTION]
+    const options = [...(definition.options ?? []), ...(definition.offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]
 
     test('its help is complete: arguments, options, details, examples', async () => {
       const { code, stdout } = await helpOf(...path, '--help')

@@ -22,24 +22,28 @@ export async function holdLease(
   { lease, idleTimeout }: HeldLease,
 ): Promise<number> {
   const { output, signal } = context
-  output.note(`${lease.id} is kept alive; Ctrl-C releases it`)
-  const ended = Promise.withResolvers<KobeError>()
+  output.hint(`${lease.id} is kept alive; Ctrl-C releases it`)
+  let onEnded: ((error: KobeError) => void) | undefined
+  // Not Promise.withResolvers: client commands run on Node 20.
+  const ended = new Promise<KobeError>((resolve) => {
+    onEnded = resolve
+  })
   const alive = keepAlive(api, {
     id: lease.id,
     idleTimeoutMs: parseDuration(idleTimeout ?? ''),
     ...extensionOf(lease, {
       pool: lease.profile,
       onTrouble: (error) => output.note(`${lease.id}: ${error.message}`),
-      onEnded: ended.resolve,
+      onEnded,
     }),
-    onExtended: (expiresAt) => output.note(`${lease.id} now expires ${expiresAt}`),
+    onExtended: (expiresAt) => output.hint(`${lease.id} now expires ${expiresAt}`),
   })
-  const over = await Promise.race([ended.promise, aborted(signal)])
+  const over = await Promise.race([ended, aborted(signal)])
   await alive.stop()
   const files = createLeaseFiles(context.env, api.target.endpoint)
   if (over === undefined) {
     await releaseLease(api, lease.id)
-    output.note(`${lease.id} released`)
+    output.hint(`${lease.id} released`)
   } else {
     output.note(`${lease.id} is over: ${over.message}`)
   }

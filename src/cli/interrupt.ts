@@ -4,6 +4,9 @@ import { EXIT, type ExitCode } from './user-error.ts'
 export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 export type EndingSignal = (typeof ENDING_SIGNALS)[number]
 
+/** The third signal forces a stop. The second is often a duplicate: npm forwards one that the process group also received. */
+export const SIGNALS_TO_FORCE = 3
+
 const EXIT_CODES: Readonly<Record<EndingSignal, ExitCode>> = {
   SIGINT: EXIT.interrupted,
   SIGTERM: EXIT.terminated,

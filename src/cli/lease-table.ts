@@ -1,6 +1,7 @@
 /** One row per lease, as `kobe status` and `kobe list` show it. */
+
+import { shortDuration } from '../base/short-duration.ts'
 import type { LeaseSummary } from '../client/api.ts'
-import { shortDuration } from './duration-option.ts'
 import type { Output, OutputFormat } from './output.ts'
 
 const HEADER = ['LEASE', 'POOL', 'PHASE', 'CLUSTER', 'LEFT', 'ALIAS']
@@ -25,6 +26,6 @@ function leftText({ phase, expires_at, idle_timeout }: LeaseSummary): string {
 }
 
 function wideCells({ phase, expires_at, last_heartbeat, reason, estimate_seconds }: LeaseSummary): readonly string[] {
-  const estimate = estimate_seconds === undefined ? '-' : `${estimate_seconds}s`
+  const estimate = estimate_seconds === undefined ? '-' : shortDuration(estimate_seconds * 1000)
   return [expires_at ?? '-', last_heartbeat ?? '-', phase === 'Pending' ? (reason ?? '-') : '-', estimate]
 }

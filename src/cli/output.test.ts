@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { createOutput, renderTable, type Sink } from './output.ts'
+import { createLogProgress } from './progress.ts'
 
 function sink(isTTY: boolean): Sink & { text: string } {
   return {
@@ -26,14 +27,24 @@ describe('tables', () => {
 })
 
 describe('progress', () => {
-  test('without a terminal each change is a line of its own, and repetitions are silent', () => {
+  test('in a log, ten minutes of waiting take five lines, and a new reason is printed at once', () => {
     const stderr = sink(false)
-    const output = createOutput(sink(false), stderr, { color: true })
-    output.progress('place 2')
-    output.progress('place 2')
-    output.progress('place 1')
+    let seconds = 0
+    const progress = createLogProgress(stderr, () => seconds * 1000)
+    for (; seconds < 600; seconds += 2) progress.show(`AllLeased after ${seconds}s`)
+    progress.show('Warming')
+    expect(stderr.text.trim().split('\n')).toEqual([
+      ...[0, 30, 90, 210, 450].map((at) => `AllLeased after ${at}s`),
+      'Warming',
+    ])
+  })
+
+  test('a narrow terminal shows the whole text, and every row is erased', () => {
+    const stderr = { ...sink(true), columns: 12 }
+    const output = createOutput(sink(true), stderr, { color: true })
+    output.progress('place 2 because full')
     output.progressDone()
-    expect(stderr.text).toBe('place 2\nplace 1\n')
+    expect(stderr.text).toBe(`\r\u001b[2Kplace 2\nbecause\nfull\r\u001b[2K${'\u001b[1A\r\u001b[2K'.repeat(2)}`)
   })
 
   test('on a terminal it overwrites itself and leaves nothing behind', () => {

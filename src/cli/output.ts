@@ -1,14 +1,17 @@
 /** What the CLI prints: data on stdout, everything else on stderr; colour and padding only where a person looks. */
+import {
+  createJsonProgress,
+  createLogProgress,
+  createTerminalProgress,
+  NO_PROGRESS,
+  type Progress,
+  type Sink,
+} from './progress.ts'
 
 export const OUTPUT_FORMATS = ['text', 'wide', 'json', 'yaml'] as const
 export type OutputFormat = (typeof OUTPUT_FORMATS)[number]
 
-export interface Sink {
-  write(text: string): unknown
-  readonly isTTY?: boolean
-  readonly columns?: number
-  readonly rows?: number
-}
+export type { Sink }
 
 export interface Output {
   /** A line of data for a person (stdout). */
@@ -19,12 +22,11 @@ export interface Output {
   data(value: unknown, format: OutputFormat): Promise<void>
   /** One of several values for a program (stdout), as one line of JSON. */
   event(value: object): void
-  /** Warnings and hints (stderr); with `-o json` a line of JSON. */
+  /** A warning (stderr); a line of JSON with `-o json`. */
   note(text: string): void
-  /**
-   * Progress (stderr). It overwrites itself on a terminal; elsewhere each change is a line, with `-o json` a line of JSON that
-   * carries `facts` as well.
-   */
+  /** Like `note`, but informational: `--quiet` suppresses it. */
+  hint(text: string): void
+  /** Progress (stderr), suppressed by `--quiet`. With `-o json`, each event also carries `facts`. */
   progress(text: string, facts?: object): void
   /** Ends a progress line. */
   progressDone(): void
@@ -35,12 +37,20 @@ export interface Output {
 export interface OutputStyle {
   readonly color: boolean
   readonly format?: OutputFormat
+  readonly quiet?: boolean
+  /** Never redraw in place, even on a terminal. */
+  readonly plain?: boolean
 }
 
-export function createOutput(stdout: Sink, stderr: Sink, { color, format = 'text' }: OutputStyle): Output {
+export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Output {
+  const { color, format, quiet } = style
   const painted = color && stdout.isTTY === true
   const paint = (code: number, text: string) => (painted ? `\u001b[${code}m${text}\u001b[0m` : text)
-  const progress = format === 'json' ? createEvents(stderr) : createProgress(stderr)
+  const progress = createProgress(stderr, style)
+  const note = (text: string) => {
+    progress.done()
+    stderr.write(format === 'json' ? `${JSON.stringify({ event: 'note', message: text })}\n` : `${text}\n`)
+  }
   return {
     line: (text = '') => {
       stdout.write(`${text}\n`)
@@ -54,10 +64,8 @@ export function createOutput(stdout: Sink, stderr: Sink, { color, format = 'text
     event: (value) => {
       stdout.write(`${JSON.stringify(value)}\n`)
     },
-    note: (text) => {
-      progress.done()
-      stderr.write(format === 'json' ? `${JSON.stringify({ event: 'note', message: text })}\n` : `${text}\n`)
-    },
+    note,
+    hint: quiet ? () => undefined : note,
     progress: progress.show,
     progressDone: progress.done,
     bold: (text) => paint(1, text),
@@ -65,44 +73,10 @@ export function createOutput(stdout: Sink, stderr: Sink, { color, format = 'text
   }
 }
 
-interface Progress {
-  show(text: string, facts?: object): void
-  done(): void
-}
-
-/** One JSON value per change, so that a program can follow. */
-function createEvents(stderr: Sink): Progress {
-  let last = ''
-  return {
-    show(text, facts = {}) {
-      if (text === last) return
-      last = text
-      stderr.write(`${JSON.stringify({ event: 'progress', message: text, ...facts })}\n`)
-    },
-    done: () => {
-      last = ''
-    },
-  }
-}
-
-function createProgress(stderr: Sink): Progress {
-  let last = ''
-  let open = false
-  return {
-    show(text) {
-      if (text === last) return
-      last = text
-      // A line that wraps could not be taken back.
-      if (stderr.isTTY) stderr.write(`\r\u001b[2K${text.slice(0, (stderr.columns ?? 80) - 1)}`)
-      else stderr.write(`${text}\n`)
-      open = stderr.isTTY === true
-    },
-    done() {
-      if (open) stderr.write('\r\u001b[2K')
-      open = false
-      last = ''
-    },
-  }
+function createProgress(stderr: Sink, { format, quiet, plain }: OutputStyle): Progress {
+  if (quiet) return NO_PROGRESS
+  if (format === 'json') return createJsonProgress(stderr)
+  return stderr.isTTY && !plain ? createTerminalProgress(stderr) : createLogProgress(stderr)
 }
 
 /** Columns padded to their widest cell; the last one is not padded. */

@@ -1,6 +1,7 @@
 /** Decisions of a planner, and decisions not to act, as lines. */
+
+import { shortDuration } from '../base/short-duration.ts'
 import type { Answer } from '../client/api.ts'
-import { shortDuration } from './duration-option.ts'
 import type { Output } from './output.ts'
 
 export type PlannerNote = Answer<'planPool'>['notes'][number]

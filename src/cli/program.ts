@@ -7,7 +7,7 @@ import { fillCommand, type Invoke, toOption } from './build-command.ts'
 import type { CliIo } from './cli-io.ts'
 import { COMMANDS } from './command-table.ts'
 import type { CommandContext, CommandEntry } from './define-command.ts'
-import { OUTPUT_OPTION, TARGET_OPTIONS } from './global-options.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { handleError } from './handle-error.ts'
 import { createOutput, OUTPUT_FORMATS, type OutputFormat, type Sink } from './output.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -52,7 +52,7 @@ export function createProgram(io: CliIo, invoke: Invoke, entries: readonly Comma
       outputError: () => undefined,
     })
     .addHelpText('after', `\n\`${program.name()} <command> --help\` has examples and all options of one command.`)
-  for (const option of [...TARGET_OPTIONS, OUTPUT_OPTION]) program.addOption(toOption(option))
+  for (const option of [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]) program.addOption(toOption(option))
   for (const { name, summary, hidden = false } of entries) {
     program.command(name, { hidden }).description(summary).copyInheritedSettings(program)
   }
@@ -65,17 +65,18 @@ export function createProgram(io: CliIo, invoke: Invoke, entries: readonly Comma
 
 function createContext(command: Command, io: CliIo): CommandContext {
   const env = readEnvironment(io.env)
-  const { output: format = 'text', ...flags }: GlobalOptions = globalsOf(command)
+  const { output: format = 'text', quiet = false, ...flags }: GlobalOptions = globalsOf(command)
   let client: Promise<KobeApi> | undefined
   return {
     env,
     cwd: io.cwd,
     signal: io.signal,
     format,
+    quiet,
     terminal: isDrawable(io.stdout, env, format) ? io.stdout : undefined,
     ask: io.ask,
     onSignal: io.onSignal ?? (() => () => undefined),
-    output: createOutput(io.stdout, io.stderr, { color: !env.noColor, format }),
+    output: createOutput(io.stdout, io.stderr, { color: !env.noColor, plain: env.plainTerminal, format, quiet }),
     api: () => {
       client ??= connect(flags, env, io.cwd)
       return client
@@ -100,6 +101,7 @@ interface GlobalOptions {
   readonly tokenFile?: string
   readonly ca?: string
   readonly output?: OutputFormat
+  readonly quiet?: boolean
 }
 
 /** Options may stand before or after the name of the command; the later one wins. */

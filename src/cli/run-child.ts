@@ -1,32 +1,92 @@
-/** Runs a command in this terminal, passes signals on to it, answers its exit code. */
-import { spawn } from 'node:child_process'
+/** Runs a command in this terminal and returns its exit code. After a signal: forward it, wait for the grace period, kill. */
+import { type ChildProcess, spawn } from 'node:child_process'
 import { constants } from 'node:os'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { formatDuration } from '../api/duration.ts'
 import { processEnv } from '../config.ts'
 import type { CommandContext } from './define-command.ts'
+import { type EndingSignal, SIGNALS_TO_FORCE } from './interrupt.ts'
+import type { Output } from './output.ts'
+import { trackProcessTree } from './process-tree.ts'
 import { UserError } from './user-error.ts'
 
 const CANNOT_BE_RUN = 126
 const NOT_FOUND = 127
+const POLL_MS = 100
+/** Node fires longer timers immediately. */
+const MAX_TIMER_MS = 2 ** 31 - 1
 
-export function runChild(
+export interface ChildOptions {
+  readonly variables: Readonly<Record<string, string>>
+  readonly gracePeriodMs: number
+}
+
+export async function runChild(
   { cwd, onSignal, output }: Pick<CommandContext, 'cwd' | 'onSignal' | 'output'>,
   [program = '', ...args]: readonly string[],
-  variables: Readonly<Record<string, string>>,
+  { variables, gracePeriodMs }: ChildOptions,
 ): Promise<number> {
   const child = spawn(program, args, { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' })
-  const stop = onSignal((signal) => {
-    // Ctrl-C on a terminal reaches the whole group by itself; twice would be a second Ctrl-C.
-    if (signal !== 'SIGINT' || process.stdin.isTTY !== true) child.kill(signal)
-  })
-  return new Promise<number>((resolve, reject) => {
+  if (child.pid === undefined) return await exitCodeOf(child, output)
+  const shutdown = createShutdown(child, child.pid, gracePeriodMs, output)
+  const unsubscribe = onSignal(shutdown.onSignal)
+  try {
+    return await exitCodeOf(child, output)
+  } finally {
+    await shutdown.stopDescendants()
+    unsubscribe()
+  }
+}
+
+function exitCodeOf(child: ChildProcess, output: Output): Promise<number> {
+  const program = child.spawnfile
+  return new Promise((resolve, reject) => {
     child.on('error', (error: NodeJS.ErrnoException) => {
       if (error.syscall?.startsWith('spawn') !== true) {
-        reject(new UserError(`${program} cannot be run`, { why: error.message, cause: error }))
+        reject(new UserError(`cannot signal ${program}`, { why: error.message, cause: error }))
         return
       }
-      output.note(`kobe: ${program} cannot be run: ${error.code === 'ENOENT' ? 'it is not found' : error.message}`)
+      output.note(`kobe: ${program} cannot be run: ${error.code === 'ENOENT' ? 'command not found' : error.message}`)
       resolve(error.code === 'ENOENT' ? NOT_FOUND : CANNOT_BE_RUN)
     })
     child.on('exit', (code, signal) => resolve(signal === null ? (code ?? 1) : 128 + constants.signals[signal]))
-  }).finally(stop)
+  })
+}
+
+function createShutdown(child: ChildProcess, pid: number, gracePeriodMs: number, output: Output) {
+  const program = child.spawnfile
+  const tree = trackProcessTree(pid)
+  let signals = 0
+  let killed = false
+  let graceTimer: NodeJS.Timeout | undefined
+  const kill = (why: string) => {
+    output.note(`kobe: ${why}; killing ${program} and its subprocesses`)
+    killed = true
+    tree.kill('SIGKILL')
+    child.kill('SIGKILL')
+  }
+  const forward = (signal: EndingSignal) => {
+    tree.refresh()
+    child.kill(signal)
+    if (graceTimer !== undefined) return
+    const grace = formatDuration(gracePeriodMs)
+    output.note(`kobe: forwarded ${signal} to ${program}; waiting up to ${grace} for it to exit`)
+    graceTimer = setTimeout(() => kill(`still running after ${grace}`), Math.min(gracePeriodMs, MAX_TIMER_MS))
+  }
+  return {
+    onSignal(signal: EndingSignal): void {
+      signals += 1
+      if (signals >= SIGNALS_TO_FORCE) kill(`received ${signals} signals`)
+      // A terminal delivers Ctrl-C to the command itself, and an interactive command may rightly carry on.
+      else if (signal !== 'SIGINT' || process.stdin.isTTY !== true) forward(signal)
+      else if (signals === SIGNALS_TO_FORCE - 1) output.note(`kobe: press Ctrl-C again to kill ${program}`)
+    },
+    /** A shell that dies of the signal leaves its children running; they get the rest of the grace period. */
+    async stopDescendants(): Promise<void> {
+      if (graceTimer === undefined) return
+      tree.kill('SIGTERM')
+      while (!killed && tree.refresh().length > 0) await sleep(POLL_MS)
+      clearTimeout(graceTimer)
+    },
+  }
 }

@@ -1,7 +1,9 @@
 /** One lease on the screen, or as data: never with its credential. */
+
 import type { LeaseDetail } from '../client/api.ts'
 import { describeWait } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
+import { describeTimeLeft } from './progress.ts'
 
 /** What `POST /v1/leases` answers is shown the same way. */
 export type ShownLease = Pick<LeaseDetail, 'id' | 'phase' | 'profile'> & Partial<LeaseDetail>
@@ -43,10 +45,15 @@ export function quoted(path: string): string {
   return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 }
 
-/** Tells the user what a lease waits for. */
-export function reportWaiting({ output }: CommandContext): (lease: LeaseDetail) => void {
+/** Reports what a lease is waiting for; `timeoutMs` is the command's own limit, counted from now. */
+export function reportWaiting(
+  { output }: CommandContext,
+  timeoutMs = Number.POSITIVE_INFINITY,
+): (lease: LeaseDetail) => void {
+  const deadline = performance.now() + timeoutMs
   return (lease) => {
-    const { id, phase, queue_position, reason, message, estimate_seconds } = lease
-    output.progress(describeWait(lease), { id, phase, queue_position, reason, message, estimate_seconds })
+    const { id, phase, queue_position, reason, message, estimate_seconds, queue_timeout_seconds } = lease
+    const facts = { id, phase, queue_position, reason, message, estimate_seconds, queue_timeout_seconds }
+    output.progress(`${describeWait(lease)}${describeTimeLeft(deadline)}`, facts)
   }
 }

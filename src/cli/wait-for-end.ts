@@ -1,8 +1,10 @@
 /** Waits until a lease is over. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KobeApi } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
 import type { CommandContext } from './define-command.ts'
+import { describeTimeLeft } from './progress.ts'
 import type { ShownLease } from './show-lease.ts'
 
 const LOOK_EVERY_MS = 1_000
@@ -28,7 +30,7 @@ export async function waitForEnd(
     if (!goesOn(lease, orBound)) return lease
     if (performance.now() > deadline) throw timedOut(lease)
     const { phase, expires_at: until = 'a cluster is bound' } = lease
-    output.progress(`${id}: ${phase} until ${until}`, { id, phase })
+    output.progress(`${id}: ${phase} until ${until}${describeTimeLeft(deadline)}`, { id, phase })
     last = lease
     await pause(LOOK_EVERY_MS, undefined, { signal })
   }

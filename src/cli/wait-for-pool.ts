@@ -1,8 +1,11 @@
 /** Waits until a pool is as somebody needs it, looking once a second; a stalled pool ends the wait. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KobeApi, PoolView } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
+import { stalledPoolError } from '../client/stalled-pool.ts'
 import type { CommandContext } from './define-command.ts'
+import { describeTimeLeft } from './progress.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 const LOOK_EVERY_MS = 1_000
@@ -47,16 +50,14 @@ export async function waitForPool(
   for (;;) {
     const pool = await api.call('getPool', { params: { name } }, { signal })
     if (goals.some((goal) => goal.holds(pool))) return pool
-    if (pool.stalled !== undefined) {
-      throw new KobeError('stalled', `pool ${name} is stalled: ${pool.stalled.reason}`, { why: pool.stalled.message })
-    }
+    if (pool.stalled !== undefined) throw stalledPoolError(name, pool.stalled)
     if (performance.now() > deadline) {
       throw new KobeError('timeout', `pool ${name} did not become ${wanted} in time`, {
         why: describePool(pool),
         fix: `\`kobe explain pool ${name}\` and \`kobe plan pool ${name}\` say more`,
       })
     }
-    output.progress(`${name}: waiting for ${wanted} - ${describePool(pool)}`, { pool })
+    output.progress(`${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(deadline)}`, { pool })
     await pause(LOOK_EVERY_MS, undefined, { signal })
   }
 }

@@ -120,7 +120,9 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
     return await waitForLease(api, id, { signal, timeoutMs, onWaiting })
   } catch (error) {
     await giveUp(api, id)
-    throw error
+    if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
+    const fix = 'the request was cancelled; allow a longer wait, or enlarge the pool'
+    throw new KobeError('timeout', error.message, { why: error.why, fix, cause: error })
   }
 }
 

@@ -1,7 +1,10 @@
 /** Waits until a lease is usable. Each request waits on the server, so the answer comes with the event, not with a timer. */
+
 import { setTimeout as pause } from 'node:timers/promises'
+import { shortDuration } from '../base/short-duration.ts'
 import type { KobeApi, LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
+import { stallBlocksLease, stalledPoolError } from './stalled-pool.ts'
 
 /** A lease with a cluster behind it. */
 export type UsableLease = LeaseDetail & { readonly kubeconfig: string }
@@ -20,11 +23,13 @@ const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 
 /** A server that restarts comes back within this time. */
 const PATIENCE_MS = 60_000
 const LOOK_PAUSE_MS = 1_000
+const STALL_CHECK_INTERVAL_MS = 10_000
 
-/** Throws `KobeError`: `timeout`, `ended`, `refused` (404: no such lease) or `unreachable` for longer than a minute. */
+/** Throws `KobeError`: `timeout`, `ended`, `stalled`, `refused` (404: no such lease) or `unreachable` for longer than a minute. */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const deadline = performance.now() + (options.timeoutMs ?? Number.POSITIVE_INFINITY)
   const look = createLook(api, id, options)
+  const failIfStalled = createStallCheck(api, options.signal)
   let last: LeaseDetail | undefined
   for (;;) {
     const remainingMs = deadline - performance.now()
@@ -33,6 +38,7 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
     const lease = await look(remainingMs)
     const usable = await judge(lease, options)
     if (usable !== undefined) return usable
+    await failIfStalled(lease)
     last = lease ?? last
     // A server that does not wait with us, for whatever reason, is not asked more than once a second.
     const restMs = Math.min(LOOK_PAUSE_MS - (performance.now() - lookedAt), remainingMs)
@@ -65,6 +71,23 @@ function createLook(api: KobeApi, id: string, { signal, lookEverySeconds = 2 }: 
   }
 }
 
+/** Reads the pool when the wait reason changes, and otherwise rarely, so that a long queue does not double the request rate. */
+function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
+  let lastReason: string | undefined
+  let dueAt = 0
+  return async (lease: LeaseDetail | undefined): Promise<void> => {
+    if (lease?.phase !== 'Pending' || (lease.reason === lastReason && performance.now() < dueAt)) return
+    lastReason = lease.reason
+    dueAt = performance.now() + STALL_CHECK_INTERVAL_MS
+    const pool = await api.call('getPool', { params: { name: lease.profile } }, { signal }).catch((error: unknown) => {
+      // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
+      if (error instanceof KobeError) return undefined
+      throw error
+    })
+    if (pool?.stalled !== undefined && stallBlocksLease(pool, lease)) throw stalledPoolError(pool.name, pool.stalled)
+  }
+}
+
 function isUsable(lease: LeaseDetail): lease is UsableLease {
   return lease.phase === 'Bound' && lease.kubeconfig !== undefined
 }
@@ -74,18 +97,24 @@ function passes(error: unknown): boolean {
   return error instanceof KobeError && (error.code === 'unreachable' || error.status === 503 || error.status === 429)
 }
 
-/** One line: place in the queue, what is missing, how long it may take. */
+/** One line: queue position, reason, estimate and deadline. */
 export function describeWait(lease: LeaseDetail): string {
   const place = lease.queue_position ? `place ${lease.queue_position} in the queue` : 'waiting'
   const because = [lease.reason, lease.message].filter(Boolean).join(': ')
-  const estimate = lease.estimate_seconds === undefined ? '' : `about ${lease.estimate_seconds} s`
-  return [`${lease.id}: ${place}`, because, estimate].filter(Boolean).join(' - ')
+  const estimate = lease.estimate_seconds === undefined ? '' : `about ${shortDuration(lease.estimate_seconds * 1000)}`
+  return [`${lease.id}: ${place}`, because, estimate, describeDeadline(lease)].filter(Boolean).join(' - ')
+}
+
+function describeDeadline({ queue_timeout_seconds: left, estimate_seconds: estimate = 0 }: LeaseDetail): string {
+  if (left === undefined) return ''
+  const warning = estimate > left ? ', probably before a cluster is free' : ''
+  return `the queue times out in ${shortDuration(left * 1000)}${warning}`
 }
 
 function timedOut(id: string, last: LeaseDetail | undefined): KobeError {
   return new KobeError('timeout', `${id} was not ready in time`, {
     why: last === undefined ? undefined : describeWait(last),
-    fix: `it keeps its place: \`kobe wait ${id}\` goes on waiting, \`kobe release ${id}\` gives it up`,
+    fix: `it is still queued: \`kobe wait lease ${id}\` resumes waiting, \`kobe release ${id}\` cancels it`,
   })
 }
 

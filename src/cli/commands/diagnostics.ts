@@ -38,7 +38,7 @@ export const diagnosticsCommand = defineCommand({
       return 0
     }
     show(context, stored)
-    if (folder === undefined) output.note(`kobe diagnostics ${params.id} --output-dir . downloads them`)
+    if (folder === undefined) output.hint(`kobe diagnostics ${params.id} --output-dir . downloads them`)
     else printFields(context, [['Written', `${files.length} files in ${folder}`]])
     return 0
 

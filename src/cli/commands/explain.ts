@@ -1,6 +1,6 @@
+import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
-import { shortDuration } from '../duration-option.ts'
 import { findLease } from '../find-lease.ts'
 import { printMoments, printNotes } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
@@ -78,7 +78,7 @@ type Field = readonly [name: string, value: string | undefined]
 function waitFields({ queue_position, estimate_seconds }: LeaseExplanation): readonly Field[] {
   return [
     ['Place', queue_position === undefined ? undefined : `${queue_position} in the queue`],
-    ['Estimate', estimate_seconds === undefined ? undefined : `about ${estimate_seconds} s`],
+    ['Estimate', estimate_seconds === undefined ? undefined : `about ${shortDuration(estimate_seconds * 1000)}`],
   ]
 }
 

@@ -1,4 +1,5 @@
 import type { KobeApi, LeaseDetail, LeaseSummary } from '../../client/api.ts'
+import { KobeError } from '../../client/errors.ts'
 import { leaseBody, releaseLease } from '../../client/lease-cluster.ts'
 import { requestLease } from '../../client/lease-request.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
@@ -14,13 +15,12 @@ import { EXIT, UserError } from '../user-error.ts'
 
 export const leaseCommand = defineCommand({
   details: [
-    'Waits until a cluster is bound, writes a kubeconfig (mode 0600) and prints its path. Meanwhile it says which place in the',
-    'queue you have, what is missing and how long it may take: on a terminal in one line, elsewhere a line per change, with',
-    '-o json a JSON value per line; all of it on stderr.',
+    'Waits until a cluster is bound, writes a kubeconfig (mode 0600) and prints its path. While it waits, it reports the queue',
+    'position, the reason, an estimate and the deadline on stderr.',
     '',
-    'Ctrl-C while waiting gives the request up. --wait-timeout does not: the lease keeps its place.',
+    'Ctrl-C cancels the request, and so does a stalled pool (exit code 8). After --wait-timeout the request stays queued.',
     '',
-    'Whatever goes through the kubeconfig is use, and so is a watch, exec, logs -f or port-forward for as long as it is open.',
+    'For --idle-timeout, every request through the kubeconfig counts as use, as does an open watch, exec, logs -f or port-forward.',
   ].join('\n'),
   examples: [
     ['kobe lease ci-small', 'a cluster, for as long as the pool says'],
@@ -161,9 +161,10 @@ async function waitOrGiveUp(
 ): Promise<UsableLease> {
   const { signal } = context
   try {
-    return await waitForLease(api, held.lease.id, { signal, timeoutMs, onWaiting: reportWaiting(context) })
+    return await waitForLease(api, held.lease.id, { signal, timeoutMs, onWaiting: reportWaiting(context, timeoutMs) })
   } catch (error) {
-    if (signal.aborted && held.isNew) await giveUp(context, api, held.lease.id)
+    const stalled = error instanceof KobeError && error.code === 'stalled'
+    if ((signal.aborted || stalled) && held.isNew) await giveUp(context, api, held.lease.id)
     throw error
   } finally {
     context.output.progressDone()

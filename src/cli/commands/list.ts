@@ -14,7 +14,7 @@ export const listCommand = defineCommand({
     const leases = input.options['all'] === true ? all : all.filter(isActive)
     if (format === 'json' || format === 'yaml') await output.data(leases, format)
     else if (leases.length > 0) printLeases(output, format, leases)
-    else output.note('You have no leases. `kobe lease <pool>` makes one.')
+    else output.hint('You have no leases. `kobe lease <pool>` makes one.')
     return 0
   },
 })

@@ -1,3 +1,4 @@
+import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
@@ -58,7 +59,7 @@ function printLease(context: CommandContext, plan: LeasePlan): void {
 }
 
 const nextLookText = (seconds: number | undefined): string =>
-  seconds === undefined ? 'at the next event' : `in ${seconds} s, or at the next event`
+  seconds === undefined ? 'at the next event' : `in ${shortDuration(seconds * 1000)}, or at the next event`
 
 function printPool(context: CommandContext, plan: PoolPlan): void {
   const { output, format } = context

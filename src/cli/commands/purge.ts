@@ -5,6 +5,7 @@ import { confirm } from '../choose.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { activeLeases } from '../find-lease.ts'
 import { createLeaseFiles } from '../lease-files.ts'
+import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 export const purgeCommand = defineCommand({
@@ -32,6 +33,7 @@ export const purgeCommand = defineCommand({
       released: new Set(released),
     })
     await show(context, released, removed)
+    warnOfStaleKubeconfig(context, removed)
     return EXIT.ok
   },
 })
@@ -90,5 +92,5 @@ async function show(
   }
   for (const id of releasedLeases) output.line(`${id} released`)
   for (const path of removedKubeconfigs) output.line(`${path} removed`)
-  if (releasedLeases.length + removedKubeconfigs.length === 0) output.note('Nothing to do.')
+  if (releasedLeases.length + removedKubeconfigs.length === 0) output.hint('Nothing to do.')
 }

@@ -2,6 +2,7 @@ import { releaseLease } from '../../client/lease-cluster.ts'
 import { defineCommand } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 import { createLeaseFiles } from '../lease-files.ts'
+import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
 
 export const releaseCommand = defineCommand({
   details: 'Releasing what is already gone is not an error. The kubeconfig that `kobe lease` wrote is removed.',
@@ -31,7 +32,10 @@ export const releaseCommand = defineCommand({
       return 0
     }
     output.line(status === 'released' ? `${id} released` : `${id} was already gone`)
-    if (removed !== undefined) output.note(`removed ${removed}`)
+    if (removed !== undefined) {
+      output.hint(`removed ${removed}`)
+      warnOfStaleKubeconfig(context, [removed])
+    }
     return 0
   },
 })

@@ -93,5 +93,5 @@ function print(context: CommandContext, { target }: KobeApi, { status, pools, le
   if (leases.length === 0) output.line('You have no leases.')
   else printLeases(output, format, leases)
   if (orphans.length === 0) return
-  output.note(`\n${orphans.length} kubeconfig(s) of leases that are over; \`kobe purge --orphans-only\` removes them`)
+  output.hint(`\n${orphans.length} kubeconfig(s) of leases that are over; \`kobe purge --orphans-only\` removes them`)
 }

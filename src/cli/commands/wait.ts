@@ -1,4 +1,3 @@
-import { KobeError } from '../../client/errors.ts'
 import { waitForLease } from '../../client/wait-for-lease.ts'
 import { type CommandContext, type CommandInput, defineCommand, listOption, stringOption } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
@@ -77,32 +76,18 @@ async function waitLease(
     })
   }
   const api = await context.api()
-  const id = await findLease(context, name)
+  const id = await findLease(context, name, 'active first')
   if (states.includes('ended')) {
     const { waitForEnd } = await import('../wait-for-end.ts')
     await showLease(context, await waitForEnd(context, api, { id, timeoutMs, orBound: states.includes('bound') }))
     return EXIT.ok
   }
-  const report = reportWaiting(context)
-  const lease = await waitForLease(api, id, {
-    signal: context.signal,
-    timeoutMs,
-    onWaiting: async (waiting) => {
-      report(waiting)
-      await failIfStalled(context, waiting.profile)
-    },
-  })
+  const onWaiting = reportWaiting(context, timeoutMs)
+  const lease = await waitForLease(api, id, { signal: context.signal, timeoutMs, onWaiting })
   context.output.progressDone()
   const path = stringOption(input, 'kubeconfig')
   const { kubeconfig, profile: pool } = lease
   const files = createLeaseFiles(context.env, api.target.endpoint)
   await showLease(context, lease, path === undefined ? undefined : await files.write({ id, pool, kubeconfig }, path))
   return EXIT.ok
-}
-
-async function failIfStalled(context: CommandContext, name: string): Promise<void> {
-  const api = await context.api()
-  const { stalled } = await api.call('getPool', { params: { name } }, { signal: context.signal })
-  if (stalled === undefined) return
-  throw new KobeError('stalled', `pool ${name} is stalled: ${stalled.reason}`, { why: stalled.message })
 }

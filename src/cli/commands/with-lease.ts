@@ -1,4 +1,3 @@
-import { parseDuration } from '../../api/duration.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
@@ -11,17 +10,21 @@ import { reportWaiting } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 const DEFAULT_IDLE_TIMEOUT = '2m'
+const DEFAULT_GRACE_PERIOD_MS = 10_000
 
 export const withLeaseCommand = defineCommand({
   details: [
-    'The command finds KUBECONFIG, KOBE_LEASE_ID, KOBE_POOL, KOBE_CLUSTER and KOBE_EXPIRES_AT in its environment. The lease is',
-    'kept alive while it runs, and extended as far as your policy allows; SIGINT, SIGTERM and SIGHUP are passed on to it.',
+    'The command gets KUBECONFIG, KOBE_LEASE_ID, KOBE_POOL, KOBE_CLUSTER and KOBE_EXPIRES_AT in its environment. While it runs, the',
+    'lease is kept alive and extended as far as your policy allows.',
     '',
-    'However it ends, the cluster is given back and the kubeconfig removed. Where even that is impossible, as after `kill -9` of',
-    'kobe, the lease ends by itself when for --idle-timeout no heartbeat came and nothing used the cluster.',
+    'SIGINT, SIGTERM and SIGHUP are forwarded. The command and its subprocesses are killed after --grace-period, or on the third',
+    'signal. Ctrl-C on a terminal starts no grace period, because interactive commands handle it.',
     '',
-    'The exit code is that of the command, or 128 + n when signal n ended it; 126: it cannot be run, 127: it is not found,',
-    '125: kobe failed, before or after it.',
+    'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
+    '--idle-timeout.',
+    '',
+    "Exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not executable,",
+    '127: it was not found.',
   ].join('\n'),
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
@@ -40,6 +43,7 @@ export const withLeaseCommand = defineCommand({
       default: DEFAULT_IDLE_TIMEOUT,
     },
     { flags: '--wait-timeout <duration>', description: 'give up, and the lease with it, after waiting this long' },
+    { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
     const asked = parseAsked(input)
@@ -59,6 +63,7 @@ function parseAsked(input: CommandInput) {
     ...requestOptions(input),
     pool: input.args[0] ?? '',
     command: input.rest,
+    gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
     idleTimeout: stringOption(input, 'idleTimeout') ?? DEFAULT_IDLE_TIMEOUT,
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
   }
@@ -66,20 +71,22 @@ function parseAsked(input: CommandInput) {
 
 async function runWithLease(
   context: CommandContext,
-  { command, ...options }: ReturnType<typeof parseAsked>,
+  { command, gracePeriodMs, ...options }: ReturnType<typeof parseAsked>,
 ): Promise<number> {
   const { output, signal } = context
   const api = await context.api()
   const cluster = await leaseWith(api, {
     ...options,
     signal,
-    onWaiting: reportWaiting(context),
+    onWaiting: reportWaiting(context, options.waitTimeoutMs),
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
     onEnded: (error) => output.note(`kobe: the cluster is gone: ${error.message}`),
   }).finally(output.progressDone)
-  output.note(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
+  output.hint(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
   try {
-    return signal.aborted ? interruptCode(signal) : await runChild(context, command, variablesOf(cluster))
+    return signal.aborted
+      ? interruptCode(signal)
+      : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs })
   } finally {
     await giveBack(context, cluster, options.idleTimeout)
   }
@@ -99,11 +106,12 @@ function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: Lease
 async function giveBack({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
   try {
     await cluster.release()
-    output.note(`${cluster.id} released`)
+    output.hint(`${cluster.id} released`)
   } catch (error) {
     const known = asUserError(error)
     if (known === undefined) throw error
-    const seconds = (parseDuration(idleTimeout) ?? 0) / 1000
-    output.note(`kobe: ${cluster.id} could not be released (${known.message}); it ends by itself within ${seconds} s`)
+    output.note(
+      `kobe: ${cluster.id} could not be released (${known.message}); it expires after ${idleTimeout} without use`,
+    )
   }
 }

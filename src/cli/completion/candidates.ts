@@ -6,7 +6,7 @@ import type {
   OptionDefinition,
   ValueKind,
 } from '../define-command.ts'
-import { OUTPUT_OPTION, TARGET_OPTIONS } from '../global-options.ts'
+import { OUTPUT_OPTIONS, TARGET_OPTIONS } from '../global-options.ts'
 
 export interface Candidate {
   readonly value: string
@@ -31,7 +31,7 @@ interface Place {
   readonly subcommands: readonly CommandEntry[]
 }
 
-const ROOT_OPTIONS = [...TARGET_OPTIONS, OUTPUT_OPTION]
+const ROOT_OPTIONS = [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]
 
 /** `words` are those after the program's name; the last is the one being typed, and may be empty. */
 export async function complete(
@@ -108,7 +108,7 @@ function stepOption(walked: Walked, word: string): Walked {
 }
 
 function placeOf({ args = [], options = [], subcommands = [], offline = false }: CommandDefinition): Place {
-  return { args, options: [...options, ...(offline ? [] : TARGET_OPTIONS), OUTPUT_OPTION], subcommands }
+  return { args, options: [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS], subcommands }
 }
 
 /** `explain pool <name>` names a pool, `explain lease <name>` a lease. */

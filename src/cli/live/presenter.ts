@@ -28,6 +28,14 @@ export interface Shown {
 
 export function createPresenter(context: CommandContext, shown: Shown): Presenter {
   const { format, terminal } = context
+  if (context.quiet) {
+    const presenter = createPresenter({ ...context, quiet: false, terminal: undefined }, shown)
+    return {
+      ...presenter,
+      operation: () => undefined,
+      note: (note) => (note.level === 'Warning' ? presenter.note(note) : undefined),
+    }
+  }
   if (format === 'json') return eventPresenter(context)
   if (format === 'yaml') return endPresenter(context)
   return terminal === undefined ? linePresenter(context, shown) : screenPresenter(context, terminal, shown)

@@ -75,7 +75,7 @@ const WAITED_TOO_LONG = { reason: Reason.QueueTimeout, message: 'waited in the q
 
 /** When a lease that still waits gives up, epoch milliseconds; undefined: never. */
 export function queueDeadline(observed: LeaseObserved): number | undefined {
-  const deadlines = [patienceEnd(observed), refusalEnd(observed)].filter((end) => end !== undefined)
+  const deadlines = [queueTimeoutAt(observed), refusalEnd(observed)].filter((end) => end !== undefined)
   return deadlines.length === 0 ? undefined : Math.min(...deadlines)
 }
 
@@ -87,7 +87,7 @@ function refusalEnd({ lease, refusal }: LeaseObserved): number | undefined {
   return seen === undefined ? undefined : seen + NOT_ALLOWED_TIMEOUT_MS
 }
 
-function patienceEnd({ lease, pool }: LeaseObserved): number | undefined {
+export function queueTimeoutAt({ lease, pool }: Pick<LeaseObserved, 'lease' | 'pool'>): number | undefined {
   const created = parseTimestamp(lease.metadata.creationTimestamp)
   const timeout = pool === undefined ? POOL_MISSING_TIMEOUT_MS : resolvePoolOptions(pool.spec, 1).queueTimeoutMs
   return created === undefined || timeout === undefined ? undefined : created + timeout

@@ -112,6 +112,12 @@ const waitingFields = {
     Type.Integer({ description: 'While Pending: how long it may still take, where that is known.', minimum: 1 }),
   ),
   estimate_basis: Type.Optional(EstimateBasis),
+  queue_timeout_seconds: Type.Optional(
+    Type.Integer({
+      description: "While Pending: seconds until the pool's queueTimeout expires the request.",
+      minimum: 0,
+    }),
+  ),
 }
 
 export const LeaseCreated = Type.Object(

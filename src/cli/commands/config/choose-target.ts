@@ -15,7 +15,7 @@ export const listTargetsCommand = defineCommand({
       await output.data(targets, format)
       return EXIT.ok
     }
-    if (targets.length === 0) output.note('No targets. `kobe config set <name> --endpoint <url>` makes one.')
+    if (targets.length === 0) output.hint('No targets. `kobe config set <name> --endpoint <url>` makes one.')
     else {
       output.table(
         ['', 'TARGET', 'ENDPOINT', 'AUTH', 'FILE'],
