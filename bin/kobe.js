@@ -1,31 +1,43 @@
 #!/usr/bin/env node
-// Launcher in plain JavaScript: it must run on any Node to say what is missing. Kobe itself needs Node 24.
+// Launcher in plain JavaScript: it must run on any Node to say what is missing.
 import { spawn } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import module from 'node:module'
 import { dirname, join } from 'node:path'
-import { fileURLToPath } from 'node:url'
+import { fileURLToPath, pathToFileURL } from 'node:url'
 
 const root = join(dirname(fileURLToPath(import.meta.url)), '..')
-// A clone runs its sources as they are; the published package has compiled ones only.
+// A clone runs its TypeScript sources, which takes Node 24; the package is compiled.
 const source = join(root, 'src', 'main.ts')
-const entry = existsSync(source) ? source : join(root, 'dist', 'main.js')
-const major = Number(process.versions.node.split('.')[0])
+const isClone = existsSync(source)
+const ownNode = join(root, 'node_modules', 'node', 'bin', 'node')
+const [major, minor] = process.versions.node.split('.').map(Number)
 
-if (major >= 24) {
-  module.enableCompileCache?.(join(root, 'node_modules', '.cache', 'kobe'))
-  await import(entry)
-} else {
-  const own = join(root, 'node_modules', 'node', 'bin', 'node')
-  if (existsSync(own)) {
-    runUnder(own)
-  } else {
-    process.stderr.write(
-      `kobe needs Node.js 24 or newer; this is ${process.version}.\n` +
-        'In a clone, run `npm ci` once: it brings the right Node along. Elsewhere, install Node.js 24.\n',
+if (!isClone) await runPackage()
+else if (major >= 24 && existsSync(join(root, 'node_modules'))) await run(source)
+else if (existsSync(ownNode)) runUnder(ownNode)
+else fail('the dependencies of this clone are not installed', `run \`npm ci\` in ${root}`)
+
+async function runPackage() {
+  if (major < 20 || (major === 20 && minor < 19))
+    fail(`Node.js ${process.version} is too old`, 'install Node.js 22 or 24')
+  const entry = join(root, 'dist', 'main.js')
+  if (!existsSync(entry))
+    fail(
+      'this package was not built',
+      'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
-    process.exit(1)
-  }
+  await run(entry)
+}
+
+async function run(entry) {
+  module.enableCompileCache?.(join(root, 'node_modules', '.cache', 'kobe'))
+  await import(pathToFileURL(entry).href)
+}
+
+function fail(problem, fix) {
+  process.stderr.write(`kobe: ${problem}\n  fix: ${fix}\n`)
+  process.exit(1)
 }
 
 function runUnder(node) {

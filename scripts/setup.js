@@ -1,6 +1,6 @@
 // Runs before `npm start` and `npm test` on whatever Node the machine has, so it is plain JavaScript without packages.
-// Installs the locked dependencies when they are missing or older than package-lock.json, and keeps what is made of the sources
-// current.
+// Installs the locked dependencies if they are missing or out of date, and refreshes the member bundle. With --prepare (npm's hook
+// for `npm ci`, `npm pack`, `npm link` and installs from git) it also builds dist/.
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import {
@@ -31,7 +31,10 @@ function installed() {
 function install() {
   process.stderr.write('Installing dependencies (first run, or the lock file changed)...\n')
   const npm = process.platform === 'win32' ? 'npm.cmd' : 'npm'
-  const result = spawnSync(npm, ['ci', '--no-audit', '--no-fund', '--loglevel=error'], {
+  // npm passes its own flags on through the environment, as in `npm pack --dry-run` or `npm install --global`.
+  const overrides = ['--include=dev', '--dry-run=false', '--global=false', '--location=project', '--json=false']
+  const result = spawnSync(npm, ['ci', '--no-audit', '--no-fund', '--loglevel=error', ...overrides], {
+    env: { ...process.env, KOBE_SETUP_RUNNING: '1' },
     cwd: root,
     stdio: ['ignore', 2, 2],
   })
@@ -42,6 +45,10 @@ function install() {
     )
     process.exit(1)
   }
+  finishInstall()
+}
+
+function finishInstall() {
   linkOwnCommands()
   bundle()
   warmUp()
@@ -112,5 +119,19 @@ function isHeld(lock) {
   }
 }
 
-if (installed()) bundle()
+function prepare() {
+  // The `npm ci` above runs this hook too.
+  if (process.env.KOBE_SETUP_RUNNING === '1') return
+  if (!existsSync(ownNode)) {
+    // `npm ci --omit=dev` asked for no build tools.
+    if (process.env.npm_command === 'ci' && process.env.NODE_ENV === 'production') return
+    alone(install)
+  } else if (process.env.npm_command === 'ci') finishInstall()
+  const build = spawnSync(ownNode, [join(root, 'scripts', 'build.ts')], { cwd: root, stdio: ['ignore', 2, 2] })
+  if (build.error !== undefined) throw build.error
+  process.exitCode = build.status ?? 1
+}
+
+if (process.argv.includes('--prepare')) prepare()
+else if (installed()) bundle()
 else alone(() => (installed() ? bundle() : install()))
