@@ -29,7 +29,17 @@ export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)
   if (error instanceof ConfigError) return new UserError(error.message, { exitCode: EXIT.usage, cause: error })
-  return undefined
+  const fix =
+    error instanceof Error && 'syscall' in error && 'code' in error ? FILE_SYSTEM_FIXES[String(error.code)] : undefined
+  return fix === undefined ? undefined : new UserError((error as Error).message, { fix, cause: error })
+}
+
+/** File system errors that are a problem of the machine, not a bug. */
+const FILE_SYSTEM_FIXES: Readonly<Record<string, string>> = {
+  ENOSPC: 'free some disk space and try again',
+  EDQUOT: 'free some space within your disk quota and try again',
+  EROFS: 'choose a path on a writable file system',
+  EACCES: 'check the permissions, or choose another path',
 }
 
 function report(error: UserError, format: OutputFormat, stderr: Sink): number {

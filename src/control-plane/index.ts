@@ -5,7 +5,7 @@
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 
 export type { ControlPlane, ControlPlaneOptions, DamagedObject, Pki, TokenRecord } from './options.ts'
-export { createPki, issueClientCertificate, renderKubeconfig } from './pki/index.ts'
+export { createPki, issueClientCertificate, issueServingCertificate, renderKubeconfig } from './pki/index.ts'
 export { StoreError, type StoreErrorCode } from './store/store-error.ts'
 
 /**

@@ -139,7 +139,9 @@ async function closeAll(app: FastifyInstance, servers: readonly Server[]): Promi
 }
 
 function urlOf(scheme: 'http' | 'https', server: Server): string {
-  const { address, family, port } = server.address() as AddressInfo
+  const { address: bound, family, port } = server.address() as AddressInfo
+  // No certificate covers a wildcard address.
+  const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[bound] ?? bound
   return `${scheme}://${family === 'IPv6' ? `[${address}]` : address}:${port}`
 }
 

@@ -1,12 +1,12 @@
 /** `kobe down`: stops a running `kobe up`, and whatever a crashed one has left. */
-import { existsSync, rmSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { isAlive, signalProcess } from '../backends/embedded/processes/process-identity.ts'
 import type { Output } from '../cli/output.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
-import { openStateDir } from './state-dir.ts'
+import { openStateDir, removeStateDir } from './state-dir.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 
@@ -37,7 +37,7 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
     }
   }
   const left = existsSync(dir.path) ? await stopLeftovers(dir) : 0
-  if (purge) rmSync(dir.path, { recursive: true, force: true })
+  if (purge) removeStateDir(dir)
   output.progressDone()
   output.line(describe(running !== undefined, left, purge))
 }

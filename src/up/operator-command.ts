@@ -9,20 +9,18 @@ import { startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
+import { type ListenerOptions, loadListenerTls } from './listener-tls.ts'
 import { createOperatorLog } from './operator-log.ts'
-import { ensureServingCertificate } from './serving-certificate.ts'
 import { readServing } from './serving-config.ts'
 import { openStateDir } from './state-dir.ts'
 
-export interface OperatorCommandOptions {
+export interface OperatorCommandOptions extends ListenerOptions {
   readonly kubeconfig?: string
   readonly inCluster: boolean
   readonly namespace: string
   readonly stateDir: string
-  readonly listen: string
   readonly httpsPort: number
   readonly httpPort: number
-  readonly publicUrl?: string
   readonly installCrds: boolean
   readonly logLevel: LogLevel
   readonly syncImage?: string
@@ -37,7 +35,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   let backends: OpenBackends | undefined
   try {
     backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log })
-    const tls = await ensureServingCertificate(dir.tls, ['127.0.0.1', 'localhost', '::1'], systemClock.now())
+    const tls = await loadListenerTls(options, dir.tls, systemClock.now())
     const operator = await startOperator({
       client,
       tls,
@@ -55,7 +53,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
       ...(options.syncImage === undefined ? {} : { syncImage: options.syncImage }),
       ...(options.nodeName === undefined ? {} : { ownNode: options.nodeName }),
     })
-    log.info({ http: operator.httpUrl, https: operator.httpsUrl }, 'serving')
+    log.info({ http: operator.httpUrl, https: operator.httpsUrl, caFile: tls.caFile }, 'serving')
     const interrupted = Promise.withResolvers<void>()
     if (signal.aborted) interrupted.resolve()
     signal.addEventListener('abort', () => interrupted.resolve(), { once: true })

@@ -2,7 +2,7 @@
 import { relative } from 'node:path'
 import type { Output } from '../cli/output.ts'
 import type { Demo } from './up-options.ts'
-import type { PoolSummary } from './wait-warm.ts'
+import { isSettled, type PoolSummary } from './wait-warm.ts'
 
 export interface ScreenFacts {
   readonly cwd: string
@@ -11,6 +11,9 @@ export interface ScreenFacts {
   readonly hostKubeconfig: string
   readonly httpUrl: string
   readonly httpsUrl: string
+  readonly caFile: string | undefined
+  /** Commands to run first in another terminal. */
+  readonly shell: readonly string[]
   readonly statePath: string
   readonly logPath: string
   readonly memory: boolean
@@ -30,14 +33,16 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   const warm = facts.pools.reduce((sum, pool) => sum + pool.ready, 0)
   const clusters = warm === 1 ? '1 warm cluster' : `${warm} warm clusters`
   const kubeconfig = near(facts.hostKubeconfig)
-  output.line(`${output.bold('Kobe is ready')}: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)
+  const trust = facts.caFile === undefined ? 'system CAs' : `CA ${near(facts.caFile)}`
+  const headline = facts.pools.every(isSettled) ? 'Kobe is ready' : 'Kobe is running, but not every pool is warm'
+  output.line(`${output.bold(headline)}: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)
   output.line()
   output.table(
     ['WHAT', 'WHERE', 'DETAILS'],
     [
       ['host API', facts.hostUrl, `kubeconfig ${kubeconfig}${facts.adopted ? ' (was still running)' : ''}`],
       ['HTTP API', facts.httpUrl, 'what `kobe` talks to; this machine only'],
-      ['connect', `${facts.httpsUrl}/connect`, 'where leased kubeconfigs point'],
+      ['connect', `${facts.httpsUrl}/connect`, `server of leased kubeconfigs; ${trust}`],
       ...facts.pools.map((pool) => [`pool ${pool.name}`, `${pool.ready} of ${pool.target} ready`, pool.details]),
       ...(facts.demo === 'nodes' ? DEMO_ROWS : simulationRow(facts.simulatedNodes)),
       ['state', near(facts.statePath), facts.memory ? 'in memory: gone when this stops' : `log ${near(facts.logPath)}`],
@@ -45,12 +50,13 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   )
   output.line()
   output.line('Next, in another terminal:')
-  output.line('  npx kobe status')
-  output.line(`  npx kobe lease ${facts.pools[0]?.name ?? '<pool>'}`)
+  for (const command of facts.shell) output.line(`  ${command}`)
+  output.line('  kobe status')
+  output.line(`  kobe lease ${facts.pools[0]?.name ?? '<pool>'}`)
   output.line(`  kubectl --kubeconfig ${kubeconfig} -n ${facts.namespace} get clusterpool,clusterinstance,clusterlease`)
   if (facts.demo === 'nodes') {
-    output.line('  npx kobe node plan demo --group workers --offering large')
-    output.line('  npx kobe node rollout demo --group workers --offering large --max-unavailable 2')
+    output.line('  kobe node plan demo --group workers --offering large')
+    output.line('  kobe node rollout demo --group workers --offering large --max-unavailable 2')
     output.line(`  kubectl --kubeconfig ${kubeconfig} -n ${facts.namespace} get managedcluster,nodes`)
   }
   output.line()

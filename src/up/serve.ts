@@ -1,8 +1,10 @@
 /** The time between "everything runs" and Ctrl-C: seed, warm up, show the screen, wait. */
+
 import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
+import { processEnv } from '../config.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { RunningOperator } from '../operator/operator.ts'
@@ -10,6 +12,7 @@ import type { Storage } from './host.ts'
 import { printScreen } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
+import { shellSetup } from './shell-setup.ts'
 import type { StateDir } from './state-dir.ts'
 import { EMBEDDED_VERSION, type Up } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
@@ -27,12 +30,17 @@ export async function seedAndServe(up: Up, served: Served): Promise<void> {
   const { client, operator, host } = served
   const { namespace } = options
   const token = await ensureLocalAdmin(client, namespace)
-  if (options.firstPool && served.settings.seeded !== true) {
+  const seedsPool = options.firstPool && served.settings.seeded !== true
+  if (seedsPool) {
     await ensureFirstPool(client, { namespace, storage: served.storage, version: EMBEDDED_VERSION })
   }
-  writePrivate(dir.clientFile, `${JSON.stringify({ endpoint: operator.httpUrl, token }, null, 2)}\n`)
+  const httpsEndpoint = options.publicUrl?.replace(/\/+$/, '') ?? operator.httpsUrl
+  writePrivate(
+    dir.clientFile,
+    `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca: up.tls.ca }, null, 2)}\n`,
+  )
   rememberChoices(dir, served)
-  const pools = await warmUp(operator, context, options.firstPool)
+  const pools = await warmUp(operator, context, seedsPool)
   if (!context.signal.aborted) {
     printScreen(context.output, {
       pools,
@@ -42,7 +50,9 @@ export async function seedAndServe(up: Up, served: Served): Promise<void> {
       hostUrl: host.url,
       hostKubeconfig: dir.hostKubeconfig,
       httpUrl: operator.httpUrl,
-      httpsUrl: operator.httpsUrl,
+      httpsUrl: httpsEndpoint,
+      caFile: up.tls.caFile,
+      shell: shellSetup(processEnv(), context.cwd, dir.path),
       statePath: dir.path,
       logPath: dir.operatorLog,
       memory: options.memory,
@@ -71,11 +81,11 @@ const WARM_TIMEOUT_MS = 60_000
 async function warmUp(
   operator: RunningOperator,
   context: CommandContext,
-  firstPool: boolean,
+  seedsPool: boolean,
 ): Promise<readonly PoolSummary[]> {
   let latest: readonly PoolSummary[] = []
   const signal = AbortSignal.any([context.signal, AbortSignal.timeout(WARM_TIMEOUT_MS)])
-  await waitWarm(operator.caches.pools, signal, { atLeast: firstPool ? 1 : 0 }, (pools) => {
+  await waitWarm(operator.caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (pools) => {
     latest = pools
     if (pools.length === 0) return
     context.output.progress(pools.map((pool) => `pool ${pool.name}: ${pool.ready} of ${pool.target} ready`).join(', '))

@@ -27,6 +27,7 @@ test.each([
   const first = await ensureServingCertificate(dir, HOSTS, Date.now())
   const second = await ensureServingCertificate(dir, hosts, Date.now() + laterMs)
   expect(second.cert).not.toBe(first.cert)
+  expect(second.ca).toBe(first.ca)
 })
 
 test('a file cut short by a crash is made anew', async () => {
@@ -34,4 +35,10 @@ test('a file cut short by a crash is made anew', async () => {
   writeFileSync(join(dir, 'serving.crt'), cert.slice(0, 100))
   await ensureServingCertificate(dir, HOSTS, Date.now())
   expect(readFileSync(join(dir, 'serving.crt'), 'utf8')).not.toBe(cert.slice(0, 100))
+})
+
+test('a certificate stored without its CA key stays in use', async () => {
+  const first = await ensureServingCertificate(dir, HOSTS, Date.now())
+  rmSync(join(dir, 'ca.key'))
+  expect(await ensureServingCertificate(dir, HOSTS, Date.now())).toEqual(first)
 })

@@ -1,6 +1,7 @@
-/** The certificate of the HTTPS listener: made once per state folder, made anew before it expires. */
-import { X509Certificate } from 'node:crypto'
+/** The self-issued certificate of the HTTPS listener. It is reissued from the same CA, so that clients keep trusting it. */
+import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { existsSync, readFileSync } from 'node:fs'
+import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 
@@ -11,44 +12,54 @@ export interface ServingCertificate {
   readonly key: string
 }
 
-const FILES = { ca: 'ca.crt', cert: 'serving.crt', key: 'serving.key' } as const
-/** Replaced when less than this is left, so that no lease outlives it. */
-const MIN_REMAINING_MS = 30 * 24 * 3_600_000
+export const CA_FILE = 'ca.crt'
+const DAY_MS = 86_400_000
+const VALID_MS = 365 * DAY_MS
+/** Reissued when less than this is left, so that no lease outlives it. */
+const MIN_REMAINING_MS = 30 * DAY_MS
 
 export async function ensureServingCertificate(
   dir: string,
   hosts: readonly string[],
   now: number,
 ): Promise<ServingCertificate> {
-  const present = readPresent(dir)
-  if (present !== undefined && isUsable(present, hosts, now)) return present
-  // X.509 code is large: it is loaded only when a certificate has to be made.
+  const stored = { ca: read(dir, CA_FILE), cert: read(dir, 'serving.crt'), key: read(dir, 'serving.key') }
+  if (isUsable(stored, hosts, now)) return stored
+  const { caCert, caKey } = await ensureAuthority(dir, now)
+  const { issueServingCertificate } = await import('../control-plane/index.ts')
+  const { cert, key } = await issueServingCertificate({ caCert, caKey, hosts, notAfter: new Date(now + VALID_MS) })
+  writePrivate(join(dir, 'serving.key'), key)
+  writePrivate(join(dir, 'serving.crt'), cert)
+  return { ca: caCert, cert, key }
+}
+
+async function ensureAuthority(dir: string, now: number): Promise<{ caCert: string; caKey: string }> {
+  const [caCert, caKey] = [read(dir, CA_FILE), read(dir, 'ca.key')]
+  if (isUsable({ ca: caCert, cert: caCert, key: caKey }, [], now)) return { caCert, caKey }
   const { createPki } = await import('../control-plane/index.ts')
-  const pki = await createPki({ hosts, validDays: 365 })
-  const made = { ca: pki.caCert, cert: pki.servingCert, key: pki.servingKey }
-  for (const name of ['ca', 'cert', 'key'] as const) writePrivate(join(dir, FILES[name]), made[name])
-  return made
+  const pki = await createPki({ commonName: 'kobe', hosts: [] })
+  writePrivate(join(dir, 'ca.key'), pki.caKey)
+  writePrivate(join(dir, CA_FILE), pki.caCert)
+  return pki
 }
 
-function readPresent(dir: string): ServingCertificate | undefined {
-  const [ca, cert, key] = (['ca', 'cert', 'key'] as const).map((name) => {
-    const path = join(dir, FILES[name])
-    return existsSync(path) ? readFileSync(path, 'utf8') : undefined
-  })
-  return ca !== undefined && cert !== undefined && key !== undefined ? { ca, cert, key } : undefined
-}
+const read = (dir: string, name: string): string =>
+  existsSync(join(dir, name)) ? readFileSync(join(dir, name), 'utf8') : ''
 
-function isUsable({ ca, cert }: ServingCertificate, hosts: readonly string[], now: number): boolean {
+export const coversHost = (certificate: X509Certificate, host: string): boolean =>
+  (isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)) !== undefined
+
+function isUsable({ ca, cert, key }: ServingCertificate, hosts: readonly string[], now: number): boolean {
   try {
     const parsed = new X509Certificate(cert)
-    const covers = hosts.every((host) => (parsed.checkHost(host) ?? parsed.checkIP(host)) !== undefined)
     return (
-      covers &&
+      hosts.every((host) => coversHost(parsed, host)) &&
       parsed.verify(new X509Certificate(ca).publicKey) &&
+      parsed.checkPrivateKey(createPrivateKey(key)) &&
       parsed.validToDate.getTime() - now > MIN_REMAINING_MS
     )
   } catch {
-    // Cut short by a crash while it was written: it is made anew.
+    // Missing or truncated: the caller reissues it.
     return false
   }
 }

@@ -1,4 +1,5 @@
 /** The folder that `kobe up` keeps its state in: one place that knows which file is where. */
+import { existsSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { makeFolder } from '../client/make-folder.ts'
 import { CLIENT_FILE } from '../client/target.ts'
@@ -22,10 +23,32 @@ export interface StateDir {
   readonly settingsFile: string
 }
 
+const IGNORE_ALL = '# Created by Kobe\n*\n'
+/** Created by the embedded backend and the diagnostics store. */
+const OTHER_ENTRIES = ['shared', 'compile-cache', 'diagnostics']
+
+/** Removes only Kobe's own entries: `--state-dir` may name a directory with other files, or a mount point. */
+export function removeStateDir({ path, ...entries }: StateDir): void {
+  for (const entry of [...Object.values(entries), ...OTHER_ENTRIES.map((name) => join(path, name))]) {
+    rmSync(entry, { recursive: true, force: true })
+  }
+  const ignoreFile = join(path, '.gitignore')
+  if (existsSync(ignoreFile) && readFileSync(ignoreFile, 'utf8') === IGNORE_ALL) rmSync(ignoreFile)
+  try {
+    rmdirSync(path)
+  } catch (error) {
+    if (!['ENOENT', 'ENOTEMPTY', 'EBUSY', 'ENOTDIR'].includes(String((error as NodeJS.ErrnoException).code)))
+      throw error
+  }
+}
+
 export function openStateDir(path: string): StateDir {
   const root = resolve(path)
   try {
+    const isNew = !existsSync(root)
     makeFolder(root)
+    // It holds keys and tokens, and by default lies inside the user's project.
+    if (isNew) writeFileSync(join(root, '.gitignore'), IGNORE_ALL)
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
     throw new ConfigError(`the state folder ${root} cannot be made (${why}); choose another one with --state-dir`)

@@ -1,18 +1,18 @@
 /** What `kobe up` is told, and what its parts share. */
+
 import type { CommandContext } from '../cli/define-command.ts'
 import type { LogLevel } from '../config.ts'
+import type { ListenerOptions, ListenerTls } from './listener-tls.ts'
 import type { StateDir } from './state-dir.ts'
 
-export interface UpOptions {
+export interface UpOptions extends ListenerOptions {
   readonly stateDir: string
   readonly memory: boolean
-  readonly listen: string
   readonly httpsPort?: number
   readonly httpPort?: number
   readonly hostPort?: number
   /** Kubeconfig of an API server that is the host instead of an embedded one. */
   readonly hostKubeconfig?: string
-  readonly publicUrl?: string
   readonly firstPool: boolean
   /** Nodes of a simulated world on the host API; absent: there is no such world. */
   readonly simulateNodes?: number
@@ -35,5 +35,6 @@ export interface Up {
   readonly options: UpOptions
   readonly context: CommandContext
   readonly dir: StateDir
+  readonly tls: ListenerTls
   readonly startedAt: number
 }

@@ -2,7 +2,6 @@
  * `kobe up`: host control plane, operator, HTTP and a first pool on one machine, until Ctrl-C.
  * The host runs in a process of its own; after a crash of this one it is found again, and so are the members.
  */
-import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
@@ -12,26 +11,35 @@ import { createKubeClient } from '../kube/kube-client.ts'
 import { type RunningOperator, startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
+import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { type Storage, startHostFor, storageOf } from './host.ts'
 import { listenError } from './listen-error.ts'
+import { loadListenerTls } from './listener-tls.ts'
 import { createOperatorLog, type OperatorLog } from './operator-log.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { ensureNamespace } from './seed.ts'
 import { type Served, seedAndServe } from './serve.ts'
-import { ensureServingCertificate } from './serving-certificate.ts'
 import { readServing } from './serving-config.ts'
 import { readSettings, type UpSettings } from './settings.ts'
 import { startSimulation } from './simulate.ts'
-import { openStateDir } from './state-dir.ts'
+import { openStateDir, removeStateDir } from './state-dir.ts'
 import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type Up, type UpOptions } from './up-options.ts'
 
 export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
   const startedAt = systemClock.monotonic()
   const dir = openStateDir(options.stateDir)
+  const tooFull = diskFullError(dir.path, BYTES_TO_START)
+  if (tooFull !== undefined) throw tooFull
   const lock = await acquireRunLock(dir.lockFile)
+  const stopWatching = watchDiskSpace(dir.path, context.output.note)
   try {
-    await runLocked({ options, context, dir, startedAt })
+    const tls = await loadListenerTls(options, dir.tls, systemClock.now())
+    await runLocked({ options, context, dir, tls, startedAt })
+  } catch (error) {
+    throw diskFullError(dir.path) ?? error
   } finally {
+    context.output.progressDone()
+    stopWatching()
     lock.release()
   }
 }
@@ -49,11 +57,11 @@ async function runLocked(up: Up): Promise<void> {
   } finally {
     context.output.progress('stopping')
     await host.stop()
-    if (options.memory) rmSync(dir.path, { recursive: true, force: true })
+    if (options.memory) removeStateDir(dir)
     operatorLog.flush()
     context.output.progressDone()
   }
-  context.output.note('Everything is stopped.')
+  context.output.hint('Everything is stopped.')
 }
 
 function damageNote(damaged: readonly string[], kubeconfig: string): string {
@@ -108,8 +116,7 @@ interface Parts {
 }
 
 async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts): Promise<RunningOperator> {
-  const { options, dir } = up
-  const tls = await ensureServingCertificate(dir.tls, certificateHosts(options.listen), systemClock.now())
+  const { options, dir, tls } = up
   const ports = {
     httpsPort: options.httpsPort || on.settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
     httpPort: options.httpPort || on.settings.httpPort || (options.httpPort ?? DEFAULT_HTTP_PORT),
@@ -136,9 +143,4 @@ async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts)
   } catch (error) {
     throw listenError(error, ports)
   }
-}
-
-function certificateHosts(listen: string): string[] {
-  const wildcard = listen === '0.0.0.0' || listen === '::'
-  return [...new Set(['127.0.0.1', 'localhost', '::1', ...(wildcard ? [] : [listen])])]
 }

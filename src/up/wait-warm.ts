@@ -1,7 +1,6 @@
 /** Waits until the pools are warm, as the pool status says it. */
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../api/v1alpha1/conditions.ts'
-import { Reason } from '../api/v1alpha1/reasons.ts'
 import type { Informer } from '../kube/informer.ts'
 
 export interface PoolSummary {
@@ -11,20 +10,20 @@ export interface PoolSummary {
   /** Members that should be warm. */
   readonly target: number
   readonly details: string
-  /** It can never have a member here: nobody should wait for it. */
-  readonly unsupported: boolean
+  /** Stalled or failing, so waiting for it is pointless. */
+  readonly blocked: boolean
 }
 
 export function summarize(pool: ClusterPool): PoolSummary {
   const { spec, status } = pool
-  const unsupported = unsupportedMessage(pool)
+  const problem = problemOf(pool)
   return {
     name: pool.metadata.name,
     ready: status?.ready ?? 0,
     leased: status?.leased ?? 0,
     target: spec.scaling === undefined ? (spec.size ?? 3) : (spec.scaling.minReady ?? 1),
-    details: `${detailsOf(pool)}${unsupported === undefined ? '' : `; stalled: ${unsupported}`}`,
-    unsupported: unsupported !== undefined,
+    details: `${detailsOf(pool)}${problem === undefined ? '' : `; ${problem}`}`,
+    blocked: problem !== undefined,
   }
 }
 
@@ -34,13 +33,14 @@ function detailsOf({ spec, status }: ClusterPool): string {
   return `${backend}${isolation === undefined ? '' : ` (${isolation})`}, Kubernetes ${spec.cluster.version}, phase ${status?.phase ?? 'Unknown'}`
 }
 
-function unsupportedMessage({ status }: ClusterPool): string | undefined {
+function problemOf({ status }: ClusterPool): string | undefined {
   const stalled = findCondition(status?.conditions, ConditionType.Stalled)
-  return stalled?.status === 'True' && stalled.reason === Reason.Unsupported ? stalled.message : undefined
+  if (stalled?.status === 'True') return `stalled: ${stalled.message}`
+  return status?.phase === 'Failing' ? `failing: ${status.lastFailureReason ?? 'see `kobe explain pool`'}` : undefined
 }
 
-const isSettled = ({ ready, leased, target, unsupported }: PoolSummary): boolean =>
-  unsupported || ready + leased >= target
+export const isSettled = ({ ready, leased, target, blocked }: PoolSummary): boolean =>
+  blocked || ready + leased >= target
 
 /** Warm: what is Ready or Leased reaches the target, of every pool that can have members here. Paused only by `signal`; `onChange` is told every new count. */
 export function waitWarm(

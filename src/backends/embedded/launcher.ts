@@ -99,7 +99,11 @@ export function createLauncher(given: LauncherOptions): Launcher {
     return queue.run(name, task)
   }
   return {
-    ensure: (spec) => onMember(spec.name, () => ensureMember(control, spec)),
+    ensure: (spec) =>
+      onMember(spec.name, () => {
+        removals.unrecordedStops.delete(spec.name)
+        return ensureMember(control, spec)
+      }),
     inspect: (name, uid) => onMember(name, () => inspectMember(control, name, uid)),
     peek: (name, uid) => onMember(name, () => peekMember(control, name, uid)),
     credentials: (name, uid) => onMember(name, () => readCredentials(join(options.stateDir, name), uid)),
@@ -138,7 +142,8 @@ function assemble(options: LauncherOptions, onChange: (name: string) => void) {
 async function lookAgain(control: MemberControl, removals: Removals, name: string): Promise<void> {
   const record = await folderOf(control, name).readRecord()
   if (record?.desired === 'Destroyed') await removals.destroy(name, record.uid)
-  else if (record?.desired === 'Stopped') await removals.stop(name, record.uid)
+  else if (record !== undefined && (record.desired === 'Stopped' || removals.unrecordedStops.has(name)))
+    await removals.stop(name, record.uid)
   else await inspectMember(control, name, record?.uid)
 }
 

@@ -1,5 +1,6 @@
 import { resolve } from 'node:path'
 import { defineCommand, stringOption } from '../define-command.ts'
+import { requireServerRuntime } from '../require-server-runtime.ts'
 
 export const downCommand = defineCommand({
   offline: true,
@@ -14,6 +15,7 @@ export const downCommand = defineCommand({
     { flags: '--purge', description: 'remove the state folder too: all clusters, leases and keys in it are lost' },
   ],
   async run(context, input) {
+    requireServerRuntime('down')
     const { runDown } = await import('../../up/down.ts')
     const stateDir = resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir)
     await runDown({ stateDir, purge: input.options['purge'] === true }, context.output)

@@ -23,6 +23,9 @@ export interface ClientCertificateRequest {
   readonly notAfter?: Date
 }
 
+export type ServingCertificateRequest = Pick<ClientCertificateRequest, 'caCert' | 'caKey' | 'notAfter'> &
+  Pick<PkiOptions, 'hosts'>
+
 export interface IssuedCertificate {
   readonly cert: string
   readonly key: string
@@ -36,14 +39,7 @@ const DEFAULT_VALID_DAYS = 3650
 
 export async function createPki(options: PkiOptions): Promise<Pki> {
   const authority = await createAuthority(options)
-  const serving = await issue(authority, {
-    name: nameOf('kube-apiserver', []),
-    notAfter: authority.cert.notAfter,
-    extensions: [
-      new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
-      new x509.SubjectAlternativeNameExtension(alternativeNames(options.hosts)),
-    ],
-  })
+  const serving = await issueServing(authority, options.hosts, authority.cert.notAfter)
   const admin = await issueClient(authority, 'kubernetes-admin', ['system:masters'], authority.cert.notAfter)
   return {
     caCert: pem(authority.cert),
@@ -58,11 +54,21 @@ export async function createPki(options: PkiOptions): Promise<Pki> {
 
 /** @throws Error when `caCert` or `caKey` is not the PEM of a CA of ours */
 export async function issueClientCertificate(request: ClientCertificateRequest): Promise<IssuedCertificate> {
+  const { authority, notAfter } = await loadAuthority(request)
+  return await issueClient(authority, request.user, request.groups, notAfter)
+}
+
+export async function issueServingCertificate(request: ServingCertificateRequest): Promise<IssuedCertificate> {
+  const { authority, notAfter } = await loadAuthority(request)
+  return await issueServing(authority, request.hosts, notAfter)
+}
+
+async function loadAuthority(request: ClientCertificateRequest | ServingCertificateRequest) {
   const cert = new x509.X509Certificate(request.caCert)
   const privateKey = await importKey(request.caKey)
   const last = cert.notAfter
   const notAfter = request.notAfter !== undefined && request.notAfter < last ? request.notAfter : last
-  return await issueClient({ cert, privateKey }, request.user, request.groups, notAfter)
+  return { authority: { cert, privateKey }, notAfter }
 }
 
 interface Authority {
@@ -93,6 +99,14 @@ async function createAuthority({
     ],
   })
   return { cert, privateKey: keys.privateKey }
+}
+
+function issueServing(authority: Authority, hosts: readonly string[], notAfter: Date): Promise<IssuedCertificate> {
+  const extensions = [
+    new x509.ExtendedKeyUsageExtension([x509.ExtendedKeyUsage.serverAuth]),
+    new x509.SubjectAlternativeNameExtension(alternativeNames(hosts)),
+  ]
+  return issue(authority, { name: nameOf('kube-apiserver', []), notAfter, extensions })
 }
 
 function issueClient(

@@ -1,6 +1,11 @@
 /** Certificates and kubeconfigs. Only who makes them loads the X.509 code; a server gets PEM. */
 import type { Pki } from '../options.ts'
-import type { ClientCertificateRequest, IssuedCertificate, PkiOptions } from './certificates.ts'
+import type {
+  ClientCertificateRequest,
+  IssuedCertificate,
+  PkiOptions,
+  ServingCertificateRequest,
+} from './certificates.ts'
 
 export type { ClientCertificateRequest, IssuedCertificate, PkiOptions } from './certificates.ts'
 export { type KubeconfigOptions, renderKubeconfig } from './kubeconfig.ts'
@@ -15,4 +20,10 @@ export async function createPki(options: PkiOptions): Promise<Pki> {
 export async function issueClientCertificate(request: ClientCertificateRequest): Promise<IssuedCertificate> {
   const certificates = await import('./certificates.ts')
   return await certificates.issueClientCertificate(request)
+}
+
+/** Another serving certificate from a CA created by `createPki`. */
+export async function issueServingCertificate(request: ServingCertificateRequest): Promise<IssuedCertificate> {
+  const certificates = await import('./certificates.ts')
+  return await certificates.issueServingCertificate(request)
 }

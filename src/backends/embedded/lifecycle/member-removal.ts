@@ -9,6 +9,8 @@ import { folderOf, isLaunched, type MemberControl } from './member-control.ts'
 export const killAfterMs = 5000
 
 export interface Removals {
+  /** Members whose stop could not be recorded (a full disk); they must not be restarted as if they had crashed. */
+  readonly unrecordedStops: Set<string>
   stop(name: string, uid: string): Promise<RemovalState>
   /** `uid` undefined: whoever is there; for a removal that was begun. */
   destroy(name: string, uid: string | undefined): Promise<RemovalState>
@@ -27,8 +29,10 @@ export function createRemovals(control: MemberControl): Removals {
     else control.wakeups.after(record.name, Math.max(asked + killAfterMs - now, lookAgainMs))
     return left
   }
+  const unrecordedStops = new Set<string>()
   return {
-    stop: (name, uid) => stop(control, { name, uid, endProcess }),
+    unrecordedStops,
+    stop: (name, uid) => stop(control, { name, uid, endProcess }, unrecordedStops),
     destroy: (name, uid) => destroy(control, { name, uid, endProcess }),
   }
 }
@@ -42,15 +46,25 @@ interface Removal {
   readonly endProcess: (folder: MemberFolder, record: MemberRecord) => Promise<readonly string[]>
 }
 
-async function stop(control: MemberControl, { name, uid, endProcess }: Removal): Promise<RemovalState> {
+async function stop(
+  control: MemberControl,
+  { name, uid, endProcess }: Removal,
+  unrecordedStops: Set<string>,
+): Promise<RemovalState> {
   const folder = folderOf(control, name)
   const record = await folder.readRecord()
   if (record === undefined || record.uid !== uid) return removed
   const stopping = record.desired === 'Running' ? { ...record, desired: 'Stopped' as const } : record
-  if (stopping !== record) await folder.writeRecord(stopping)
+  const save = (next: MemberRecord) =>
+    folder.writeRecord(next).catch((error: unknown) => {
+      if (!unrecordedStops.has(name))
+        control.log.warn({ member: name, err: error }, 'cannot record that a member is stopped')
+      unrecordedStops.add(name)
+    })
+  if (stopping !== record) await save(stopping)
   const remaining = await endProcess(folder, stopping)
   if (remaining.length > 0) return { gone: false, remaining }
-  if (isLaunched(stopping)) await folder.writeRecord(withoutLaunch(stopping))
+  if (isLaunched(stopping)) await save(withoutLaunch(stopping))
   control.wakeups.cancel(name)
   return removed
 }

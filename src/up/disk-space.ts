@@ -1,0 +1,47 @@
+/** A full disk surfaces as unrelated failures in several processes, so `kobe up` checks the free space itself. */
+import { statfsSync } from 'node:fs'
+import { EXIT, UserError } from '../cli/user-error.ts'
+
+const MIB = 1024 * 1024
+/** The host API and the first pool write about this much while they start. */
+export const BYTES_TO_START = 4 * MIB
+/** Below this, the next SQLite transaction may not fit. */
+const BYTES_TO_RUN = MIB / 4
+const CHECK_INTERVAL_MS = 1_000
+
+export function diskFullError(path: string, neededBytes = BYTES_TO_RUN): UserError | undefined {
+  const free = freeBytes(path)
+  if (free >= neededBytes) return undefined
+  return new UserError(`not enough disk space in ${path}`, {
+    why: `${(free / MIB).toFixed(1)} MiB is free; Kobe needs ${BYTES_TO_START / MIB} MiB to start, and more for each cluster`,
+    fix: 'free some space, or choose another disk with --state-dir',
+    exitCode: EXIT.unavailable,
+  })
+}
+
+/** Reports when the disk fills up and when it has room again. Returns a function that stops watching. */
+export function watchDiskSpace(path: string, report: (message: string) => void): () => void {
+  let wasFull = false
+  const timer = setInterval(() => {
+    const full = freeBytes(path) < (wasFull ? MIB : BYTES_TO_RUN)
+    if (full === wasFull) return
+    wasFull = full
+    report(
+      full
+        ? `kobe: the disk of ${path} is full; new leases and writes fail until you free some space`
+        : `kobe: the disk of ${path} has free space again`,
+    )
+  }, CHECK_INTERVAL_MS)
+  return () => clearInterval(timer)
+}
+
+function freeBytes(path: string): number {
+  try {
+    const { blocks, bavail, bfree, bsize } = statfsSync(path)
+    // ramfs and some FUSE file systems report no size. Root may use the reserved blocks.
+    return blocks === 0 ? Number.POSITIVE_INFINITY : (process.getuid?.() === 0 ? bfree : bavail) * bsize
+  } catch {
+    // Unknown, as for a deleted directory. Whatever writes there next reports the real error.
+    return Number.POSITIVE_INFINITY
+  }
+}

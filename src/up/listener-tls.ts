@@ -1,0 +1,69 @@
+/** Chooses the certificate of the HTTPS listener: the administrator's, or a self-issued one that covers the public URL. */
+import { createPrivateKey, X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { ConfigError } from '../config.ts'
+import { CA_FILE, coversHost, ensureServingCertificate } from './serving-certificate.ts'
+
+export interface ListenerOptions {
+  readonly listen: string
+  readonly publicUrl?: string
+  /** Paths of PEM files. */
+  readonly tlsCert?: string
+  readonly tlsKey?: string
+  readonly tlsCa?: string
+}
+
+export interface ListenerTls {
+  readonly cert: string
+  readonly key: string
+  /** The CA that clients must trust, and its file. Absent: the system's CAs. */
+  readonly ca?: string
+  readonly caFile?: string
+}
+
+export async function loadListenerTls(options: ListenerOptions, dir: string, now: number): Promise<ListenerTls> {
+  const { listen, publicUrl, tlsCert, tlsKey, tlsCa } = options
+  const address = listen === '0.0.0.0' ? '127.0.0.1' : listen === '::' ? '::1' : listen
+  const host = publicUrl === undefined ? address : new URL(publicUrl).hostname.replace(/^\[|\]$/g, '')
+  const trust = tlsCa === undefined ? {} : { ca: readCertificates('--tls-ca', tlsCa).pem, caFile: tlsCa }
+  if (tlsCert === undefined && tlsKey === undefined) {
+    const issued = await ensureServingCertificate(dir, ['127.0.0.1', 'localhost', '::1', address, host], now)
+    return { ...issued, caFile: join(dir, CA_FILE), ...trust }
+  }
+  if (tlsCert === undefined || tlsKey === undefined)
+    throw new ConfigError('--tls-cert and --tls-key must be given together')
+  return { ...loadKeyPair(tlsCert, tlsKey, host, now), ...trust }
+}
+
+function loadKeyPair(certFile: string, keyFile: string, host: string, now: number): ListenerTls {
+  const { pem: cert, leaf } = readCertificates('--tls-cert', certFile)
+  const { key, parsed } = readPem('--tls-key', keyFile, (text) => ({ key: text, parsed: createPrivateKey(text) }))
+  if (!leaf.checkPrivateKey(parsed)) throw new ConfigError(`--tls-key ${keyFile} is not the key of ${certFile}`)
+  if (leaf.validToDate.getTime() <= now)
+    throw new ConfigError(`--tls-cert ${certFile} expired on ${leaf.validTo}; renew it`)
+  if (!coversHost(leaf, host)) {
+    throw new ConfigError(
+      `--tls-cert ${certFile} is not valid for ${host}; set --public-url to one of its names (${leaf.subjectAltName ?? 'it has none'})`,
+    )
+  }
+  const selfSigned = leaf.verify(leaf.publicKey)
+  return selfSigned ? { cert, key, ca: cert, caFile: certFile } : { cert, key }
+}
+
+/** Keeps only the certificates: a combined PEM file also holds the key, which must never reach a kubeconfig. */
+function readCertificates(flag: string, path: string) {
+  return readPem(flag, path, (text) => {
+    const blocks = text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g)
+    if (blocks === null) throw new Error('it contains no PEM certificate')
+    return { pem: `${blocks.join('\n')}\n`, leaf: new X509Certificate(blocks[0]) }
+  })
+}
+
+function readPem<T>(flag: string, path: string, parse: (text: string) => T): T {
+  try {
+    return parse(readFileSync(path, 'utf8'))
+  } catch (cause) {
+    throw new ConfigError(`cannot use ${flag} ${path}: ${cause instanceof Error ? cause.message : cause}`, { cause })
+  }
+}
