@@ -2,9 +2,11 @@
  * One HTTP exchange over plain `node:http(s)`: it starts faster than `fetch` by a third of the time of a whole command, and
  * it can trust a CA of its own.
  */
-import { request as httpRequest, type IncomingMessage, type RequestOptions } from 'node:http'
-import { omitUndefined } from '../base/omit-undefined.ts'
+
+import type { IncomingMessage } from 'node:http'
+import { ProxyError } from '../net/proxy.ts'
 import { KobeError } from './errors.ts'
+import { openRequest } from './open-request.ts'
 
 export interface ApiTarget {
   /** Base URL, such as `http://127.0.0.1:7080`. */
@@ -65,21 +67,16 @@ async function transfer(
   request.signal?.throwIfAborted()
   const url = new URL(request.path.replace(/^\/+/, ''), target.endpoint.replace(/\/*$/, '/'))
   const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
-  const send = url.protocol === 'https:' ? (await import('node:https')).request : httpRequest
-  const options: RequestOptions & { ca?: string } = omitUndefined({
-    method: request.method,
-    headers: { ...headersOf(target, payload), ...request.headers },
-    timeout: request.timeoutMs ?? ANSWER_TIMEOUT_MS,
-    signal: request.signal,
-    ca: target.ca,
-  })
+  const { method, signal, timeoutMs = ANSWER_TIMEOUT_MS } = request
+  const headers = { ...headersOf(target, payload), ...request.headers }
   try {
+    const outgoing = await openRequest(url, { method, headers, signal, timeout: timeoutMs }, target.ca)
     return await new Promise<ApiResponse>((resolve, reject) => {
-      const outgoing = send(url, options, (incoming) => {
+      outgoing.on('response', (incoming) => {
         read(incoming).then(resolve, reject)
       })
       outgoing.on('timeout', () => {
-        outgoing.destroy(new Error(`no answer within ${(request.timeoutMs ?? ANSWER_TIMEOUT_MS) / 1000} s`))
+        outgoing.destroy(new Error(`no answer within ${timeoutMs / 1000} s`))
       })
       outgoing.on('error', reject)
       outgoing.end(payload)
@@ -158,9 +155,10 @@ const FIX_BY_CODE: Readonly<Record<string, string>> = {
 }
 
 function explain(error: unknown): { readonly message: string; readonly fix: string } {
+  if (error instanceof ProxyError) return { message: error.message, fix: 'check HTTPS_PROXY, HTTP_PROXY and NO_PROXY' }
   const code = codeOf(error)
   const fix = NOT_TRUSTED.has(code)
-    ? 'give the CA of the server with --ca (a PEM file); `kobe up` has its own in .kobe/tls'
+    ? 'pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory'
     : (FIX_BY_CODE[code] ?? START_IT)
   return { message: textOf(error, code), fix }
 }

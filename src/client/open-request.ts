@@ -1,0 +1,38 @@
+/** Opens a request the way kubectl would: through the proxy of the environment, trusting the system's CAs. */
+import { type ClientRequest, request as httpRequest, type OutgoingHttpHeaders, type RequestOptions } from 'node:http'
+import { isIP } from 'node:net'
+import { once } from '../base/once.ts'
+import { processEnv } from '../config.ts'
+import { hostOf, openTunnel, proxyFor, proxyHeaders } from '../net/proxy.ts'
+
+export type OpenOptions = Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders }
+
+/** Parsing the system's CAs takes tens of milliseconds. The agent keeps their connections apart from the process's others. */
+const systemTrust = once(async () => {
+  const { systemCertificates } = await import('../net/system-ca.ts')
+  const secureContext = (await import('node:tls')).createSecureContext({ ca: systemCertificates() })
+  return { secureContext, agent: new (await import('node:https')).Agent({ keepAlive: true, timeout: 5_000 }) }
+})
+
+export async function openRequest(url: URL, options: OpenOptions, ca: string | undefined): Promise<ClientRequest> {
+  const proxy = proxyFor(url, processEnv())
+  if (url.protocol === 'http:') return await openPlain(url, options, proxy)
+  const trust = ca === undefined ? await systemTrust() : { ca }
+  const { request } = await import('node:https')
+  if (proxy === undefined) return request(url, { ...options, ...trust })
+  const { connect } = await import('node:tls')
+  const socket = await openTunnel(proxy, url, options.signal)
+  const host = hostOf(url)
+  const createConnection = () => connect({ ...trust, socket, host, servername: isIP(host) === 0 ? host : '' })
+  return request(url, { ...options, defaultPort: 443, createConnection })
+}
+
+async function openPlain(url: URL, options: OpenOptions, proxy: URL | undefined): Promise<ClientRequest> {
+  if (proxy === undefined) return httpRequest(url, options)
+  if (proxy.protocol === 'https:') {
+    const socket = await openTunnel(proxy, url, options.signal)
+    return httpRequest(url, { ...options, createConnection: () => socket })
+  }
+  const headers = { ...options.headers, host: url.host, ...proxyHeaders(proxy) }
+  return httpRequest(proxy.origin, { ...options, path: url.href, headers })
+}

@@ -1,0 +1,86 @@
+/** HTTP proxies, chosen from HTTPS_PROXY, HTTP_PROXY and NO_PROXY by the same rules as kubectl. */
+import { request as httpRequest } from 'node:http'
+import { BlockList, isIP, type Socket } from 'node:net'
+
+type Variables = Readonly<Record<string, string | undefined>>
+
+export class ProxyError extends Error {
+  override readonly name = 'ProxyError'
+}
+
+const LOOPBACK = ['localhost', '127.0.0.0/8', '::1']
+
+/** The proxy to use for `url`, if any. Loopback is never proxied. @throws ProxyError if the variable is not an http(s) URL */
+export function proxyFor(url: URL, env: Variables): URL | undefined {
+  const read = (name: string) => env[name] || env[name.toLowerCase()]
+  const variable = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
+  const value = read(variable)
+  if (!value) return undefined
+  const exceptions = [
+    ...LOOPBACK,
+    ...(read('NO_PROXY')
+      ?.toLowerCase()
+      .match(/[^\s,]+/g) ?? []),
+  ]
+  if (exceptions.some((entry) => matches(entry, url))) return undefined
+  const text = value.includes('://') ? value : `http://${value}`
+  if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text)
+  // The value may contain a password.
+  throw new ProxyError(`${variable} is not an http:// or https:// URL`)
+}
+
+export const hostOf = (url: URL): string => url.hostname.replace(/^\[|\]$/g, '')
+const portOf = (url: URL): string => url.port || (url.protocol === 'https:' ? '443' : '80')
+
+/** An entry is `*`, an address, a CIDR range, or a domain (with a leading dot: its subdomains only), with an optional port. */
+function matches(entry: string, url: URL): boolean {
+  if (entry === '*') return true
+  const [, name = entry, port] = /^\[(.+)\](?::(\d+))?$/.exec(entry) ?? /^([^:]+):(\d+)$/.exec(entry) ?? []
+  if (port !== undefined && port !== portOf(url)) return false
+  const host = hostOf(url)
+  if (isIP(host) !== 0) return inRange(host, name)
+  const domain = name.replace(/^\*\./, '.')
+  return host === domain || host.endsWith(domain.startsWith('.') ? domain : `.${domain}`)
+}
+
+function inRange(address: string, range: string): boolean {
+  const [family, maxBits] = isIP(address) === 4 ? (['ipv4', 32] as const) : (['ipv6', 128] as const)
+  const [, network = range, bits = maxBits] = /^(.+)\/(\d+)$/.exec(range) ?? []
+  if (isIP(network) !== isIP(address) || Number(bits) > maxBits) return false
+  const list = new BlockList()
+  list.addSubnet(network, Number(bits), family)
+  return list.check(address, family)
+}
+
+export function proxyHeaders({ username, password }: URL): Record<string, string> {
+  if (username === '') return {}
+  const credentials = Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')
+  return { 'proxy-authorization': `Basic ${credentials}` }
+}
+
+const TUNNEL_TIMEOUT_MS = 30_000
+
+/** A TCP connection to `url` through CONNECT. @throws ProxyError */
+export async function openTunnel(proxy: URL, url: URL, signal?: AbortSignal): Promise<Socket> {
+  const secure = proxy.protocol === 'https:'
+  const send = secure ? (await import('node:https')).request : httpRequest
+  const ca = secure ? (await import('./system-ca.ts')).systemCertificates() : undefined
+  const path = `${url.hostname}:${portOf(url)}`
+  const headers = { host: path, ...proxyHeaders(proxy) }
+  // Node would otherwise verify the proxy's certificate against the Host header.
+  const servername = isIP(hostOf(proxy)) === 0 ? proxy.hostname : ''
+  const options = { method: 'CONNECT', path, headers, signal, ca, servername, agent: false, timeout: TUNNEL_TIMEOUT_MS }
+  return await new Promise((resolve, reject) => {
+    const request = send(proxy.origin, options)
+    request.on('timeout', () => request.destroy(new Error('timed out')))
+    request.on('error', (cause) =>
+      reject(new ProxyError(`cannot reach proxy ${proxy.origin}: ${cause.message}`, { cause })),
+    )
+    request.on('connect', ({ statusCode, statusMessage }, socket) => {
+      if (statusCode === 200) return resolve(socket.setTimeout(0))
+      socket.destroy()
+      reject(new ProxyError(`proxy ${proxy.origin} refused the connection: ${statusCode} ${statusMessage}`))
+    })
+    request.end()
+  })
+}
