@@ -10,6 +10,8 @@ export interface Environment {
   readonly endpoint?: string
   /** `KOBE_TOKEN`: bearer token for the HTTP API. */
   readonly token?: string
+  /** `KOBE_CA`: path of the PEM file with the endpoint's CA. */
+  readonly ca?: string
   /** `KOBE_TARGET`: name of a configured target of the CLI. */
   readonly target?: string
   /** `HOME`, else `USERPROFILE`, else what the system knows of the user: where `.kube/` is. */
@@ -56,6 +58,7 @@ export function readEnvironment(env: Variables): Environment {
   return {
     ...optional('endpoint', env['KOBE_ENDPOINT']),
     ...optional('token', env['KOBE_TOKEN']),
+    ...optional('ca', env['KOBE_CA']),
     ...optional('target', env['KOBE_TARGET']),
     home,
     configHome: env['XDG_CONFIG_HOME'] || `${home}/.config`,

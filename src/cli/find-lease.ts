@@ -1,5 +1,7 @@
 /** Which lease a user means: an id, an alias, a pool with one active lease, or nothing at all. */
+
 import type { LeaseSummary } from '../client/api.ts'
+import { KobeError } from '../client/errors.ts'
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -25,7 +27,12 @@ export async function findLease(
   target: string | undefined,
   among: Among = 'active',
 ): Promise<string> {
-  const named = fitting(await allLeases(context), target, among)
+  const leases = await allLeases(context).catch((error: unknown) => {
+    // A release by ID has retries of its own and must not depend on the list.
+    if (error instanceof KobeError && /^lease-[0-9a-f]{12}$/.test(target ?? '')) return []
+    throw error
+  })
+  const named = fitting(leases, target, among)
   const [only, ...others] = named
   const kind = among === 'active' ? 'active lease' : 'lease'
   if (only === undefined) {

@@ -19,5 +19,10 @@ export const TARGET_OPTIONS: readonly OptionDefinition[] = [
     description: 'file with the bearer token (default: KOBE_TOKEN, else that of the target)',
     complete: 'file',
   },
-  { flags: '--ca <path>', description: 'PEM file of the CA of an https endpoint', complete: 'file' },
+  {
+    flags: '--ca <path>',
+    description:
+      'PEM file with the CA of an https endpoint (default: that of the target, else KOBE_CA, else the system CAs)',
+    complete: 'file',
+  },
 ]

@@ -18,6 +18,8 @@ export interface TargetConfig {
   readonly token?: string
   /** File with the CA of an https endpoint, PEM. */
   readonly ca?: string
+  /** The PEM itself, instead of `ca`. */
+  readonly ca_data?: string
   readonly [other: string]: unknown
 }
 

@@ -26,13 +26,15 @@ export interface TargetFlags {
 export interface ClientFile {
   readonly endpoint: string
   readonly token: string
+  /** The same server's HTTPS listener, or its public URL. */
+  readonly httpsEndpoint?: string
   /** PEM of the CA behind an https endpoint. */
   readonly ca?: string
 }
 
 export const CLIENT_FILE = 'client.json'
 
-interface Found {
+interface Found extends Pick<ClientFile, 'httpsEndpoint'> {
   readonly endpoint: string
   readonly source: string
   readonly name?: string
@@ -48,7 +50,7 @@ export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: s
   const found = await find(flags, env, cwd)
   const given = flags.tokenFile === undefined ? undefined : readText(flags.tokenFile, '--token-file').trim()
   const token = given ?? (found.explicit ? (found.token ?? env.token) : (env.token ?? found.token))
-  const ca = flags.ca === undefined ? found.ca : readText(flags.ca, '--ca')
+  const ca = flags.ca === undefined ? (found.ca ?? caFromEnvironment(env)) : readText(flags.ca, '--ca')
   return omitUndefined({
     endpoint: checkedUrl(found.endpoint, found.source),
     source: found.source,
@@ -57,6 +59,8 @@ export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: s
     ca,
   })
 }
+
+const caFromEnvironment = ({ ca }: Environment) => (ca === undefined ? undefined : readText(ca, 'KOBE_CA'))
 
 async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<Found> {
   if (flags.endpoint !== undefined) return ofUrl(flags.endpoint, '--endpoint', clientFile(env, cwd))
@@ -75,7 +79,9 @@ async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<
 
 /** The token of a local file belongs to the local endpoint: it is never sent elsewhere. */
 function ofUrl(endpoint: string, source: string, local: Found | undefined): Found {
-  return local?.endpoint === endpoint ? { ...local, source } : { endpoint, source }
+  return [local?.endpoint, local?.httpsEndpoint].includes(endpoint)
+    ? { ...local, endpoint, source }
+    : { endpoint, source }
 }
 
 async function nearby(env: Environment, cwd: string): Promise<Found | undefined> {
@@ -114,7 +120,7 @@ function ofTarget(name: string, target: TargetConfig, path: string): Found {
       fix: `\`kobe config set ${name} --endpoint ${target.endpoint} --token-file <path>\`, or another target`,
     })
   }
-  const pem = ca === undefined ? undefined : readText(resolve(dirname(path), ca), `ca of target ${name}:`)
+  const pem = ca === undefined ? target.ca_data : readText(resolve(dirname(path), ca), `ca of target ${name}:`)
   return omitUndefined({
     endpoint: target.endpoint,
     source: `target ${name} in ${path}`,

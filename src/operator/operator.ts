@@ -7,6 +7,7 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
@@ -15,7 +16,7 @@ import { lookAtLease } from '../controllers/lease/look.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { field } from '../core/optional-field.ts'
 import { createApp } from '../http/app.ts'
-import type { HttpLimits } from '../http/deps.ts'
+import type { HttpDeps, HttpLimits } from '../http/deps.ts'
 import { type RunningHttp, startHttp } from '../http/listen.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -40,7 +41,7 @@ export interface OperatorOptions extends StartLimits {
   /** The first one is the default of pools. */
   readonly backends: readonly Backend[]
   readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
-  readonly tls: { readonly ca: string; readonly cert: string; readonly key: string }
+  readonly tls: { readonly ca?: string; readonly cert: string; readonly key: string }
   /** Base URL in kubeconfigs. Default: the HTTPS listener. */
   readonly publicUrl?: string
   readonly installCrds: boolean
@@ -203,7 +204,7 @@ async function serve(
     insight: createClusterInsight(nodes),
     providerTypes: [...nodes.providers.keys()],
     version: KOBE_VERSION,
-    caPem: tls.ca,
+    ...omitUndefined<Pick<HttpDeps, 'caPem'>>({ caPem: tls.ca }),
     publicUrl: () => publicUrl ?? '',
     guestKubeconfig: async (instance) => {
       const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]

@@ -1,8 +1,10 @@
 /** Chooses the certificate of the HTTPS listener: the administrator's, or a self-issued one that covers the public URL. */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ConfigError } from '../config.ts'
+import { hostOf } from '../net/proxy.ts'
 import { CA_FILE, coversHost, ensureServingCertificate } from './serving-certificate.ts'
 
 export interface ListenerOptions {
@@ -25,7 +27,7 @@ export interface ListenerTls {
 export async function loadListenerTls(options: ListenerOptions, dir: string, now: number): Promise<ListenerTls> {
   const { listen, publicUrl, tlsCert, tlsKey, tlsCa } = options
   const address = listen === '0.0.0.0' ? '127.0.0.1' : listen === '::' ? '::1' : listen
-  const host = publicUrl === undefined ? address : new URL(publicUrl).hostname.replace(/^\[|\]$/g, '')
+  const host = publicUrl === undefined ? address : hostOf(new URL(publicUrl))
   const trust = tlsCa === undefined ? {} : { ca: readCertificates('--tls-ca', tlsCa).pem, caFile: tlsCa }
   if (tlsCert === undefined && tlsKey === undefined) {
     const issued = await ensureServingCertificate(dir, ['127.0.0.1', 'localhost', '::1', address, host], now)

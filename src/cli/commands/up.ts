@@ -1,6 +1,8 @@
 import { resolve } from 'node:path'
 import { ConfigError, parseLogLevel, parsePort } from '../../config.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
+import { LISTENER_OPTIONS, listenerOptions } from '../listener-options.ts'
+import { requireServerRuntime } from '../require-server-runtime.ts'
 
 export const upCommand = defineCommand({
   offline: true,
@@ -16,7 +18,7 @@ export const upCommand = defineCommand({
   options: [
     { flags: '--memory', description: 'keep nothing on disk: host and members live in memory' },
     { flags: '--state-dir <path>', description: 'where state is kept (default: KOBE_STATE_DIR, else ./.kobe)' },
-    { flags: '--listen <address>', description: 'address of the HTTPS listener', default: '127.0.0.1' },
+    ...LISTENER_OPTIONS,
     { flags: '--https-port <port>', description: 'port of the HTTPS listener (default 7443; 0: any free one)' },
     {
       flags: '--http-port <port>',
@@ -24,7 +26,6 @@ export const upCommand = defineCommand({
     },
     { flags: '--host-port <port>', description: 'port of the host API (default: any free one, kept afterwards)' },
     { flags: '--host-kubeconfig <path>', description: 'use this API server as the host instead of an embedded one' },
-    { flags: '--public-url <url>', description: 'base URL in kubeconfigs (default: the HTTPS listener)' },
     { flags: '--no-pool', description: 'do not make the first pool ci-small' },
     {
       flags: '--simulate-nodes <count>',
@@ -37,6 +38,7 @@ export const upCommand = defineCommand({
     { flags: '--log-level <level>', description: 'debug, info, warn or error (default: KOBE_LOG_LEVEL, else info)' },
   ],
   async run(context, input) {
+    requireServerRuntime('up')
     const { runUp } = await import('../../up/up.ts')
     await runUp(upOptions(context, input), context)
     return 0
@@ -49,19 +51,17 @@ export function upOptions(context: CommandContext, input: CommandInput) {
     return text === undefined ? {} : { [name]: parsePort(text, flag) }
   }
   const level = stringOption(input, 'logLevel')
-  const publicUrl = stringOption(input, 'publicUrl')
   const hostKubeconfig = stringOption(input, 'hostKubeconfig')
   const simulateNodes = stringOption(input, 'simulateNodes')
   const demo = stringOption(input, 'demo')
   return {
     stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
     memory: input.options['memory'] === true,
-    listen: stringOption(input, 'listen') ?? '127.0.0.1',
+    ...listenerOptions(context, input),
     firstPool: input.options['pool'] !== false,
     namespace: context.env.namespace,
     logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
     ...(context.env.syncImage === undefined ? {} : { syncImage: context.env.syncImage }),
-    ...(publicUrl === undefined ? {} : { publicUrl }),
     ...(hostKubeconfig === undefined ? {} : { hostKubeconfig: resolve(context.cwd, hostKubeconfig) }),
     ...(simulateNodes === undefined ? {} : { simulateNodes: parseNodeCount(simulateNodes) }),
     ...(demo === undefined ? {} : { demo: parseDemo(demo, simulateNodes) }),

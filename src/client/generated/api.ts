@@ -139,6 +139,10 @@ export interface Operations {
         leased: number
       }
       /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
+      /**
        * The TTL granted, when it is less than what was asked for.
        */
       effective_ttl?: string
@@ -257,6 +261,10 @@ export interface Operations {
          */
         leased: number
       }
+      /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
       /**
        * Identity of the requester; only for own leases.
        */
@@ -380,6 +388,10 @@ export interface Operations {
          */
         leased: number
       }
+      /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
       /**
        * While Bound: a complete kubeconfig. Holds a credential of this lease; it ends with the lease.
        */
@@ -797,6 +809,10 @@ export interface Operations {
          */
         leased: number
       }
+      /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
       /**
        * Absent when there are none.
        *
@@ -1448,6 +1464,10 @@ export interface Operations {
          */
         leased: number
       }
+      /**
+       * While Pending: seconds until the pool's queueTimeout expires the request.
+       */
+      queue_timeout_seconds?: number
       /**
        * Identity of the requester; only for own leases.
        */

@@ -43,6 +43,7 @@ export interface WaitingView {
   reason?: string
   message?: string
   estimate_seconds?: number
+  queue_timeout_seconds?: number
   estimate_basis?: NonNullable<LeaseSummary['estimate_basis']>
 }
 

@@ -1,8 +1,9 @@
 /** What a waiting lease tells its requester: why, how long it may take, and what that is based on. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { estimateWait } from '../../core/lease/estimate.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
-import { field } from '../../core/optional-field.ts'
+import { queueTimeoutAt } from '../../core/lease/pending.ts'
 import type { LeaseServices } from './lease-services.ts'
 import { type WaitingView, waitingOf } from './lease-view.ts'
 
@@ -13,6 +14,15 @@ export function waitingView(
   const waiting = waitingOf(lease)
   if (phaseOf(lease) !== 'Pending') return waiting
   const outlook = outlooks.of(lease.spec.poolRef)
-  const estimate = estimateWait(outlook, lease.status?.queuePosition ?? 1, deps.clock.now())
-  return { ...waiting, ...field('estimate_seconds', estimate?.seconds), ...field('estimate_basis', estimate?.basis) }
+  const now = deps.clock.now()
+  const estimate = estimateWait(outlook, lease.status?.queuePosition ?? 1, now)
+  const timeoutAt = queueTimeoutAt(
+    omitUndefined({ lease, pool: deps.caches.pools.get(deps.namespace, lease.spec.poolRef) }),
+  )
+  return omitUndefined({
+    ...waiting,
+    estimate_seconds: estimate?.seconds,
+    estimate_basis: estimate?.basis,
+    queue_timeout_seconds: timeoutAt === undefined ? undefined : Math.max(0, Math.ceil((timeoutAt - now) / 1000)),
+  })
 }

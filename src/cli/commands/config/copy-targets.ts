@@ -1,7 +1,7 @@
 /** `kobe config export | import`: the same shape as the user's own file. */
-import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
-import { parseConfig } from '../../../client/config-files.ts'
+import { existsSync, readFileSync } from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { writePrivate } from '../../../client/kubeconfig-file.ts'
 import { readUserConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
@@ -11,11 +11,12 @@ const FILE = { name: 'path', description: 'a file, or `-`', required: false, com
 
 export const exportCommand = defineCommand({
   offline: true,
-  details: 'Tokens are included, so a file gets mode 0600. Without a path, or with `-`, it goes to stdout.',
+  details: 'Tokens and CAs are included, so a file gets mode 0600. Without a path, or with `-`, it goes to stdout.',
   examples: [['kobe config export ./kobe.json', 'to a file']],
   args: [FILE],
   async run(context, input) {
-    const { currentTarget, targets } = readUserConfig(context)
+    const { currentTarget, targets: stored } = readUserConfig(context)
+    const targets = Object.fromEntries(Object.entries(stored).map(([name, target]) => [name, embedCa(context, target)]))
     const shape = { ...(currentTarget === undefined ? {} : { current_target: currentTarget }), targets }
     const [path = '-'] = input.args
     if (path === '-') await context.output.data(shape, 'json')
@@ -26,6 +27,14 @@ export const exportCommand = defineCommand({
     return EXIT.ok
   },
 })
+
+/** A path means nothing on the machine that imports the target. */
+function embedCa(context: CommandContext, target: TargetConfig): TargetConfig {
+  const { ca, ...rest } = target
+  if (ca === undefined) return target
+  const path = resolve(dirname(globalConfigPath(context.env.configHome)), ca)
+  return existsSync(path) ? { ...rest, ca_data: read(context, path) } : target
+}
 
 export const importCommand = defineCommand({
   offline: true,
