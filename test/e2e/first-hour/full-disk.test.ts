@@ -1,0 +1,66 @@
+import { existsSync, readdirSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/kobe.ts'
+import { eventually, run } from '../../support/run.ts'
+import { isNamedRun, shell, shellOk } from './shell.ts'
+
+const canMount = process.getuid?.() === 0 && process.platform === 'linux' && !ON_REAL_HOST
+
+let kobe: TestKobe
+beforeEach(() => {
+  kobe = createTestKobe()
+})
+afterEach(() => kobe.dispose())
+
+test("--purge leaves the user's own files in the state directory", async () => {
+  await shellOk(kobe, 'mkdir -p mine/tls; touch mine/notes.txt; kobe down --purge --state-dir mine')
+  expect(readdirSync(join(kobe.dir, 'mine'))).toEqual(['notes.txt'])
+})
+
+describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
+  const mount = (size: string) => shellOk(kobe, `mkdir .kobe; mount -t tmpfs -o size=${size} tmpfs .kobe`)
+  const fill = () => shell(kobe, 'cat /dev/zero > .kobe/filler')
+  /** Unmounting fails while any process has a file open there. */
+  const expectNoProcess = () => shellOk(kobe, 'umount .kobe')
+  afterEach(async () => {
+    await kobe.cli('down')
+    await run('umount', ['-l', kobe.stateDir])
+  })
+
+  test('1 MiB: kobe up names the cause and starts nothing', async () => {
+    await mount('1m')
+    const { code, stderr } = await shell(kobe, 'kobe up --http-port 0 --https-port 0')
+    expect(code).toBe(6)
+    expect(stderr).toMatch(/^kobe: not enough disk space.*\n.*1\.0 MiB is free/)
+    expect(readdirSync(kobe.stateDir)).toEqual([])
+    await shellOk(kobe, 'kobe down --purge')
+    await expectNoProcess()
+  })
+
+  test.runIf(isNamedRun)('filled later: kobe up reports it, stops cleanly and keeps the lease', async () => {
+    await mount('32m')
+    const running = await kobe.up()
+    await shellOk(kobe, 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace kept')
+    await fill()
+    await eventually('the cause is printed', 5_000, async () => running.output().includes('is full'))
+    running.child.kill('SIGINT')
+    expect(await running.exited, running.output()).toBe(0)
+    await shellOk(kobe, 'rm .kobe/filler; cp -a .kobe copy')
+    await expectNoProcess()
+    await shellOk(kobe, 'rmdir .kobe; mv copy .kobe')
+    await kobe.up()
+    await eventually('the cluster is back', 30_000, () => shellOk(kobe, 'kubectl --kubeconfig k get namespace kept'))
+  })
+
+  test.runIf(isNamedRun)('full after a crash: kobe down stops every process', async () => {
+    await mount('32m')
+    const running = await kobe.up()
+    running.child.kill('SIGKILL')
+    await running.exited
+    await fill()
+    expect(await shellOk(kobe, 'kobe down')).toContain('Stopped 3 ')
+    expect(existsSync(join(kobe.stateDir, 'host'))).toBe(true)
+    await expectNoProcess()
+  })
+})
