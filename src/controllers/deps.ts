@@ -1,4 +1,5 @@
 /** What every controller is given. Made once, by `operator.ts`. */
+
 import type { Secret } from '../api/core-resources.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { BootstrapConfig } from '../api/v1alpha1/bootstrap-config.ts'
@@ -13,6 +14,7 @@ import type { EventRecorder } from '../kube/event-recorder.ts'
 import type { Informer } from '../kube/informer.ts'
 import type { Log } from '../kube/log.ts'
 import type { OwnWrites } from '../kube/own-writes.ts'
+import type { CrdGuard } from './crd-guard.ts'
 import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
 import type { OwnTokens } from './lease/own-tokens.ts'
 import type { SignsOfLife } from './lease/signs-of-life.ts'
@@ -64,6 +66,9 @@ export interface ControllerDeps {
   readonly backends: ReadonlyMap<string, Backend>
   /** Tells what a backend would make, by type: every backend of `backends`, and more that this operator cannot run. */
   readonly renderers: ReadonlyMap<string, BackendRenderer>
+  readonly crdGuard: CrdGuard
+  /** Why the API server last refused to create a member, by pool key. */
+  readonly createRefusals: Map<string, string>
   readonly specInputs: SpecInputs
   /** Where diagnostics of leases go. Absent: none are made. */
   readonly diagnostics?: DiagnosticsStore

@@ -1,8 +1,10 @@
 /** The one way in which a controller writes the status of the object it planned for. */
+
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedStatusPatch } from '../kube/fenced-patch.ts'
+import { assertStatusStored } from '../kube/pruned-status.ts'
 import { refOf } from '../kube/request-path.ts'
 
 /** `gone`: the object was deleted, which ends whatever was planned for it. */
@@ -16,19 +18,27 @@ export interface StatusWrite<T extends KubeObject> {
 }
 
 /**
- * Fenced with the very object that was planned from; nothing is sent when nothing differs.
- * @throws KubeError: `Conflict` means that somebody wrote in between.
+ * Fenced with the object that was planned from. Sends nothing when nothing differs.
+ * @throws KubeError `Conflict` after a concurrent write, `NotFound` after a deletion
+ * @throws StatusPrunedError when the server dropped a field
  */
-export async function writeStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
+export async function patchStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
   { client, type, record }: StatusWrite<T>,
   planned: T,
   status: Status,
 ): Promise<WriteResult> {
   const patch = fencedStatusPatch(planned, status)
   if (patch === undefined) return 'unchanged'
+  const stored = await client.patch(type, refOf(planned), patch, { subresource: 'status' })
+  record(stored)
+  assertStatusStored(type, status, stored)
+  return 'written'
+}
+
+/** Like `patchStatus`, but a deleted object is a result instead of an error. */
+export const writeStatus: typeof patchStatus = async (target, planned, status) => {
   try {
-    record(await client.patch(type, refOf(planned), patch, { subresource: 'status' }))
-    return 'written'
+    return await patchStatus(target, planned, status)
   } catch (error) {
     if (isKubeError(error, 'NotFound')) return 'gone'
     throw error

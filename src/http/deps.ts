@@ -1,4 +1,5 @@
 /** What the HTTP side is given. It writes objects through `client` and reads `caches`; it never calls a controller. */
+
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
 import type { Secret } from '../api/core-resources.ts'
@@ -15,6 +16,7 @@ import type { PoolObserved } from '../core/pool/observed.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
+import type { StatusPrunedError } from '../kube/pruned-status.ts'
 import type { GuestKubeconfig } from './connect/guest.ts'
 
 export interface CacheEvent<T> {
@@ -133,5 +135,8 @@ export interface HttpDeps {
   readonly supportsVerifiedDestroy?: (pool: ClusterPool) => boolean
   /** What keeps this replica from being ready, such as a cache that is not filled; checked beside the Kubernetes API. */
   readonly notReady?: () => string | undefined
+  /** Names the status fields that an outdated CRD drops, if any. */
+  readonly crdProblem?: () => Promise<string | undefined>
+  readonly onStatusPruned?: (error: StatusPrunedError) => void
   readonly limits?: Partial<HttpLimits>
 }

@@ -1,8 +1,10 @@
 /** The controllers of the operator: what they share, and the flat list of them. */
+
 import type { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
@@ -37,6 +39,7 @@ export interface ControllerDepsOptions {
 
 export function createControllerDeps(options: ControllerDepsOptions): ControllerDeps {
   const { client, caches, clock, log, random, registry, identity, syncImage } = options
+  const recorder = createEventRecorder({ client, component: OPERATOR_NAME, instance: identity, clock, log })
   return omitUndefined({
     client,
     caches,
@@ -52,7 +55,9 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       [...(options.renderers ?? []), ...options.backends].map((renderer) => [renderer.type, renderer]),
     ),
     specInputs: createSpecInputs(),
-    recorder: createEventRecorder({ client, component: OPERATOR_NAME, instance: identity, clock, log }),
+    recorder,
+    crdGuard: createCrdGuard({ client, clock, log, recorder }),
+    createRefusals: new Map(),
     metrics: createOperatorMetrics(registry),
     diagnostics: options.diagnostics,
     operator: omitUndefined({ version: KOBE_VERSION, syncImage }),

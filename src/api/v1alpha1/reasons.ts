@@ -194,6 +194,18 @@ export const Reason = {
   Degraded: 'Degraded',
 
   // Any kind
+  /** The API server drops a status field because a CRD is older than the operator; reconciling is paused. */
+  CrdOutdated: 'CrdOutdated',
+  /** The operator does not know the member's backend, or cannot interpret its status, and leaves it untouched. */
+  UnmanagedMember: 'UnmanagedMember',
+  /** Part of the spec is accepted but has no effect. */
+  SpecIgnored: 'SpecIgnored',
+  /** Another controller's finalizer keeps a deleted object from going away. */
+  WaitingForFinalizer: 'WaitingForFinalizer',
+  /** A call to the backend failed and is retried. */
+  BackendError: 'BackendError',
+  /** The API server refused to create a ClusterInstance. */
+  CreateRefused: 'CreateRefused',
   /** Computed for the first time; nothing is known yet. */
   NotObserved: 'NotObserved',
   /** The spec cannot be used as it is. */

@@ -32,7 +32,7 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     clock: deps.clock,
     log: deps.log,
     metrics: engineMetrics(deps.metrics, 'instance'),
-    reconcile: (key) => reconcile(parts, key),
+    reconcile: deps.crdGuard.monitor((key) => reconcile(parts, key)),
   })
   return withSources(controller, () => [...sources(parts, controller), () => parts.setup.close()])
 }

@@ -34,6 +34,8 @@ export async function observeInstance(
     lease,
     pool,
     defaultGates: defaultGatesOf(deps, instance),
+    crdProblem: deps.crdGuard.problem(),
+    backends: deps.backends,
     watchingSince: memory.watchingSince,
     evidence: { ...memory.evidence, kubeconfigPublished },
   }

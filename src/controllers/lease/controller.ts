@@ -48,7 +48,7 @@ export function createLeaseController(deps: ControllerDeps): Controller {
     clock: deps.clock,
     log: deps.log,
     metrics: engineMetrics(deps.metrics, 'lease'),
-    reconcile: (key) => reconcile(deps, memory, key),
+    reconcile: deps.crdGuard.monitor((key) => reconcile(deps, memory, key)),
   })
   return withSources(controller, () => {
     // While nobody led, the API server may have been away.

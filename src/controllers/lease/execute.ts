@@ -2,6 +2,7 @@
  * Carries out a lease plan: actions in order, then the status. The first write that is lost to another writer ends the pass
  * without a status; what is half done is finished or given up by the next pass, from what is observed then.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
@@ -13,12 +14,11 @@ import { leaseStatusChanged, leaseStatusOf } from '../../core/lease/lease-status
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import type { Plan } from '../../core/plan.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { memberOf } from '../instance/member-target.ts'
-import { type WriteResult, writeStatus } from '../write-status.ts'
+import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { waitsAsBefore } from './changes.ts'
 import { createConnectToken, deleteConnectToken } from './connect-token.ts'
 import type { Captures } from './diagnostics/captures.ts'
@@ -56,12 +56,17 @@ export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, Leas
 }
 
 async function writeLeaseStatus(pass: LeasePass, status: LeaseStatus): Promise<WriteResult> {
-  const { deps, lease } = pass
+  const { lease } = pass
   if (!leaseStatusChanged(lease, status)) return 'unchanged'
   if ((pass.news?.holdMs(lease, status) ?? 0) > 0) return 'unchanged'
-  const target = { client: deps.client, type: CLUSTER_LEASES, record: (written: ClusterLease) => wrote(pass, written) }
-  return await writeStatus(target, lease, status)
+  return await writeStatus(leaseTarget(pass), lease, status)
 }
+
+const leaseTarget = (pass: LeasePass) => ({
+  client: pass.deps.client,
+  type: CLUSTER_LEASES,
+  record: (written: ClusterLease) => wrote(pass, written),
+})
 
 function wrote(pass: LeasePass, lease: ClusterLease): void {
   const before = pass.lease
@@ -150,10 +155,7 @@ async function recordWithinQuota(pass: LeasePass, action: Action<'RecordIntent'>
 }
 
 async function recordIntent(pass: LeasePass, { binding }: Action<'RecordIntent'>): Promise<void> {
-  const { deps, lease } = pass
-  const patch = fencedStatusPatch(lease, { ...leaseStatusOf(lease), binding })
-  if (patch === undefined) return
-  wrote(pass, await deps.client.patch(CLUSTER_LEASES, refOf(lease), patch, { subresource: 'status' }))
+  await patchStatus<LeaseStatus, ClusterLease>(leaseTarget(pass), pass.lease, { ...leaseStatusOf(pass.lease), binding })
 }
 
 async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'>): Promise<void> {
@@ -163,12 +165,9 @@ async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'
     ({ metadata }) => metadata.uid === action.uid && metadata.resourceVersion === action.resourceVersion,
   )
   if (instance === undefined) throw new TypeError(`the plan reserves ${action.name}, which was not observed`)
-  const patch = fencedStatusPatch(instance, leasedStatus(instance, action.binding, now))
-  if (patch === undefined) return
+  const target = { client: deps.client, type: CLUSTER_INSTANCES, record: deps.own.instances.record }
   try {
-    deps.own.instances.record(
-      await deps.client.patch(CLUSTER_INSTANCES, refOf(instance), patch, { subresource: 'status' }),
-    )
+    await patchStatus(target, instance, leasedStatus(instance, action.binding, now))
     queues.shrunk(observed.lease.spec.poolRef)
   } catch (error) {
     // The cache still shows it free: without a look at it the next try would go for the same member again.

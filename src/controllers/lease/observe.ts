@@ -2,12 +2,13 @@
  * Everything `planLease` may know. A bound instance that does not look as it should is read from the API, and so is a lease that
  * looks idle.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { takenBy } from '../../core/instance/holder.ts'
+import { leaseUidOf, takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree } from '../../core/lease/candidates.ts'
 import { idleDeadline } from '../../core/lease/idle.ts'
 import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
@@ -56,6 +57,7 @@ export async function observeLease(
     pending: queue?.pending ?? [],
     ...field('queue', queue?.view),
     bound,
+    crdProblem: deps.crdGuard.problem(),
     probes: deps.probes,
     supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
     connectTokenExists: tokenExists(deps, lease),
@@ -88,7 +90,7 @@ const takenIn = ({ caches }: ControllerDeps, pool: string): ReadonlySet<string> 
 
 async function boundOf(deps: ControllerDeps, lease: ClusterLease): Promise<BoundInstance> {
   const ref = lease.status?.binding?.instance
-  if (ref === undefined) return { state: 'none' }
+  if (ref === undefined) return await boundByName(deps, lease)
   const namespace = lease.metadata.namespace
   const cached = deps.caches.instances.get(namespace, ref.name)
   const known = cached === undefined ? undefined : deps.own.instances.latest(cached)
@@ -98,6 +100,15 @@ async function boundOf(deps: ControllerDeps, lease: ClusterLease): Promise<Bound
   if (deps.own.instances.isGone(ref.uid)) return { state: 'absent' }
   const instance = await readInstance(deps, ref.name, namespace)
   return instance?.metadata.uid === ref.uid && instance !== undefined
+    ? { state: 'found', instance }
+    : { state: 'absent' }
+}
+
+/** For a lease that has lost its binding: the instance that it names, if that names the lease in turn. */
+async function boundByName(deps: ControllerDeps, { metadata, status }: ClusterLease): Promise<BoundInstance> {
+  if (status?.phase !== 'Bound' || !status.clusterName) return { state: 'none' }
+  const instance = await readInstance(deps, status.clusterName, metadata.namespace)
+  return instance !== undefined && leaseUidOf(instance) === metadata.uid
     ? { state: 'found', instance }
     : { state: 'absent' }
 }

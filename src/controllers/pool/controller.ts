@@ -33,7 +33,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     clock: deps.clock,
     log: deps.log,
     metrics: engineMetrics(deps.metrics, 'pool'),
-    reconcile: (key) => reconcile(key),
+    reconcile: deps.crdGuard.monitor((key) => reconcile(key)),
   })
 
   const nextPass = new Map<string, number>()
@@ -84,11 +84,14 @@ function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserve
 
 /** A pool is looked at when it, one of its members, one of its leases or one of its bootstraps changes. */
 function sources(
-  { caches }: ControllerDeps,
+  { caches, crdGuard }: ControllerDeps,
   controller: Controller,
   inBurst: Pick<Controller, 'enqueue'>,
 ): (() => void)[] {
   return [
+    crdGuard.onProblem(() => {
+      for (const pool of caches.pools.list()) controller.enqueue(objectKey(pool))
+    }),
     caches.pools.on(({ type, object, old }) => {
       const mayWait = type === 'MODIFIED' && old !== undefined && isOnlyStatus(object, old)
       const { enqueue } = mayWait ? inBurst : controller

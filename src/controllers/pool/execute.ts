@@ -1,6 +1,7 @@
 /**
  * Carries out a pool plan, in the order of `writeOrder`. A lost write ends the pass; the next one plans from what is there then.
  */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
@@ -14,11 +15,9 @@ import type { PoolObserved } from '../../core/pool/observed.ts'
 import { renderInstance } from '../../core/pool/render-instance.ts'
 import { type PoolWrite, writeOrder } from '../../core/pool/write-order.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { refOf } from '../../kube/request-path.ts'
-import { writeStatus } from '../write-status.ts'
+import { patchStatus, writeStatus } from '../write-status.ts'
 import { createdWith } from './created-with.ts'
 import type { PoolPass } from './pool-pass.ts'
 import { stillPlanned } from './recheck.ts'
@@ -26,7 +25,7 @@ import { sha256Hex } from './spec-inputs.ts'
 
 /** @throws KubeError: `Conflict` means that somebody wrote in between; the engine tries again soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
-  await repeatLostCreates(pass)
+  if (pass.observed.crdProblem === undefined) await repeatLostCreates(pass)
   for (const step of writeOrder(plan)) {
     const going = await allSent(step.map((write) => act(pass, write)))
     if (!going) return
@@ -158,10 +157,10 @@ async function writeInstance(
   instance: ClusterInstance,
   status: NonNullable<ClusterInstance['status']>,
 ): Promise<void> {
-  const patch = fencedStatusPatch(instance, status)
-  if (patch === undefined) return
-  deps.own.instances.record(
-    await deps.client.patch(CLUSTER_INSTANCES, refOf(instance), patch, { subresource: 'status' }),
+  await patchStatus(
+    { client: deps.client, type: CLUSTER_INSTANCES, record: deps.own.instances.record },
+    instance,
+    status,
   )
 }
 

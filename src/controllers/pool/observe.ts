@@ -33,6 +33,8 @@ export function observePool(
       ...NO_CAPABILITIES,
       availableBackends: [...deps.backends.keys()],
     },
+    crdProblem: deps.crdGuard.problem(),
+    backends: deps.backends,
     expectationsMet: expectations.satisfied(objectKey(pool)),
   }
 }

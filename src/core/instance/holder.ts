@@ -69,3 +69,7 @@ export function wasUsed({ status }: ClusterInstance): boolean {
   const ready = findCondition(status?.conditions, ConditionType.Ready)
   return ready !== undefined && (ready.status !== 'True' || ready.reason === Reason.Leased)
 }
+
+/** The lease that a member names, in either of the two fields that record it. */
+export const leaseUidOf = ({ status }: ClusterInstance): string | undefined =>
+  status?.leaseRef?.uid ?? status?.binding?.lease.uid

@@ -73,7 +73,7 @@ export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, n
     specHash,
     specHashVersion,
     ...field('specHashSources', specHashSources),
-    createdWith: before.createdWith ?? createdWith,
+    createdWith: { ...createdWith, ...before.createdWith },
     stateSince: before.stateSince ?? formatTimestamp(now),
   }
   // Only a member that is still new gets new conditions; stamping one in use changes nothing but the stamp.
@@ -112,7 +112,7 @@ export function leasedStatus(
     phase: InstancePhase.Leased,
     leaseRef: { name: binding.lease.name, uid: binding.lease.uid },
     binding,
-    stateSince: formatTimestamp(now),
+    stateSince: (before.phase === InstancePhase.Leased && before.stateSince) || formatTimestamp(now),
   }
   return settle(instance, status, { reason: Reason.Leased, message: `leased by ${binding.lease.name}` }, now)
 }

@@ -1,9 +1,11 @@
 /** Whether a lease still has a right to the instance that names it. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { phaseOf } from '../lease/lease-state.ts'
+import { leaseUidOf } from './holder.ts'
 import type { Cause } from './instance-status.ts'
 
 /** Pending counts: the binding is half done and will be finished. */
@@ -14,7 +16,7 @@ export const leaseHolds = (instance: ClusterInstance, lease: ClusterLease): bool
 export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause | undefined {
   const name = lease.metadata.name
   const phase = phaseOf(lease)
-  if (lease.metadata.uid !== instance.status?.leaseRef?.uid) {
+  if (lease.metadata.uid !== leaseUidOf(instance)) {
     return { reason: Reason.LeaseVanished, message: `lease ${name} was replaced by another of the same name` }
   }
   if (phase === LeasePhase.Expired) return { reason: Reason.Expired, message: `lease ${name} has expired` }
@@ -24,7 +26,9 @@ export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause 
   if (lease.metadata.deletionTimestamp !== undefined) {
     return { reason: Reason.Released, message: `lease ${name} is being deleted` }
   }
-  if (lease.status?.binding?.bindingId !== instance.status?.binding?.bindingId) {
+  // The lease has lost its binding and gets it back from this instance.
+  if (!lease.status?.binding && lease.status?.clusterName === instance.metadata.name) return undefined
+  if (!lease.status?.binding || lease.status.binding.bindingId !== instance.status?.binding?.bindingId) {
     return { reason: Reason.BindingUnverified, message: `lease ${name} is bound to another instance` }
   }
   return undefined

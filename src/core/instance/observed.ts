@@ -6,10 +6,12 @@
  * is made only when the plan asks for it, and after a restart the evidence is simply gathered anew: no decision depends on
  * having been there before. When the backend says that a member may have changed, the controller drops `evidence.member`.
  */
+
 import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
+import type { BackendSet } from './unmanaged.ts'
 
 /** What `Backend.ensure` answered. */
 export interface MemberEvidence {
@@ -79,6 +81,10 @@ export type PoolOfInstance =
   | { readonly state: 'absent' }
 
 export interface InstanceObserved {
+  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  readonly crdProblem?: string | undefined
+  /** Default: every backend is available. */
+  readonly backends?: BackendSet
   readonly instance: ClusterInstance
   readonly pool: PoolOfInstance
   readonly lease: LeaseOfInstance

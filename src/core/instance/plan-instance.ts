@@ -21,15 +21,16 @@ import { type Cause, leasedStatus, statusOf } from './instance-status.ts'
 import { planLeased } from './leased.ts'
 import type { InstanceObserved } from './observed.ts'
 import { planReady } from './ready.ts'
-import { isInUse, note, type Step, toRecycling } from './step.ts'
+import { isInUse, keepRunning, note, type Step, toRecycling } from './step.ts'
 import { planTeardown } from './teardown.ts'
+import { whyUnmanaged } from './unmanaged.ts'
 
 /** How long an instance without a pool stays Failed before it is destroyed; a pool decides for its members at once. */
 export const STANDALONE_FAILED_MS = 300_000
 
 /** `now` is epoch milliseconds. */
 export function planInstance(observed: InstanceObserved, now: number): Plan<InstanceAction, InstanceStatus> {
-  const step = stepOf(observed, now)
+  const step = handsOff(observed, now) ?? stepOf(observed, now)
   const requeueAfterMs = requeueAt(now, step.wakeAt ?? [])
   return omitUndefined({
     actions: step.actions ?? [],
@@ -37,6 +38,15 @@ export function planInstance(observed: InstanceObserved, now: number): Plan<Inst
     status: acknowledged(observed.instance, step.status ?? statusOf(observed.instance)),
     requeueAfterMs,
   })
+}
+
+/** No status is written: under an outdated CRD a write would erase the fields that are still stored. */
+function handsOff(observed: InstanceObserved, now: number): Step | undefined {
+  const unmanaged = whyUnmanaged(observed.instance, observed.backends)
+  if (unmanaged !== undefined)
+    return { notes: [note({ reason: Reason.UnmanagedMember, message: unmanaged }, 'Warning')] }
+  if (observed.crdProblem === undefined) return undefined
+  return isInUse(observed) ? keepRunning(observed, now) : {}
 }
 
 function stepOf(observed: InstanceObserved, now: number): Step {

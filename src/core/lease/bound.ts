@@ -1,22 +1,30 @@
 /** Bound: TTL, want of use, a vanished instance, deletion by hand. The first of these that applies ends the lease. */
-import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+
+import { formatTimestamp } from '../../api/timestamp.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { isToBeMended } from '../instance/holder.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
-import { expiryOf, leaseStatusOf } from './lease-status.ts'
+import { expiryOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
+import { repairedStatus } from './repair.ts'
 import { end, type LeaseStep } from './step.ts'
 
 export function planBound(observed: LeaseObserved, now: number): LeaseStep {
-  const { lease, connectTokenExists } = observed
+  const { lease } = observed
   if (lease.metadata.deletionTimestamp !== undefined) {
     return end(observed, 'Released', { reason: Reason.Released, message: 'the lease was deleted' }, now)
   }
   // An owner may be named at any time; whatever deletes the lease then only ends it.
   if (needsFinalizer(lease, observed.pool)) return { actions: [{ kind: 'AddFinalizer' }] }
+  const repaired = repairedStatus(observed, now)
+  return repaired === undefined ? keepOrEnd(observed, now) : { status: repaired }
+}
+
+function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
+  const { lease, connectTokenExists } = observed
   const expiry = expiryOf(observed)
   if (now >= expiry) return end(observed, 'Expired', { reason: Reason.Expired, message: expiredText(expiry) }, now)
   const idleAt = idleDeadline(observed)
@@ -31,7 +39,6 @@ export function planBound(observed: LeaseObserved, now: number): LeaseStep {
   if (lost !== undefined) return end(observed, 'Released', { reason: Reason.InstanceVanished, message: lost }, now)
   return {
     actions: connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }],
-    ...repairedExpiry(observed, expiry),
     wakeAt: [expiry, idleAt],
   }
 }
@@ -47,13 +54,8 @@ const expiredText = (expiry: number): string =>
 function lossOf({ lease, bound }: LeaseObserved): string | undefined {
   const name = lease.status?.clusterName ?? 'unknown'
   if (bound.state !== 'found') return `instance ${name} is gone`
-  if (!instanceCarries(lease, bound.instance)) return `instance ${name} is bound to another lease`
+  if (lease.status?.binding && !instanceCarries(lease, bound.instance))
+    return `instance ${name} is bound to another lease`
   const phase = bound.instance.status?.phase
   return phase === InstancePhase.Leased ? undefined : `instance ${name} is ${phase ?? 'in no phase'}`
-}
-
-function repairedExpiry({ lease }: LeaseObserved, expiry: number): Pick<LeaseStep, 'status'> {
-  const status = leaseStatusOf(lease)
-  if (parseTimestamp(status.expiresAt) !== undefined) return {}
-  return { status: { ...status, expiresAt: formatTimestamp(expiry) } }
 }

@@ -82,6 +82,8 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
     extensionsCount: 0,
     maxExtensions: policy?.maxExtensions ?? DEFAULT_MAX_EXTENSIONS,
   }
+  // Always present on a lease that can go idle, so that its absence means that it was lost.
+  if (lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
   const cause = { reason: Reason.Bound, message: `bound to ${binding.instance.name}` }
   return withConditions(lease, status, { bound: true, satisfiable: true, cause }, now)
 }

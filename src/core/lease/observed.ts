@@ -17,6 +17,8 @@ export type BoundInstance =
   | { readonly state: 'absent' }
 
 export interface LeaseObserved {
+  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  readonly crdProblem?: string | undefined
   readonly lease: ClusterLease
   /** The pool that `spec.poolRef` names now; undefined when there is none. */
   readonly pool: ClusterPool | undefined

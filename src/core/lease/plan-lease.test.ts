@@ -332,7 +332,13 @@ describe('bound', () => {
 
   test.each<[string, LeaseObserved, number, string, string]>([
     ['its time is over', live(), T0 + 60 * MINUTE, 'Expired', 'Expired'],
-    ['no heartbeat came', live({ spec: { idleTimeout: '5m' } }), T0 + 5 * MINUTE, 'Released', 'IdleTimeout'],
+    [
+      'no heartbeat came',
+      live({ lastHeartbeat: at(T0), spec: { idleTimeout: '5m' } }),
+      T0 + 5 * MINUTE,
+      'Released',
+      'IdleTimeout',
+    ],
     [
       'none since the last',
       live({ spec: { idleTimeout: '5m' }, lastHeartbeat: at(T0 + MINUTE) }),

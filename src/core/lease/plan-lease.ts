@@ -7,17 +7,20 @@
  * A binding is three writes: the intent on the lease, the reservation on the instance (compare-and-swap), Bound on the lease.
  * Whatever a crash leaves between them is finished or given up here from what is observed.
  */
+
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { acknowledged } from '../observed-generation.ts'
 import type { Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
 import type { LeaseAction } from './action.ts'
 import { planBound } from './bound.ts'
-import { leaseStatusOf } from './lease-status.ts'
+import { leaseStatusOf, waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { planPending } from './pending.ts'
+import { isQueued } from './queue.ts'
 import type { LeaseStep } from './step.ts'
 import { planTerminal } from './terminal.ts'
 
@@ -35,6 +38,13 @@ export function planLease(observed: LeaseObserved, now: number): Plan<LeaseActio
 
 function stepOf(observed: LeaseObserved, now: number): LeaseStep {
   const { phase } = leaseStatusOf(observed.lease)
+  if (observed.crdProblem !== undefined) return paused(observed, observed.crdProblem, now)
   if (phase === LeasePhase.Pending) return planPending(observed, now)
   return phase === LeasePhase.Bound ? planBound(observed, now) : planTerminal(observed, now)
+}
+
+/** Nothing is bound or ended; a queued lease is told why. The proxy enforces expiry on its own. */
+function paused({ lease }: LeaseObserved, message: string, now: number): LeaseStep {
+  if (!isQueued(lease)) return {}
+  return { status: waitingStatus(lease, leaseStatusOf(lease).queuePosition, { reason: Reason.Paused, message }, now) }
 }

@@ -47,6 +47,7 @@ function readyFinding({ facts, phase, upgrade }: ConditionContext): Finding {
   const usable = by.ready.length + by.leased.length
   const counts = `${by.ready.length} Ready and ${by.leased.length} leased, ${wanted} wanted, ${queueDepth} waiting`
   if (observed.pool.metadata.deletionTimestamp !== undefined) return no(Reason.PoolDeleting, `being deleted: ${counts}`)
+  if (observed.crdProblem !== undefined) return no(Reason.CrdOutdated, observed.crdProblem)
   if (phase === PoolPhase.Quarantined)
     return no(Reason.Quarantined, `${by.quarantined.length} member(s) quarantined: ${counts}`)
   if (phase === PoolPhase.Failing)
@@ -104,6 +105,7 @@ function capacityFinding({ facts, target }: ConditionContext): Finding {
 
 function stalledFinding({ facts }: ConditionContext): Finding | undefined {
   const { unsupported, observed, options, by } = facts
+  if (observed.crdProblem !== undefined) return yes(Reason.CrdOutdated, observed.crdProblem)
   if (unsupported.length > 0)
     return yes(Reason.Unsupported, unsupportedMessage(observed.pool.spec.backend.type, unsupported))
   const drifted = by.ready.filter((member) => member.drifted).length

@@ -1,9 +1,11 @@
 /** What the rules of `planPool` share: the members by bucket, the resolved knobs, and what earlier rules of the pass decided. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import { heldBy } from '../instance/holder.ts'
+import { whyUnmanaged } from '../instance/unmanaged.ts'
 import { chosenBy } from '../lease/candidates.ts'
 import { phaseOf } from '../lease/lease-state.ts'
 import type { Note } from '../plan.ts'
@@ -38,7 +40,9 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   const { pool, instances, leases, specHash, capabilities } = observed
   const options = resolvePoolOptions(pool.spec, capabilities.maxConcurrentCreates)
   const held = new Set(leases.flatMap((lease) => heldBy(lease) ?? []))
-  const members = instances.map((instance) => asHeld(toMember(instance, specHash), instance, held))
+  const members = instances.map((instance) =>
+    asHeld(asUnmanaged(toMember(instance, specHash), instance, observed), instance, held),
+  )
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
   const by = byBucket(members)
@@ -54,6 +58,16 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     failures: accountFailures({ status: pool.status, members, options, specHash, now }),
     unsupported: unsupportedParts(observed),
   }
+}
+
+/** It counts as unhealthy, but is never recycled. A lost `createdWith` is restored if the member has the current template. */
+function asUnmanaged(member: Member, instance: ClusterInstance, { backends, specHash }: PoolObserved): Member {
+  const unmanaged = whyUnmanaged(instance, backends)
+  if (unmanaged === undefined) return member
+  const isCurrent = specHash.state === 'known' && member.specHash === specHash.hash
+  const { backend, cluster } = instance.status?.createdWith ?? {}
+  const bucket = member.bucket === 'ready' || member.bucket === 'creating' ? 'unhealthy' : member.bucket
+  return { ...member, unmanaged, bucket, failed: false, needsStamp: isCurrent && !(backend && cluster) }
 }
 
 /** Its status was changed by hand and is put right from the lease in a moment: until then it is neither free nor surplus. */
@@ -117,9 +131,9 @@ export function addOutcome(draft: Draft, outcome: RuleOutcome): Draft {
   }
 }
 
-/** The members of a bucket that no earlier rule of this pass recycles. */
+/** The managed members of a bucket that no earlier rule of this pass recycles. */
 export const remaining = (members: readonly Member[], draft: Draft): Member[] =>
-  members.filter((member) => !draft.recycled.has(member.uid))
+  members.filter((member) => member.unmanaged === undefined && !draft.recycled.has(member.uid))
 
 /** The action that recycles a member, and the note that says so. */
 export function recycle(member: Member, why: RecycleWhy): { action: PoolAction; note: Note } {

@@ -1,4 +1,5 @@
 /** One instance as the pool planner sees it: in exactly one bucket, so that the buckets always add up. */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -8,6 +9,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { driftOf } from '../fleet/drift.ts'
 import { wasUsed } from '../instance/holder.ts'
 import { field } from '../optional-field.ts'
+import { sameStatus } from '../status-equality.ts'
 import type { SpecHashState } from './observed.ts'
 
 export type Bucket = 'ready' | 'leased' | 'creating' | 'recycling' | 'unhealthy' | 'quarantined'
@@ -34,6 +36,8 @@ export interface Member {
   /** The host has no room for it: held, neither stuck nor failed. */
   readonly unschedulable: boolean
   readonly failed: boolean
+  /** Why this operator leaves it alone. */
+  readonly unmanaged?: string
   /** Why it is being recycled: reason of its Ready condition. */
   readonly recycleCause?: string
   readonly activeBootstrap?: string
@@ -114,6 +118,9 @@ function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   const { specHash, specHashVersion } = status ?? {}
   const stamp = field('specHash', specHash)
   if (current.state !== 'known') return { drifted: false, needsStamp: false, ...stamp }
+  // The hash was lost, but the digests that it is made of show the current template.
+  if (specHash === undefined && current.sources !== undefined && sameStatus(status?.specHashSources, current.sources))
+    return { drifted: false, needsStamp: true }
   const drift = driftOf(omitUndefined({ hash: specHash, version: specHashVersion }), current)
   // Unstamped: the operator died between create and stamp. Nothing is provisioned before the stamp, so one that is still
   // Creating becomes whatever it is stamped as; of a usable one nobody knows the template, so it is replaced.

@@ -1,7 +1,9 @@
 /** Everything `planPool` may know. Gathered by the pool controller before each pass; nothing is read while planning. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import type { BackendSet } from '../instance/unmanaged.ts'
 import type { InputChange } from './spec-hash.ts'
 
 /** The hash of the present template, or why it cannot be told right now (which holds drift decisions and changes nothing). */
@@ -31,6 +33,10 @@ export interface PoolCapabilities {
 }
 
 export interface PoolObserved {
+  /** Set while a CRD drops status fields: what is missing, and the upgrade command. */
+  readonly crdProblem?: string | undefined
+  /** Default: every backend is available. */
+  readonly backends?: BackendSet
   readonly pool: ClusterPool
   /** Every instance of the pool, deleting ones included. */
   readonly instances: readonly ClusterInstance[]

@@ -13,6 +13,7 @@ export const FAILING_AFTER = 3
 export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, failures } = facts
   const usable = by.ready.length + by.leased.length
+  if (facts.observed.crdProblem !== undefined) return PoolPhase.Failing
   if (by.quarantined.length > 0) return PoolPhase.Quarantined
   if (failures.consecutive >= FAILING_AFTER && usable === 0) return PoolPhase.Failing
   if (inBackoff(facts)) return PoolPhase.Backoff

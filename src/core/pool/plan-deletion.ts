@@ -9,7 +9,9 @@ import { type PoolFacts, type RuleOutcome, recycle } from './facts.ts'
 export function deletionOutcome({ by, members, claimed, observed }: PoolFacts): RuleOutcome {
   const ours = observed.pool.metadata.finalizers?.includes(Finalizer.poolCleanup) ?? false
   if (members.length === 0) return { actions: ours && observed.expectationsMet ? [{ kind: 'RemoveFinalizer' }] : [] }
-  const idle = [...by.ready, ...by.creating, ...by.unhealthy].filter((member) => !claimed.has(member.uid))
+  const idle = [...by.ready, ...by.creating, ...by.unhealthy].filter(
+    (member) => !claimed.has(member.uid) && member.unmanaged === undefined,
+  )
   const gone = idle.map((member) =>
     recycle(member, {
       reason: 'pool_deleted',

@@ -62,7 +62,9 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
 }
 
 function draftOf(facts: PoolFacts): Draft {
-  const { pool } = facts.observed
+  const { pool, crdProblem } = facts.observed
+  if (crdProblem !== undefined)
+    return addOutcome(EMPTY_DRAFT, { notes: [{ reason: Reason.CrdOutdated, message: crdProblem, level: 'Warning' }] })
   if (pool.metadata.deletionTimestamp !== undefined) return addOutcome(EMPTY_DRAFT, deletionOutcome(facts))
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
     return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }] })
@@ -129,7 +131,11 @@ function stamps({ observed, members }: PoolFacts): PoolAction[] {
   const { specHash } = observed
   if (specHash.state !== 'known') return []
   return members
-    .filter((member) => member.needsStamp && member.bucket !== 'recycling' && member.bucket !== 'quarantined')
+    .filter(
+      (member) =>
+        member.needsStamp &&
+        (member.unmanaged !== undefined || (member.bucket !== 'recycling' && member.bucket !== 'quarantined')),
+    )
     .map(({ name, uid, resourceVersion }) => ({
       kind: 'StampInstance',
       name,

@@ -60,8 +60,10 @@ export function checkBinding(lease: ClusterLease, instance: ClusterInstance | un
 /** A leased instance that is being deleted waits for its lease, so deletion alone takes nothing away. */
 function checkInstance(lease: ClusterLease, { status }: ClusterInstance): BindingProblem | undefined {
   if (status?.phase !== 'Leased') return 'instance_phase_mismatch'
-  if (status.leaseRef?.name !== lease.metadata.name || status.leaseRef?.uid !== lease.metadata.uid)
-    return 'lease_ref_mismatch'
-  if (status.binding?.bindingId !== lease.status?.binding?.bindingId) return 'reciprocal_binding_mismatch'
+  // Either record is proof enough, so that a CRD that drops one locks nobody out; neither may name another lease.
+  const { name, uid } = status.leaseRef ?? status.binding?.lease ?? {}
+  if (name !== lease.metadata.name || uid !== lease.metadata.uid) return 'lease_ref_mismatch'
+  if (status.binding && status.binding.bindingId !== lease.status?.binding?.bindingId)
+    return 'reciprocal_binding_mismatch'
   return undefined
 }

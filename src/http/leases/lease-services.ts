@@ -35,6 +35,7 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
       clock,
       store,
       namespace,
+      onStatusPruned: deps.onStatusPruned,
       findPolicy: (name) => caches.policies.get(namespace, name),
     }),
     outlooks: createOutlooks(clock, (pool) => ({

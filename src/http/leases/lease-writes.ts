@@ -2,6 +2,7 @@
  * What a requester may do to its lease: release, extend, give a sign of life. Each reads, decides and writes under the
  * resourceVersion it has read; when another writer was first it starts again, so a caller never sees such a conflict.
  */
+
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
@@ -12,6 +13,7 @@ import { releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { ApiError } from '../errors.ts'
 import { decideExtension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
@@ -35,6 +37,7 @@ export interface LeaseWritesDeps {
   readonly store: LeaseStore
   readonly namespace: string
   readonly findPolicy: PolicyFinder
+  readonly onStatusPruned?: ((error: StatusPrunedError) => void) | undefined
 }
 
 /** Status fields to set; `undefined`: leave the lease as it is. */
@@ -107,11 +110,14 @@ async function tryWrite(
   try {
     const written = await writeStatus(deps, lease, status)
     deps.store.wrote(written)
+    assertStatusStored(CLUSTER_LEASES, { ...lease.status, ...status }, written)
     return written
   } catch (error) {
     if (isKubeError(error, 'NotFound')) throw new ApiError('lease_not_found')
     if (isKubeError(error, 'Conflict')) return undefined
-    throw error
+    if (!(error instanceof StatusPrunedError)) throw error
+    deps.onStatusPruned?.(error)
+    throw new ApiError('kubernetes_unavailable', { detail: error.message })
   }
 }
 

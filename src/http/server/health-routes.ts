@@ -12,6 +12,15 @@ const health = (operationId: string, summary: string, response: object) => ({
   response,
 })
 const text = (description: string) => ({ description, content: { 'text/plain': { schema: { type: 'string' } } } })
+const READY_QUERY = {
+  type: 'object',
+  properties: {
+    exclude: {
+      type: 'string',
+      description: '`crds`: stay ready under an outdated CRD, so that leased clusters remain reachable.',
+    },
+  },
+}
 const ALIVE = { 200: text('Empty: the process answers. Depends on nothing else.') }
 
 export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
@@ -22,16 +31,21 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
   app.get('/healthz', { schema: health('getHealth', 'The same as /livez', ALIVE) }, async (_request, reply) =>
     reply.type('text/plain').send(''),
   )
-  app.get(
+  app.get<{ Querystring: { exclude?: string } }>(
     '/readyz',
     {
-      schema: health('getReady', 'Whether requests can be served', {
-        200: text('`ok`'),
-        503: text('What is missing, as `part: why`.'),
-      }),
+      schema: {
+        querystring: READY_QUERY,
+        ...health('getReady', 'Whether requests can be served', {
+          200: text('`ok`'),
+          503: text('What is missing, as `part: why`.'),
+        }),
+      },
     },
-    async (_request, reply) => {
+    async (request, reply) => {
       const problems = await problemsOf(services)
+      const crds = problems.length > 0 || request.query.exclude === 'crds' ? undefined : await deps.crdProblem?.()
+      if (crds !== undefined) problems.push(`crds: ${crds}`)
       return reply
         .status(problems.length === 0 ? 200 : 503)
         .type('text/plain')

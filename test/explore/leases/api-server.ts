@@ -1,9 +1,11 @@
 /** Writes as an API server takes them: fences, names, versions, finalizers, owned objects. No schemas. */
+
 import type { DraftObject, KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { DeleteOptions, ListOptions, Patch, WriteOptions } from '../../../src/kube/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
+import { pruned } from '../pools/pruning.ts'
 import { judgeWrite } from './invariants.ts'
 import { keyOf, ofKind, type World } from './world.ts'
 
@@ -81,7 +83,7 @@ function update({ world, type, options }: Update, before: Whole, asked: Whole): 
   if (!same) throw REFUSALS.Conflict
   const after =
     options.subresource === 'status'
-      ? { ...before, status: defaulted(type, asked.status) }
+      ? pruned(world.pruning, type.plural, { ...before, status: defaulted(type, asked.status) })
       : { ...asked, status: before.status }
   return renewed(world, keyOf(type.plural, before.metadata.name ?? ''), before, after)
 }

@@ -1,4 +1,5 @@
 /** A small world of one pool's leases: who asks for what, what may happen, and how often. */
+import type { PrunedField } from '../pools/pruning.ts'
 export type Person = 'ann' | 'bob'
 
 /** What one person asks for, once. */
@@ -26,6 +27,8 @@ export interface Budget {
   readonly deletes: number
   /** Statuses of members that are changed by hand. */
   readonly hands: number
+  /** CRDs that are replaced by older ones. */
+  readonly downgrades: number
   /** Ticks while something is still under way. */
   readonly slow: number
 }
@@ -45,6 +48,8 @@ export interface WorldConfig {
   /** `maxExtensions` of the policies. Default 1. */
   readonly maxExtensions?: number
   readonly budget: Partial<Budget>
+  /** An older CRD lacks one of these status fields. */
+  readonly pruned?: readonly PrunedField[]
   /** Leases end by themselves after two ticks. Default: they last. */
   readonly expires?: boolean
   /** Whoever still waits after two ticks is let go. */

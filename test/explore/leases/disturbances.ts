@@ -1,9 +1,11 @@
 /** What people do, and what breaks: each as often as the budget of the world allows. */
+
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { LeaseWrites } from '../../../src/http/leases/lease-writes.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from '../pools/by-hand.ts'
+import { pruned } from '../pools/pruning.ts'
 import { remove } from './api-server.ts'
 import { runAsk, runWrite } from './calls.ts'
 import type { Budget } from './config.ts'
@@ -22,6 +24,7 @@ export async function disturbances(world: World): Promise<Step<World>[]> {
     ...lags(world),
     ...deletes(world),
     ...hands(world),
+    ...downgrades(world),
     ...restarts(world),
   ]
 }
@@ -125,5 +128,16 @@ function restarts(world: World): Step<World>[] {
   return world.operators.flatMap((operator, at) => {
     if (operator.lag === undefined && operator.pass === undefined) return []
     return [disturbance(`operator ${at} restarts`, spend(withOperator(world, at, RESTARTED), 'crashes'))]
+  })
+}
+
+function downgrades(world: World): Step<World>[] {
+  if (world.budget.downgrades === 0) return []
+  return (world.config.pruned ?? []).map((field) => {
+    const pruning = { field, reported: false }
+    const objects = new Map(
+      [...world.objects].map(([key, object]) => [key, pruned(pruning, key.slice(0, key.indexOf('/')), object)]),
+    )
+    return disturbance(`an older CRD drops ${field}`, spend({ ...world, pruning, objects }, 'downgrades'))
   })
 }

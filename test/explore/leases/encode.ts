@@ -1,9 +1,11 @@
 /** A world as a text, in which objects are numbered by age, and neither names nor versions nor absolute times appear. */
+
 import type { ConfigMap } from '../../../src/api/core-resources.ts'
 import type { KubeObject } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus } from '../pools/encode-status.ts'
+import { encodePruning } from '../pools/pruning.ts'
 import {
   hasToken,
   keyOf,
@@ -42,6 +44,7 @@ export function encode(world: World): string {
       .join('|'),
     world.sent,
     Object.values(world.budget).join(''),
+    encodePruning(world.pruning),
     [...world.answered]
       .map(([key, uid]) => `${key.slice(0, 5)}${ranks.get(uid) ?? '-'}`)
       .sort()

@@ -24,7 +24,7 @@ const carries = (instance: ClusterInstance, { status }: ClusterLease): boolean =
 
 export function stateViolations(world: World): string[] {
   // What was changed by hand is put right in a moment; `match` asks whether it was.
-  const whole = world.config.budget.hands === undefined ? oneBucket(world) : []
+  const whole = (world.config.budget.hands ?? world.config.budget.downgrades) === undefined ? oneBucket(world) : []
   return [...oneToOne(world), ...whole, ...withinCaps(world)]
 }
 
@@ -35,10 +35,14 @@ function oneToOne(world: World): string[] {
   for (const lease of leasesOf(world)) {
     if (lease.status?.phase !== 'Bound') continue
     const uid = lease.status.binding?.instance.uid ?? ''
-    if (holders.has(uid)) wrong.push('I1: two leases are bound to one member')
+    if (uid !== '' && holders.has(uid)) wrong.push('I1: two leases are bound to one member')
     holders.add(uid)
     const member = members.find(({ metadata }) => metadata.uid === uid)
-    if (member !== undefined && !carries(member, lease) && world.config.budget.hands === undefined)
+    if (
+      member !== undefined &&
+      !carries(member, lease) &&
+      (world.config.budget.hands ?? world.config.budget.downgrades) === undefined
+    )
       wrong.push(`I1: ${lease.metadata.name} is bound to a member that is not bound to it`)
     const others = members.filter((other) => other !== member && other.status?.binding && carries(other, lease))
     if (others.length > 0) wrong.push(`I1: ${lease.metadata.name} is bound to two members`)
@@ -96,7 +100,9 @@ export function judgeWrite(
   )
   next = blame(next, !again || isItsOwn, `I2: used member ${name} is leased again`)
   if (phase === 'Leased' && !wasUsed) next = { ...next, used: [...next.used, uid] }
-  const inUse = leasesOf(world).some((lease) => isBound(lease) && lease.status?.binding?.instance.uid === uid)
+  const inUse = leasesOf(world).some(
+    (lease) => isBound(lease) && (lease.status?.binding?.instance.name ?? lease.status?.clusterName) === name,
+  )
   const ends = after === undefined || phase === 'Recycling'
   next = blame(
     next,
@@ -112,7 +118,11 @@ function judgeLoss(world: World, before: ClusterLease | undefined, after: Cluste
   const vanished = after.status.conditions?.some(
     ({ type, reason }) => type === 'Bound' && reason === 'InstanceVanished',
   )
-  const there = membersOf(world).some((member) => member.status?.phase === 'Leased' && carries(member, before))
+  const there = membersOf(world).some(
+    (member) =>
+      member.status?.phase === 'Leased' &&
+      (carries(member, before) || (member.status.leaseRef?.uid === before.metadata.uid && !before.status?.binding)),
+  )
   return blame(world, !(vanished && there), `I6: ${after.metadata.name} ends without its member, which is there`)
 }
 

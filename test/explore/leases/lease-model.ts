@@ -24,6 +24,7 @@ const NOTHING: Budget = {
   uses: 0,
   deletes: 0,
   hands: 0,
+  downgrades: 0,
   slow: 0,
 }
 

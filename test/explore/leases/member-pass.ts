@@ -11,6 +11,8 @@ import type { LeaseOfInstance } from '../../../src/core/instance/observed.ts'
 import { planInstance } from '../../../src/core/instance/plan-instance.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { fencedStatusPatch } from '../../../src/kube/fenced-patch.ts'
+import { prunedFields } from '../../../src/kube/pruned-status.ts'
+import { reported } from '../pools/pruning.ts'
 import { patch } from './api-server.ts'
 import { keyOf, type Objects, type Operator, ofKind, viewOf, type World, withOperator } from './world.ts'
 
@@ -27,7 +29,7 @@ export function runMemberPass(world: World, at: number, name: string): World {
   const operator = world.operators[at] as Operator
   const seen = viewOf(world, operator)
   const instance = seen.get(keyOf('clusterinstances', name)) as ClusterInstance | undefined
-  if (instance === undefined || instance.status?.phase === 'Recycling') return world
+  if (instance === undefined || instance.status?.phase === 'Recycling' || world.pruning?.reported) return world
   const pool = seen.get(keyOf('clusterpools', 'ci-small')) as ClusterPool
   const lease = leaseOf(world, seen, instance)
   if (isSettled(instance, lease, world.now)) return world
@@ -40,7 +42,8 @@ export function runMemberPass(world: World, at: number, name: string): World {
   }
   try {
     const written = patch(world, { type: CLUSTER_INSTANCES, name }, change, { subresource: 'status' })
-    return known(written.world, at, written.object as ClusterInstance)
+    const isPruned = prunedFields(status, written.object).length > 0
+    return known(isPruned ? reported(written.world) : written.world, at, written.object as ClusterInstance)
   } catch (error) {
     if (isKubeError(error, 'Conflict', 'NotFound')) return world
     throw error

@@ -2,6 +2,7 @@
  * One pass of the real lease controller: what it observes, plans and writes is the code of `src/controllers/lease`, over caches
  * made from the world. Left out are the work queue and the loop that runs a pass again: each pass is a step of its own.
  */
+
 import type { KubeObject } from '../../../src/api/resource.ts'
 import type { ClusterLease, LeaseStatus } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { LeaseBinding } from '../../../src/api/v1alpha1/lease-binding.ts'
@@ -18,7 +19,9 @@ import type { Plan } from '../../../src/core/plan.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import type { OwnWrites } from '../../../src/kube/own-writes.ts'
+import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
 import { encodeLeaseStatus } from '../pools/encode-status.ts'
+import { crdProblemOf, reported } from '../pools/pruning.ts'
 import { cacheOf } from './cache.ts'
 import { type Fault, openSession, type Request, type Session } from './session.ts'
 import {
@@ -55,7 +58,8 @@ const passed = new WeakMap<Objects, Map<string, Ran>>()
 
 export async function runLeasePass(start: World, at: number, begin: Begin): Promise<Ran> {
   const operator = start.operators[at] as Operator
-  if (begin.from !== undefined || operator.lag !== undefined) return await run(start, at, begin)
+  if (begin.from !== undefined || operator.lag !== undefined || start.pruning !== undefined)
+    return await run(start, at, begin)
   const { about, fault } = begin
   const key = [at, about, fault?.kind, fault?.write, start.now, operator.pass?.about, operator.pass?.next.verb].join()
   const known = passed.get(start.objects) ?? new Map<string, Ran>()
@@ -92,11 +96,12 @@ async function run(start: World, at: number, { about, from, fault }: Begin): Pro
     const now = deps.clock.now()
     const plan = planLease(observed, now)
     thought = { observed, plan }
-    result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan)
+    result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan).catch(whenPruned)
   })()
   const ended = await Promise.race([whole.then(noRequest, givesUp), session.stopped])
   const after = remembered(session, operator, { result, thought })
-  const world = after === operator ? session.world() : withOperator(session.world(), at, after)
+  const written = result === 'pruned' ? reported(session.world()) : session.world()
+  const world = after === operator ? written : withOperator(written, at, after)
   if (world === start && ended === undefined && session.writes.length === 0)
     settle(start, seen, about, thought?.plan.requeueAfterMs)
   const rest = ended === undefined || thought === undefined ? undefined : restOf(thought, session, start.now)
@@ -133,7 +138,19 @@ function settle(world: World, seen: Objects, name: string, requeueAfterMs: numbe
 function inputsOf(world: World, seen: Objects, { metadata, status }: ClusterLease): unknown[] {
   const member = keyOf('clusterinstances', status?.binding?.instance.name ?? '')
   const own = keyOf('clusterleases', metadata.name ?? '')
-  return [world.now, seen.get(member), world.objects.get(member), world.objects.get(own), hasToken(seen, metadata.uid)]
+  return [
+    world.now,
+    world.pruning,
+    seen.get(member),
+    world.objects.get(member),
+    world.objects.get(own),
+    hasToken(seen, metadata.uid),
+  ]
+}
+
+function whenPruned(error: unknown): 'pruned' {
+  if (error instanceof StatusPrunedError) return 'pruned'
+  throw error
 }
 
 const noRequest = (): undefined => undefined
@@ -239,6 +256,7 @@ function depsOf(world: World, { client }: Session, seen: Objects, id: string): C
     probes: new Map(members.map(({ metadata }) => [metadata.uid ?? '', { healthy: true, at: now }])),
     // One clock for all, and nobody begins to listen: what a lease says of its last use is true.
     signs: { heardAt: noRequest, interrupted: noRequest, resumed: noRequest },
+    crdGuard: { problem: () => crdProblemOf(world.pruning) },
     backends: new Map(),
     clock: { now: () => now, monotonic: () => 0, after: () => Promise.resolve(), setTimer: () => noRequest },
     log: silentLog,

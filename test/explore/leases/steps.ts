@@ -32,6 +32,8 @@ export async function steps(world: World): Promise<Step<World>[]> {
   if (world.violations.length > 0) return []
   const passes = await operatorsAct(world)
   const found = [...passes.steps, ...(await callsGoOn(world)), ...caughtUp(world), ...membersMove(world)]
+  if (world.pruning?.reported)
+    found.push({ label: 'the CRDs are upgraded', fair: true, next: { ...world, pruning: undefined } })
   const busy = found.some(({ fair, next }) => fair && encode(next) !== encode(world))
   found.push(...(await disturbances(world)))
   const later = await timePasses(world, busy, passes.requeues)

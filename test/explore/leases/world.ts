@@ -3,9 +3,11 @@
  * caches, and the requests that are being answered. A value: every change makes a new one that shares what did not change.
  * Time is logical, as in the worlds of pools.
  */
+
 import type { KubeObject } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
+import type { Pruning } from '../pools/pruning.ts'
 import type { Budget, LagKind, WorldConfig } from './config.ts'
 import type { Answer, Request } from './session.ts'
 
@@ -49,6 +51,7 @@ export interface World {
   /** How many of the asks were sent. */
   readonly sent: number
   readonly budget: Budget
+  readonly pruning?: Pruning | undefined
   /** UIDs of living members that were ever leased. */
   readonly used: readonly string[]
   /** UID of a lease -> when its cluster was last used (RFC 3339), whatever was stored of it. */

@@ -32,6 +32,26 @@ export const SMALL_LEASE_WORLDS: readonly WorldConfig[] = [
   { name: 'lease-expires', members: 1, asks: [ann], expires: true, budget: { extensions: 2 } },
   { name: 'lease-longest', members: 1, asks: [ann], expires: true, maxExtensions: 3, budget: { extensions: 3 } },
   { name: 'lease-idles', members: 1, asks: [{ by: 'ann', idles: true }], budget: { heartbeats: 1, uses: 1, lags: 1 } },
+  {
+    name: 'lease-pruned',
+    members: 1,
+    asks: [ann],
+    budget: { downgrades: 1, releases: 1 },
+    pruned: [
+      'clusterinstances.leaseRef',
+      'clusterinstances.binding',
+      'clusterleases.binding',
+      'clusterleases.clusterName',
+      'clusterleases.expiresAt',
+    ],
+  },
+  {
+    name: 'lease-pruned-use',
+    members: 1,
+    asks: [{ by: 'ann', idles: true }],
+    budget: { downgrades: 1, uses: 1 },
+    pruned: ['clusterleases.lastHeartbeat'],
+  },
   { name: 'lease-queue', members: 1, asks: [ann, bob], queueTimeout: true, budget: { releases: 1 } },
   { name: 'lease-cap', members: 2, asks: [ann, ann], caps: { ann: 1 }, budget: { pauses: 1 }, faulty: ['replica'] },
   {

@@ -10,9 +10,8 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     name: 'the reservation of a member is not fenced by its version',
     breaks: 'I1',
     file: `${CONTROLLER}/execute.ts`,
-    find: 'const patch = fencedStatusPatch(instance, leasedStatus(instance, action.binding, now))',
-    replace:
-      'const fresh = await deps.client.get(CLUSTER_INSTANCES, refOf(instance))\n  const patch = fencedStatusPatch(fresh, leasedStatus(instance, action.binding, now))',
+    find: 'patchStatus(target, instance,',
+    replace: 'patchStatus(target, await deps.client.get(CLUSTER_INSTANCES, refOf(instance)),',
     worlds: ['lease-overtaken'],
   },
   {

@@ -1,4 +1,4 @@
-/** Defects to plant in what is made of a status that somebody changed by hand. */
+/** Defects to plant in what is made of a status that somebody changed by hand, or that an older CRD pruned. */
 import type { PlantedDefect } from './planted-defect.ts'
 
 export const STATUS_DEFECTS: readonly PlantedDefect[] = [
@@ -49,5 +49,77 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
     find: '!held.has(member.uid) ? member',
     replace: 'held.size >= 0 ? member',
     worlds: ['small-changed'],
+  },
+  {
+    name: 'a written status is not compared with the response',
+    breaks: 'ESR',
+    file: 'src/controllers/write-status.ts',
+    find: '  assertStatusStored(type, status, stored)',
+    replace: '',
+    worlds: ['small-pruned'],
+  },
+  {
+    name: 'a pool goes on under an outdated CRD',
+    breaks: 'Pruned',
+    file: 'src/controllers/pool/observe.ts',
+    find: 'crdProblem: deps.crdGuard.problem(),',
+    replace: '',
+    worlds: ['small-pruned'],
+  },
+  {
+    name: 'a member goes on under an outdated CRD',
+    breaks: 'Pruned',
+    file: 'src/controllers/instance/observe.ts',
+    find: 'crdProblem: deps.crdGuard.problem(),',
+    replace: '',
+    worlds: ['small-pruned'],
+  },
+  {
+    name: 'a lease is bound under an outdated CRD',
+    breaks: 'Pruned',
+    file: 'src/controllers/lease/observe.ts',
+    find: 'crdProblem: deps.crdGuard.problem(),',
+    replace: '',
+    worlds: ['pruned-binding'],
+  },
+  {
+    name: 'a member without its record is taken for one that was never provisioned',
+    breaks: 'I9',
+    file: 'src/core/instance/unmanaged.ts',
+    find: 'if (status === undefined) return',
+    replace: 'if (status?.createdWith === undefined) return',
+    worlds: ['small-pruned'],
+  },
+  {
+    name: 'a lost createdWith is not restored',
+    breaks: 'ESR',
+    file: 'src/core/pool/facts.ts',
+    find: 'isCurrent && !(backend && cluster)',
+    replace: 'false',
+    worlds: ['small-pruned'],
+  },
+  {
+    name: 'the member of a lease that lost its binding is recycled',
+    breaks: 'I6',
+    file: 'src/core/instance/lease-holds.ts',
+    find: 'lease.status?.clusterName === instance.metadata.name',
+    replace: 'false',
+    worlds: ['lease-pruned'],
+  },
+  {
+    name: 'a lease that lost its binding ends',
+    breaks: 'I6',
+    file: 'src/controllers/lease/observe.ts',
+    find: 'await boundByName(deps, lease)',
+    replace: "{ state: 'none' }",
+    worlds: ['lease-pruned'],
+  },
+  {
+    name: 'a lease whose use cannot be stored is taken for idle',
+    breaks: 'Idle',
+    file: 'src/core/lease/repair.ts',
+    find: '!status.lastHeartbeat',
+    replace: 'false',
+    worlds: ['lease-pruned-use'],
   },
 ]

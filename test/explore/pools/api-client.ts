@@ -1,4 +1,5 @@
 /** The Kubernetes client of the controllers, served from the world of a session. */
+
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
@@ -6,6 +7,7 @@ import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { ObjectRef, Patch } from '../../../src/kube/client.ts'
 import { merge, REFUSALS } from '../leases/api-server.ts'
 import { encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus } from './encode-status.ts'
+import { pruned } from './pruning.ts'
 import type { Session, Write } from './session.ts'
 import { type Fence, inDeletion, type KindName, named, objectsOf, type Thing } from './world.ts'
 import { createInstance, update } from './writes.ts'
@@ -48,11 +50,11 @@ export class ApiClient {
   patch(type: ResourceType, { name }: ObjectRef, { body }: Patch): Promise<Thing> {
     const { metadata, status } = body as Thing
     const kind = kindOf(type)
-    const { now } = this.#session.world
+    const { now, pruning } = this.#session.world
     const change = (object: Thing): Thing => {
       if (status === undefined) return merge(object, body) as Thing
       const defaults = kind === 'leases' ? NEW_LEASE_STATUS : {}
-      return { ...object, status: merge(object.status ?? defaults, status) } as Thing
+      return pruned(pruning, type.plural, { ...object, status: merge(object.status ?? defaults, status) } as Thing)
     }
     const present = this.#find(kind, name)
     const key = () => (status && present ? ENCODERS[kind](change(present).status as never, now) : 'F')

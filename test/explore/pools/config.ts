@@ -1,5 +1,7 @@
 /** A small world: the pool, what may happen in it, and how often. */
+
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import type { PrunedField } from './pruning.ts'
 import type { Budget, KindName } from './world.ts'
 
 /** Changes of the spec by a person. */
@@ -9,6 +11,8 @@ export interface WorldConfig {
   readonly name: string
   readonly spec: Partial<PoolSpec>
   readonly budget: Partial<Budget>
+  /** An older CRD lacks one of these status fields. */
+  readonly pruned?: readonly PrunedField[]
   /** What a person may change, in any order. */
   readonly edits?: readonly Edit[]
   /** Kinds whose watch may lag. */

@@ -1,4 +1,5 @@
 /** What the controllers are given, as views of the world of a session: whatever they remember is part of that world. */
+
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
@@ -8,6 +9,7 @@ import { silentLog } from '../../../src/kube/log.ts'
 import { INDEXES } from '../leases/cache.ts'
 import { ApiClient } from './api-client.ts'
 import { WorldBackend } from './clusters.ts'
+import { crdProblemOf } from './pruning.ts'
 import type { Session } from './session.ts'
 import { hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thing, viewed } from './world.ts'
 
@@ -67,7 +69,15 @@ class Cache {
 const FIXED = {
   signs: { heardAt: nothing, interrupted: nothing, resumed: nothing },
   renderers: EMPTY,
-  specInputs: { hashOf: (pool: ClusterPool) => ({ state: 'known', hash: hashOf(pool), version: SPEC_HASH_VERSION }) },
+  createRefusals: new Map(),
+  specInputs: {
+    hashOf: (pool: ClusterPool) => ({
+      state: 'known',
+      hash: hashOf(pool),
+      version: SPEC_HASH_VERSION,
+      sources: { spec: hashOf(pool) },
+    }),
+  },
   log: silentLog,
   metrics: { instanceRecycles: { inc: nothing } },
   operator: { version: 'explored' },
@@ -86,6 +96,7 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
     client: new ApiClient(session),
     caches: { pools, instances, leases, secrets, bootstraps: EMPTY, policies: EMPTY },
     own: { pools, instances, leases, tokens },
+    crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),
       set(uid: string, probe: ProbeSeen) {

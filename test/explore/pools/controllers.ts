@@ -43,7 +43,9 @@ const pool: Planner = async (session, deps, name) => {
   if (observed === undefined) return undefined
   const { now } = session.world
   const plan = planPool(observed, now)
-  for (const message of planViolations(observed, plan, now)) session.world = blame(session.world, false, message)
+  // The rules of the contract speak of complete records.
+  const violations = session.world.config.pruned === undefined ? planViolations(observed, plan, now) : []
+  for (const message of violations) session.world = blame(session.world, false, message)
   session.judge = (before, after, member) => judgePoolWrite({ before, after, member }, observed.pool, plan.actions)
   const save = (): void => {
     const expected = expectations.pending(owner)

@@ -9,6 +9,7 @@ import type { Step } from '../engine/model.ts'
 import { changesByHand } from './by-hand.ts'
 import type { Edit } from './config.ts'
 import { isReady } from './invariants.ts'
+import { pruned } from './pruning.ts'
 import { inDeletion, memberChanged, remember, setCluster, viewed, type World } from './world.ts'
 import { deleteInstance, deleteLease, updateInstance, updateLease, updatePool } from './writes.ts'
 
@@ -29,6 +30,7 @@ export function* disturbances(world: World): Generator<Step<World>> {
   if (budget.lags > 0 && world.memory.lag === undefined) yield* lags(world)
   if (budget.deletes > 0) yield* deletes(world)
   if (budget.hands > 0) yield* hands(world)
+  if (budget.downgrades > 0) yield* downgrades(world)
 }
 
 function claim(world: World): World {
@@ -147,5 +149,18 @@ function* deletes(world: World): Generator<Step<World>> {
   if (kinds.includes('pool') && world.pool !== undefined && world.pool.metadata.deletionTimestamp === undefined) {
     const { world: next } = updatePool(world, {}, (pool) => inDeletion(pool, world.now))
     yield disturbance('the pool is deleted', spent(next, 'deletes'))
+  }
+}
+
+function* downgrades(world: World): Generator<Step<World>> {
+  for (const field of world.config.pruned ?? []) {
+    const pruning = { field, reported: false }
+    const pool = world.pool && pruned(pruning, 'clusterpools', world.pool)
+    const instances = world.instances.map((instance) => pruned(pruning, 'clusterinstances', instance))
+    const leases = world.leases.map((lease) => pruned(pruning, 'clusterleases', lease))
+    yield disturbance(
+      `an older CRD drops ${field}`,
+      spent({ ...world, pruning, pool, instances, leases }, 'downgrades'),
+    )
   }
 }

@@ -38,6 +38,7 @@ export function encodeInstanceStatus(status: InstanceStatus | undefined, now: nu
     Math.min(3, healthFailures),
     phase === 'Recycling' ? conditions?.find(({ type }) => type === 'Ready')?.reason : '',
     isChanged(status) ? '!' : '',
+    status.binding ? 'b' : '',
     phase === 'Creating' ? conditions?.find(({ type }) => type === 'Provisioned')?.reason : '',
   ].join(',')
 }
@@ -53,7 +54,9 @@ export function encodeLeaseStatus(status: LeaseStatus | undefined, now: number):
   const { phase, queuePosition, expiresAt, endedAt, conditions } = status
   const reason = conditions?.find(({ type }) => type === 'Bound')?.reason ?? '-'
   const ends = phase === 'Bound' ? ageOf(expiresAt, now) : ageOf(endedAt, now)
-  return [phase[0], queuePosition, ends, reason].join(',')
+  return [phase[0], queuePosition, ends, reason, status.clusterName ? 'c' : '', status.lastHeartbeat ? 'h' : ''].join(
+    ',',
+  )
 }
 
 export function encodePoolStatus(status: PoolStatus | undefined, now: number): string {

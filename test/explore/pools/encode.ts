@@ -1,8 +1,10 @@
 /** A world as a text, in which members and leases are numbered by age, and nothing else is named. */
+
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
+import { encodePruning } from './pruning.ts'
 import { named, type Objects, objectsOf, type Suspended, TICK_MS, type World } from './world.ts'
 
 const known = new WeakMap<World, string>()
@@ -13,6 +15,7 @@ export function encode(world: World): string {
   const text = [
     encodeObjects(world, world),
     Object.values(world.budget).join(''),
+    encodePruning(world.pruning),
     encodeMemory(world),
     world.memory.suspended === undefined ? '' : encodePass(world, world.memory.suspended),
     world.violations.length > 0 ? world.violations.join() : '',

@@ -25,12 +25,12 @@ function oneToOne({ leases, instances, config }: World): string[] {
   for (const { metadata, status } of leases) {
     if (status?.phase !== 'Bound') continue
     const uid = status.binding?.instance.uid ?? ''
-    if (holders.has(uid)) wrong.push(`I1: two leases are bound to one member`)
+    if (uid !== '' && holders.has(uid)) wrong.push(`I1: two leases are bound to one member`)
     holders.add(uid)
     const instance = instances.find((candidate) => candidate.metadata.uid === uid)
     // What was changed by hand is put right in a moment; `match` asks whether it was.
     const mutual =
-      config.budget.hands !== undefined ||
+      (config.budget.hands ?? config.budget.downgrades) !== undefined ||
       instance === undefined ||
       instance.status?.binding?.bindingId === status.binding?.bindingId
     if (!mutual) wrong.push(`I1: ${metadata.name} is bound to a member that is not bound to it`)

@@ -1,9 +1,12 @@
 /** One reconcile as a step of a world, with the writes at which it can be interrupted. */
+
 import { isKubeError } from '../../../src/kube/errors.ts'
+import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
 import { controllerDeps } from './controller-deps.ts'
 import { CONTROLLERS } from './controllers.ts'
+import { reported } from './pruning.ts'
 import { type Interruption, type SentWrite, Session } from './session.ts'
-import { type ControllerName, type Thing, viewed, type World } from './world.ts'
+import { blame, type ControllerName, type Thing, viewed, type World } from './world.ts'
 
 export interface Pass {
   readonly controller: ControllerName
@@ -27,8 +30,15 @@ export async function run(
     await planned?.execute()
   } catch (error) {
     // A refusal of the API server ends the reconcile; anything else is a defect of the code or of this harness.
-    if (!isKubeError(error)) throw error
+    if (error instanceof StatusPrunedError) session.world = reported(session.world)
+    else if (!isKubeError(error)) throw error
   }
+  const isPaused = start.pruning?.reported === true && interruption.resume === undefined
+  session.world = blame(
+    session.world,
+    !isPaused || session.world.instances === start.instances,
+    'Pruned: a member is changed under an outdated CRD',
+  )
   const { actions = [], requeueAfterMs } = planned?.plan ?? {}
   return { controller, name, start, end: session.world, actions, writes: session.writes, requeueAfterMs }
 }
@@ -72,7 +82,7 @@ const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | und
 
 function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {
   const { now, pool, instances, leases, memory } = world
-  const common = [now, leases, memory.lag]
+  const common = [now, leases, memory.lag, world.pruning]
   if (controller === 'pool') return [...common, instances, memory.expected]
   if (controller === 'lease') return [...common, instances, pool, memory.probes, world.tokens]
   return [...common, pool?.spec, memory.evidence.get(uid), world.kubeconfigs.includes(uid)]

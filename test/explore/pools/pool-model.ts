@@ -21,6 +21,7 @@ const NOTHING: Budget = {
   sickness: 0,
   deletes: 0,
   hands: 0,
+  downgrades: 0,
   slow: 0,
 }
 

@@ -33,6 +33,8 @@ async function fairSteps(world: World, passes: readonly Pass[]): Promise<Step<Wo
     const { lag: _over, ...memory } = world.memory
     found.push({ label: `the watch of ${lag.kind} catches up`, fair: true, next: { ...world, memory } })
   }
+  if (world.pruning?.reported)
+    found.push({ label: 'the CRDs are upgraded', fair: true, next: { ...world, pruning: undefined } })
   return [...found, ...clustersMove(world)]
 }
 
@@ -79,7 +81,11 @@ export const spend = (world: World, what: keyof World['budget']): World => ({
 })
 
 /** A new operator lists everything before it acts. */
-const restarted = (world: World): World => ({ ...world, memory: EMPTY_MEMORY })
+const restarted = (world: World): World => ({
+  ...world,
+  memory: EMPTY_MEMORY,
+  pruning: world.pruning && { ...world.pruning, reported: false },
+})
 
 /**
  * One tick. A lag never lasts as long; what boots or goes is quicker, unless the world is slow for once. Healthy members are

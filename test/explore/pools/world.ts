@@ -16,6 +16,7 @@ import type { Expectation } from '../../../src/kube/expectations.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import type { WorldConfig } from './config.ts'
 import type { Pass } from './pass.ts'
+import type { Pruning } from './pruning.ts'
 
 export const TICK_MS = 400_000
 
@@ -75,6 +76,8 @@ export interface Budget {
   readonly deletes: number
   /** Statuses of members that are changed by hand. */
   readonly hands: number
+  /** CRDs that are replaced by older ones. */
+  readonly downgrades: number
   /** Ticks while something is still under way. */
   readonly slow: number
 }
@@ -91,6 +94,7 @@ export interface World extends Objects {
   readonly tokens: readonly string[]
   readonly memory: Memory
   readonly budget: Budget
+  readonly pruning?: Pruning | undefined
   /** UIDs of living members that were ever leased. */
   readonly used: readonly string[]
   readonly violations: readonly string[]

@@ -52,6 +52,13 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
   { name: 'small-sick', spec: { size: 1 }, budget: { sickness: 1 } },
   { name: 'small-by-hand', spec: { size: 1 }, budget: { claims: 1, deletes: 1 } },
   { name: 'small-changed', spec: { size: 1 }, budget: { claims: 1, hands: 1 } },
+  {
+    name: 'small-pruned',
+    spec: { size: 1 },
+    filled: false,
+    budget: { downgrades: 1 },
+    pruned: ['clusterinstances.specHash', 'clusterinstances.createdWith', 'clusterpools.currentSpecHash'],
+  },
   { name: 'small-pool-deleted', spec: { size: 1 }, budget: { claims: 1, deletes: 1 }, deletes: ['pool'] },
   {
     name: 'small-scaling',
@@ -133,6 +140,23 @@ export const WORLDS: readonly WorldConfig[] = [
   },
   { name: 'grow-and-shrink', spec: { size: 2 }, budget: { edits: 2 }, edits: ['grow', 'shrink', 'v2'] },
   { name: 'by-hand', spec: { size: 1 }, budget: { claims: 1, deletes: 2 }, deletes: ['pool', 'instance', 'lease'] },
+  {
+    name: 'pruned-binding',
+    spec: { size: 1 },
+    budget: { claims: 1, downgrades: 1 },
+    pruned: ['clusterinstances.leaseRef', 'clusterinstances.binding', 'clusterleases.binding'],
+  },
+  {
+    name: 'pruned-and-crashes',
+    spec: { scaling: scaling({ minReady: 1, maxClusters: 1, queueTimeout: '1000h' }) },
+    budget: { claims: 1, releases: 1, downgrades: 1, crashes: 1 },
+    pruned: [
+      'clusterinstances.leaseRef',
+      'clusterinstances.specHash',
+      'clusterinstances.createdWith',
+      'clusterleases.binding',
+    ],
+  },
   { name: 'changed-by-hand', spec: { size: 1 }, budget: { claims: 2, hands: 2, releases: 1 } },
   { name: 'changed-and-crashes', spec: { size: 1 }, budget: { claims: 1, hands: 1, releases: 1, crashes: 1, lags: 1 } },
   {

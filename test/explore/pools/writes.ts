@@ -143,8 +143,10 @@ function afterInstanceWrite(world: World, before: ClusterInstance, after: Cluste
 export const FAILURE_THRESHOLD = 2
 
 /** Whether a lease that is Bound, and not being deleted by hand, names the member. */
-export const isHeld = ({ leases }: Objects, uid: string): boolean =>
+export const isHeld = ({ leases, instances }: Objects, uid: string): boolean =>
   leases.some(
     ({ metadata, status }) =>
-      status?.phase === 'Bound' && metadata.deletionTimestamp === undefined && status.binding?.instance.uid === uid,
+      status?.phase === 'Bound' &&
+      metadata.deletionTimestamp === undefined &&
+      (status.binding?.instance ?? named(instances, status.clusterName ?? '')?.metadata)?.uid === uid,
   )

@@ -92,7 +92,13 @@ export function anInstance(options: InstanceOptions = {}): ClusterInstance {
   const stamp = {
     specHash: HASH_A,
     specHashVersion: SPEC_HASH_VERSION,
-    createdWith: { operatorVersion: 'test', backendType: 'embedded' as const, configDigest: DIGEST },
+    createdWith: {
+      operatorVersion: 'test',
+      backendType: 'embedded' as const,
+      configDigest: DIGEST,
+      backend: aPool().spec.backend,
+      cluster: aPool().spec.cluster,
+    },
   }
   return { ...instance, status: { ...createdStatus(instance, stamp, since), ...status } }
 }

@@ -1,0 +1,152 @@
+/**
+ * Pauses a group of controllers while a CRD is older than the operator. An API server silently drops the fields that its CRD
+ * lacks, and decisions made from what is left would destroy clusters that are in use. `writeStatus` detects the loss; the guard
+ * reports it and repeats the write as a dry run until the fields are kept. It needs no permission on CRDs.
+ */
+import type { KubeObject } from '../api/resource.ts'
+import { Reason } from '../api/v1alpha1/reasons.ts'
+import { withCrdOutdated } from '../core/crd-outdated.ts'
+import type { KubeClient } from '../kube/client.ts'
+import type { Clock } from '../kube/clock.ts'
+import { isKubeError } from '../kube/errors.ts'
+import type { EventRecorder } from '../kube/event-recorder.ts'
+import { fencedStatusPatch } from '../kube/fenced-patch.ts'
+import type { Log } from '../kube/log.ts'
+import { objectKey } from '../kube/object-key.ts'
+import { prunedFields, StatusPrunedError } from '../kube/pruned-status.ts'
+import { refOf } from '../kube/request-path.ts'
+import type { Reconcile } from './engine/controller.ts'
+
+export interface CrdGuard {
+  /** The missing fields and the upgrade command; undefined while all is well. */
+  problem(): string | undefined
+  /** Like `problem`, after checking whether the CRD has been upgraded. */
+  recheck(): Promise<string | undefined>
+  report(error: StatusPrunedError): void
+  /** For a reconciler whose planner observes `problem` and decides what may continue. */
+  monitor(reconcile: Reconcile): Reconcile
+  /** For a reconciler that must not run at all meanwhile. The affected object gets the condition. */
+  suspend(reconcile: Reconcile): Reconcile
+  /** Returns the function that unsubscribes. */
+  onProblem(listener: () => void): () => void
+}
+
+interface CrdGuardDeps {
+  readonly client: KubeClient
+  readonly clock: Clock
+  readonly log: Log
+  readonly recorder: EventRecorder
+}
+
+interface PrunedWrite {
+  readonly error: StatusPrunedError
+  /** The object after our last write: the fence for restoring the fields. */
+  stored: KubeObject
+}
+
+const RECHECK_MS = 2_000
+
+class PrunedWrites implements CrdGuard {
+  readonly #deps: CrdGuardDeps
+  /** The first pruned write of each object, by UID. */
+  readonly #writes = new Map<string, PrunedWrite>()
+  readonly #listeners = new Set<() => void>()
+  #recheckAt = 0
+
+  constructor(deps: CrdGuardDeps) {
+    this.#deps = deps
+  }
+
+  problem(): string | undefined {
+    return this.#writes.size === 0 ? undefined : this.#writes.values().next().value?.error.message
+  }
+
+  report(error: StatusPrunedError): void {
+    const { type, stored, message } = error
+    if (this.#writes.has(stored.metadata.uid)) return
+    this.#writes.set(stored.metadata.uid, { error, stored })
+    this.#deps.log.error({ [type.kind]: objectKey(stored), reason: Reason.CrdOutdated }, message)
+    this.#deps.recorder.record(stored, { type: 'Warning', reason: Reason.CrdOutdated, message })
+    if (this.#writes.size === 1) for (const listener of this.#listeners) listener()
+  }
+
+  async recheck(): Promise<string | undefined> {
+    const { clock, log } = this.#deps
+    if (this.#writes.size === 0 || clock.monotonic() < this.#recheckAt) return this.problem()
+    this.#recheckAt = clock.monotonic() + RECHECK_MS
+    for (const [uid, write] of this.#writes) {
+      if (!(await this.#restore(write))) return this.problem()
+      this.#writes.delete(uid)
+    }
+    log.info({}, 'no status field is being dropped any more; resuming')
+    return undefined
+  }
+
+  monitor(reconcile: Reconcile): Reconcile {
+    return async (key, signal) => {
+      const wasPaused = this.#writes.size > 0 && (await this.recheck()) !== undefined
+      try {
+        const result = await reconcile(key, signal)
+        if (!wasPaused && this.#writes.size === 0) return result
+      } catch (error) {
+        if (!(error instanceof StatusPrunedError)) throw error
+        this.report(error)
+      }
+      return { requeueAfterMs: RECHECK_MS }
+    }
+  }
+
+  suspend(reconcile: Reconcile): Reconcile {
+    return this.monitor((key, signal) => (this.#writes.size === 0 ? reconcile(key, signal) : this.#markStalled(key)))
+  }
+
+  onProblem(listener: () => void): () => void {
+    this.#listeners.add(listener)
+    return () => this.#listeners.delete(listener)
+  }
+
+  /** Only objects that have lost the fields already: a write to any other would erase what is still stored of it. */
+  async #markStalled(key: string): Promise<void> {
+    for (const write of this.#writes.values()) {
+      if (objectKey(write.stored) !== key) continue
+      const stored: StatusPrunedError['stored'] = write.stored
+      await this.#patch(
+        write,
+        withCrdOutdated(stored, stored.status ?? {}, write.error.message, this.#deps.clock.now()),
+      )
+    }
+  }
+
+  /** False while the fields are still dropped, or while that cannot be checked. */
+  async #restore(write: PrunedWrite): Promise<boolean> {
+    const { type, stored, status } = write.error
+    try {
+      const patch = { type: 'merge', body: { status } } as const
+      const result = await this.#deps.client.patch(type, refOf(stored), patch, { subresource: 'status', dryRun: true })
+      if (prunedFields(status, result).length > 0) return false
+      await this.#patch(write, status)
+      return true
+    } catch (error) {
+      // This object can no longer serve as a probe. If the CRD is still outdated, the next write finds out.
+      if (isKubeError(error, 'NotFound', 'Invalid')) return true
+      if (!isKubeError(error)) throw error
+      this.#deps.log.warn({ err: error }, 'cannot check whether the CRDs have been upgraded')
+      return false
+    }
+  }
+
+  async #patch(write: PrunedWrite, status: object): Promise<void> {
+    const patch = fencedStatusPatch(write.stored, status)
+    if (patch === undefined) return
+    try {
+      write.stored = await this.#deps.client.patch(write.error.type, refOf(write.stored), patch, {
+        subresource: 'status',
+      })
+    } catch (error) {
+      // A later write wins; the planner repairs the rest.
+      if (!isKubeError(error, 'Conflict', 'NotFound')) throw error
+    }
+  }
+}
+
+export const createCrdGuard = (deps: CrdGuardDeps): CrdGuard => new PrunedWrites(deps)

@@ -1,0 +1,25 @@
+/**
+ * Members that this operator must leave alone, such as those of a newer release after a rollback. It can neither check nor
+ * destroy their clusters, and deleting their objects would leak them.
+ */
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { INSTANCE_PHASES } from '../../api/v1alpha1/phases.ts'
+
+/** The backends of this operator, by type. */
+export type BackendSet = Pick<ReadonlySet<string>, 'has'>
+
+/** Why, and what to do; undefined for a member that this operator can manage. Without `backends`, any backend will do. */
+export function whyUnmanaged({ spec, status }: ClusterInstance, backends?: BackendSet): string | undefined {
+  if (status === undefined) return undefined
+  const { phase = 'Creating', createdWith, provisioned, specHash } = status
+  if (!INSTANCE_PHASES.includes(phase)) return leftAlone(`its phase ${phase} is unknown to this operator`)
+  // Nothing has been provisioned yet.
+  if (createdWith === undefined && specHash === undefined && !provisioned) return undefined
+  const type = (createdWith?.backend ?? spec.backend)?.type
+  if (type === undefined || (createdWith?.cluster ?? spec.cluster) === undefined)
+    return leftAlone('status.createdWith is missing or incomplete')
+  return backends?.has(type) === false ? leftAlone(`this operator has no backend ${type}`) : undefined
+}
+
+const leftAlone = (why: string): string =>
+  `left untouched because ${why}. Run the Kobe version and CRDs that created it, or clean up its cluster yourself, delete the ClusterInstance and remove its finalizer`
