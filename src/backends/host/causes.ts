@@ -13,6 +13,8 @@ export const failed = (reason: Reason, message: string): MemberProblem => ({ sta
 const PULL_FAILURES = new Set(['ErrImagePull', 'ImagePullBackOff', 'ErrImageNeverPull', 'InvalidImageName'])
 const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerError'])
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
+/** Every dynamically provisioned claim is pending for a while. */
+const PROVISIONING_GRACE_MS = 60_000
 const MAX_LOG_LINE = 240
 
 export const isReady = ({ metadata, status }: Pod): boolean =>
@@ -99,9 +101,17 @@ export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]):
 }
 
 /** Undefined while the claim merely waits for its pod to be scheduled: then the pod has the cause. */
-export function claimCause({ metadata }: VolumeClaim, events: readonly KubeEvent[]): MemberProblem | undefined {
+export function claimCause(
+  { metadata }: VolumeClaim,
+  events: readonly KubeEvent[],
+  now: number,
+): MemberProblem | undefined {
   const event = events.find(({ type }) => type === 'Warning') ?? events[0]
   if (event?.reason === 'WaitForFirstConsumer' || event?.reason === 'WaitForPodScheduled') return undefined
+  const hopeless = event?.type === 'Warning' || event?.reason === 'FailedBinding'
+  if (!hopeless && now - Date.parse(metadata.creationTimestamp ?? '') < PROVISIONING_GRACE_MS) {
+    return { state: 'Provisioning', message: `waiting for a volume for claim ${metadata.name}` }
+  }
   const why = event?.message?.replace(/\.$/, '') ?? 'no volume is bound to it yet'
   return held(Reason.VolumePending, `volume claim ${metadata.name} is pending: ${why}. Check spec.cluster.persistence`)
 }

@@ -18,7 +18,7 @@ export async function diagnosePods(host: HostNamespace, uid: string, now: number
   const unbound = host.cached(VOLUME_CLAIMS, uid).filter(({ status }) => status?.phase !== 'Bound')
   const causes = await Promise.all([
     ...short.reverse().map((set) => diagnoseAdmission(host, set, now)),
-    ...unbound.map(async (claim) => claimCause(claim, await host.events(claim))),
+    ...unbound.map(async (claim) => claimCause(claim, await host.events(claim), now)),
     ...unready.map((pod) => diagnosePod(host, pod)),
   ])
   const [waitingFor] = [...unready, ...short]
