@@ -20,20 +20,20 @@ export const K3S_STEP_MS = 360_000
 export const K3S_TEST_MS = 1_200_000
 
 function findImage(): K3sImage | { readonly skipped: string } {
-  if (process.env['KOBE_E2E_LONG'] !== '1') return { skipped: 'run `npm run e2e -- cluster`' }
   if (whyNoRealCluster !== undefined) return { skipped: whyNoRealCluster }
   return hasKubectl ? ensureK3sImage() : { skipped: 'kubectl for tests is not here' }
 }
 
-const found = findImage()
+const found = process.env['KOBE_E2E_LONG'] === '1' ? findImage() : { skipped: 'run `npm run e2e -- cluster`' }
 
 /** Why suites with k3s members are skipped; undefined when they can run. */
 export const whyNoK3s = 'skipped' in found ? found.skipped : undefined
 export const k3sTitle = (title: string): string => (whyNoK3s ? `${title} (skipped: ${whyNoK3s})` : title)
 
 export function k3sImage(): K3sImage {
-  if ('skipped' in found) throw new Error(found.skipped)
-  return found
+  const image = findImage()
+  if ('skipped' in image) throw new Error(image.skipped)
+  return image
 }
 
 /** A member without a node costs half as much, for tests that run no pod in it. */
@@ -92,6 +92,12 @@ export class K3sWorld {
   async startOperator(): Promise<void> {
     this.#operator = await this.kobe.up(['--no-pool'])
     if (!this.instances.hasSynced()) await this.instances.start(this.#stop.signal)
+  }
+
+  httpUrl(): string {
+    const url = this.#operator?.output().match(/http:\/\/127\.0\.0\.1:\d+/)?.[0]
+    if (url === undefined) throw new Error('the operator has not printed its address')
+    return url
   }
 
   async killOperator(): Promise<void> {

@@ -10,9 +10,10 @@ import { isBackendError, type MemberProblem, type MemberState } from '../backend
 import { failed, isReady, retrying } from '../host/causes.ts'
 import { diagnosePods } from '../host/diagnose.ts'
 import { typeOf, VOLUME_CLAIMS, VOLUMES } from '../host/kinds.ts'
+import { databaseName } from './datastore.ts'
 import { guestAccess, guestIdentity } from './guest.ts'
 import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
-import { isEphemeral, K3S_ROLES } from './render/input.ts'
+import { isEphemeral, K3S_ROLES, usesDatastore } from './render/input.ts'
 
 /** kube-proxy needs a moment to route to a pod that has just become ready. */
 const ROUTING_GRACE_MS = 10_000
@@ -82,7 +83,9 @@ function notAnswering({ host, target, clock, inCluster }: K3sMember, server: str
 async function inventory({ host, target }: K3sMember): Promise<ManifestEntry[]> {
   const names = host.cached(VOLUME_CLAIMS, target.uid).flatMap(({ spec }) => spec.volumeName ?? [])
   const volumes = await Promise.all(names.map((name) => host.client.get(VOLUMES, { name })))
-  return [...(await host.listAll(target.uid)), ...volumes].map(entryOf)
+  const name = databaseName(target)
+  const databases = usesDatastore(target) ? [{ kind: 'Database', name, uid: name }] : []
+  return [...(await host.listAll(target.uid)), ...volumes].map(entryOf).concat(databases)
 }
 
 const entryOf = ({ apiVersion, kind = 'Unknown', metadata: { namespace, name, uid } }: KubeObject): ManifestEntry =>

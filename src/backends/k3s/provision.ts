@@ -13,9 +13,10 @@ import { failed } from '../host/causes.ts'
 import { instanceUidOf } from '../host/host-namespace.ts'
 import { DISRUPTION_BUDGETS, STATEFUL_SETS, typeOf, VOLUME_CLAIMS } from '../host/kinds.ts'
 import { type Manifest, metadataOf, secretOf } from '../render/manifest.ts'
-import { newAuthorities, newTokens } from './credentials.ts'
+import { newAuthorities, newTokens, secretValue } from './credentials.ts'
+import { createDatabase, newEndpoint } from './datastore.ts'
 import { findOwn, type K3sMember, MemberProblemError } from './member.ts'
-import { type K3sInput, networkOf } from './render/input.ts'
+import { type K3sInput, networkOf, usesDatastore } from './render/input.ts'
 import { k3sWorkload } from './render/manifests.ts'
 import { minAvailableServers } from './render/server.ts'
 import { claimNames } from './render/volumes.ts'
@@ -26,7 +27,8 @@ export async function provision(member: K3sMember): Promise<void> {
   const input = { ...unowned, owner: ownerReference(CONFIG_MAPS, anchor.metadata) }
   await ensureSecret(member, input, 'token', newTokens)
   await ensureSecret(member, input, 'authorities', newAuthorities)
-  for (const manifest of k3sWorkload(input)) await applyIfMissing(member, input, manifest)
+  const datastoreEndpoint = usesDatastore(input) ? await ensureDatastore(member, input) : undefined
+  for (const manifest of k3sWorkload({ ...input, datastoreEndpoint })) await applyIfMissing(member, input, manifest)
   await updateBudget(member, input)
 }
 
@@ -68,6 +70,14 @@ function ensureSecret(
   return createOnce(member, SECRETS, `${input.name}-${suffix}`, async () =>
     member.host.client.create(SECRETS, { ...secretOf(input, suffix, await values()), immutable: true }),
   )
+}
+
+async function ensureDatastore(member: K3sMember, input: K3sInput): Promise<string> {
+  const secret = await ensureSecret(member, input, 'datastore', async () => ({ endpoint: await newEndpoint(member) }))
+  const endpoint = secretValue(secret, 'endpoint')
+  // The servers are created after the database, so they prove that it is complete.
+  if ((await findOwn(member, STATEFUL_SETS, 'server')) === undefined) await createDatabase(member, endpoint)
+  return endpoint
 }
 
 async function applyIfMissing(member: K3sMember, input: K3sInput, manifest: Manifest): Promise<void> {

@@ -9,7 +9,9 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { DestroyState } from '../backend.ts'
 import { MEMBER_KINDS, STATEFUL_SETS, typeOf, VOLUMES } from '../host/kinds.ts'
+import { dropDatabase } from './datastore.ts'
 import { type K3sMember, recorded } from './member.ts'
+import { usesDatastore } from './render/input.ts'
 
 export async function teardown(member: K3sMember): Promise<DestroyState> {
   const { host, target } = member
@@ -17,6 +19,7 @@ export async function teardown(member: K3sMember): Promise<DestroyState> {
   // The cache is good enough to go on waiting, but not to delete from or to call the member gone.
   if (cached.length > 0 && nextStage(cached).every(isTerminating)) return remains(cached)
   const objects = await host.listAll(target.uid)
+  if (usesDatastore(target) && !objects.some(isWorkload)) await removeDatabase(member, objects)
   const due = nextStage(objects).filter((object) => !isTerminating(object))
   await Promise.all(due.map((object) => remove(member, object)))
   if (objects.length > 0) return remains(objects)
@@ -41,6 +44,18 @@ async function remove({ host }: K3sMember, object: KubeObject): Promise<void> {
   } catch (error) {
     // Conflict: the name has passed to another object.
     if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
+  }
+}
+
+async function removeDatabase(member: K3sMember, objects: readonly KubeObject[]): Promise<void> {
+  const { name, creationManifest } = member.target
+  try {
+    await dropDatabase(member)
+  } catch (error) {
+    // A member that never reached its datastore must not be stuck on it.
+    const reached =
+      creationManifest !== undefined || objects.some(({ metadata }) => metadata.name === `${name}-datastore`)
+    if (reached) throw error
   }
 }
 

@@ -25,6 +25,5 @@ export function unsupportedSettings({
     const what = `exposure by ${expose.exposeType}, only by ${SERVICE_TYPES.join(', ')}`
     settings.push({ path: 'spec.cluster.expose.exposeType', what })
   }
-  if (backend.datastore !== undefined) settings.push({ path: 'spec.backend.datastore', what: 'a datastore' })
   return settings
 }
