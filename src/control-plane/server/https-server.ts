@@ -1,9 +1,11 @@
 /** HTTPS with optional client certificates. HTTP/1.1 with keep-alive: enough for every client, and the cheapest. */
+
 import { once } from 'node:events'
 import { type IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
+import { readThroughStream } from '../../base/read-through-stream.ts'
 import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
 import { isWebSocketRequest } from './websocket.ts'
@@ -59,6 +61,7 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
     if ([...open].some((response) => response.socket === socket)) socket.destroy()
     else serve(request, responseToUpgrade(request))
   })
+  server.on('secureConnection', readThroughStream)
   // A client that hangs up during the handshake is its own problem.
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   answerClientErrors(server, open)

@@ -1,4 +1,5 @@
 /** Large requests are served in several turns of the event loop. What other clients do in between must not be lost. */
+import { once } from 'node:events'
 import { text } from 'node:stream/consumers'
 import { connect } from 'node:tls'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -72,4 +73,18 @@ describe('a list that is sent in parts', () => {
     socket.write(get(path) + get(`${CONFIGMAPS}/absent`) + get(path, 'close'))
     expect((await text(socket)).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '404', '200'])
   })
+})
+
+it('takes a large request that arrives while a large answer is still being sent', async () => {
+  for (const name of 'abcdefgh') await server.post(CONFIGMAPS, configMap(name, { text: 'x'.repeat(1_000_000) }))
+  const socket = connect({ host: '127.0.0.1', port: server.controlPlane.port, ca: server.pki.caCert })
+  const head = `${CONFIGMAPS} HTTP/1.1\r\nHost: x\r\nAuthorization: Bearer ${ADMIN_TOKEN}\r\n`
+  socket.write(`GET ${head}\r\n`)
+  await once(socket, 'readable')
+  // Meanwhile the first answer fills the buffers.
+  await server.get(CONFIGMAPS)
+  const body = JSON.stringify(configMap('next', { text: 'x'.repeat(200_000) }))
+  socket.write(`POST ${head}Connection: close\r\nContent-Length: ${body.length}\r\n\r\n${body}`)
+  await server.get('/readyz')
+  expect((await text(socket)).match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '201'])
 })
