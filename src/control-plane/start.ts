@@ -49,8 +49,6 @@ async function run(
   const host = options.host ?? '127.0.0.1'
   const crds = new CrdLifecycle()
   const core = createCore(options, persistence, crds, onError)
-  const damaged = core.store.damaged.list()
-  core.store.damaged.giveUpDisposable()
   await crds.start(core)
   bootstrap(core)
   if (options.furnishNamespaces !== false) new NamespaceFurniture(core, options.clientCa).start()
@@ -73,7 +71,7 @@ async function run(
     host,
     port: server.port,
     url: `https://${host.includes(':') ? `[${host}]` : host}:${server.port}`,
-    damaged,
+    damaged: core.store.damaged.list(),
     close: async () => {
       stopBackground()
       crds.stop()

@@ -32,12 +32,6 @@ export class DamagedObjects {
     return true
   }
 
-  /** Nobody restores these, and a leader election would wait for its unreadable Lease for ever. */
-  giveUpDisposable(): void {
-    for (const { resource, key } of this.list())
-      if (resource === 'events' || resource === 'leases.coordination.k8s.io') this.giveUp(resource, key)
-  }
-
   /** Those of a namespace that goes. */
   giveUpAll(prefix: string): void {
     for (const { resource, key } of this.list()) if (key.startsWith(prefix)) this.giveUp(resource, key)
