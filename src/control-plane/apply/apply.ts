@@ -147,7 +147,7 @@ class Application {
     }
     const keepsTime = request.subresource === TIMELESS || equalJson(before, after)
     this.#own(effects.remaining, stated, keepsTime ? last?.time : request.now)
-    return { kind: 'applied', object: after, managedFields: yield* step(writeManagedFields(effects.remaining)) }
+    return { kind: 'applied', object: after, managedFields: yield* writeManagedFields(effects.remaining) }
   }
 
   #statedFields(): FieldSet {

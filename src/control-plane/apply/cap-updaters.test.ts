@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../turns.ts'
 import { capUpdaters } from './cap-updaters.ts'
 import { Manager, type ManagerId, type Managers, managerKey } from './managed-fields.ts'
 
@@ -21,7 +22,10 @@ describe('the list of updaters', () => {
     const capped = capUpdaters(listOf(writers(11)))
     expect(names(capped)).toEqual(['ancient-changes', ...names(listOf(writers(11).slice(2)))])
     const bucket = [...capped.values()].find((one) => one.manager === 'ancient-changes')
-    expect(bucket?.toJson()).toMatchObject({ time: '2026-01-01T00:00:01Z', fieldsV1: { 'f:w0': {}, 'f:w1': {} } })
+    expect(bucket && atOnce(bucket.toJson())).toMatchObject({
+      time: '2026-01-01T00:00:01Z',
+      fieldsV1: { 'f:w0': {}, 'f:w1': {} },
+    })
   })
 
   it('pours further ones into the same bucket', () => {

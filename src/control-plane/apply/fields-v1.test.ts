@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../turns.ts'
 import {
   differenceOf,
   type FieldSet,
@@ -12,7 +13,7 @@ import {
 import { parseFieldsV1, toFieldsV1 } from './fields-v1.ts'
 import { keyElement, pathText, valueElement } from './path-element.ts'
 
-const json = (set: FieldSet) => JSON.stringify(toFieldsV1(set))
+const json = (set: FieldSet) => JSON.stringify(atOnce(toFieldsV1(set)))
 const parse = (fields: object) => parseFieldsV1(fields, 'sent')
 
 describe('FieldsV1', () => {

@@ -2,7 +2,9 @@
  * FieldsV1, how `managedFields` writes a set of fields: nested objects whose names are path elements. `{}` is a member
  * with nothing below, `.` inside of an object makes that object's own path a member too.
  */
+
 import { isObject, type JsonObject, MAX_DEPTH } from '../schema/json.ts'
+import type { Steps } from '../turns.ts'
 import { type FieldSet, LEAF, NO_FIELDS, sortedChildren } from './field-set.ts'
 import { canonicalElement, type PathElement } from './path-element.ts'
 
@@ -33,14 +35,19 @@ function parseNode(value: unknown, origin: Origin, depth: number): FieldSet {
 }
 
 /** The canonical form: names in the order of the path elements, `.` first. */
-export function toFieldsV1(set: FieldSet): JsonObject {
-  return toNode({ ...NO_FIELDS, children: set.children })
+export function* toFieldsV1(set: FieldSet): Steps<JsonObject> {
+  return yield* toNode({ ...NO_FIELDS, children: set.children })
 }
 
-function toNode(set: FieldSet): JsonObject {
-  const node: JsonObject = {}
-  if (set.children === undefined || set.children.size === 0) return node
-  if (set.member) node['.'] = {}
-  for (const [element, child] of sortedChildren(set)) node[element] = toNode(child)
+/** Wider nodes are written in several steps. */
+const WIDE = 1000
+
+function* toNode(set: FieldSet): Steps<JsonObject> {
+  const node: JsonObject = set.member ? { '.': {} } : {}
+  const children = sortedChildren(set)
+  for (const [element, child] of children) {
+    if (children.length > WIDE) yield
+    node[element] = child.children?.size ? yield* toNode(child) : {}
+  }
   return node
 }

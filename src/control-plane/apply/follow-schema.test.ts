@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Schema } from '../schema/schema.ts'
+import { atOnce } from '../turns.ts'
 import { followSchema } from './follow-schema.ts'
 import { Manager, type Managers, managerKey } from './managed-fields.ts'
 import { objectType } from './value-type.ts'
@@ -31,7 +32,7 @@ function managersOf(fields: object, apiVersion = 'example.com/v1'): Managers {
   return new Map([[managerKey(manager), manager]])
 }
 
-const fieldsOf = (managers: Managers): unknown => [...managers.values()].map((one) => one.toJson()['fieldsV1'])
+const fieldsOf = (managers: Managers): unknown => [...managers.values()].map((one) => atOnce(one.toJson())['fieldsV1'])
 const text: Schema = { type: 'string' }
 
 describe('what was owned piece by piece', () => {

@@ -1,5 +1,7 @@
 /** `metadata.managedFields`: who owns which fields. Kept as JSON; an entry's set is read when it is needed. */
+
 import { isObject, type JsonObject } from '../schema/json.ts'
+import { atOnce, type Steps } from '../turns.ts'
 import type { FieldSet } from './field-set.ts'
 import { type Origin, parseFieldsV1, toFieldsV1 } from './fields-v1.ts'
 
@@ -50,14 +52,14 @@ export class Manager implements ManagerId {
     return set === this.set ? this : new Manager(this, this.time, set)
   }
 
-  toJson(): JsonObject {
+  *toJson(): Steps<JsonObject> {
     return {
       manager: this.manager,
       operation: this.operation,
       apiVersion: this.apiVersion,
       ...(this.time === undefined ? {} : { time: this.time }),
       fieldsType: 'FieldsV1',
-      fieldsV1: this.#json ?? toFieldsV1(this.set),
+      fieldsV1: this.#json ?? (yield* toFieldsV1(this.set)),
       ...(this.subresource === '' ? {} : { subresource: this.subresource }),
     }
   }
@@ -107,7 +109,7 @@ function readEntry(entry: unknown, origin: Origin): Manager | undefined {
 /** In canonical form; undefined for what is no set of fields. */
 function readSentFields(fieldsV1: JsonObject): JsonObject | undefined {
   try {
-    return toFieldsV1(parseFieldsV1(fieldsV1, 'sent'))
+    return atOnce(toFieldsV1(parseFieldsV1(fieldsV1, 'sent')))
   } catch (error) {
     if (error instanceof SyntaxError) return undefined
     throw error
@@ -115,9 +117,11 @@ function readSentFields(fieldsV1: JsonObject): JsonObject | undefined {
 }
 
 /** The list as it is stored: appliers first, then by time. Undefined when nobody owns anything. */
-export function writeManagedFields(managers: Managers): JsonObject[] | undefined {
+export function* writeManagedFields(managers: Managers): Steps<JsonObject[] | undefined> {
   if (managers.size === 0) return undefined
-  return [...managers.values()].sort(compareManagers).map((manager) => manager.toJson())
+  const entries: JsonObject[] = []
+  for (const manager of [...managers.values()].sort(compareManagers)) entries.push(yield* manager.toJson())
+  return entries
 }
 
 function compareManagers(left: Manager, right: Manager): number {

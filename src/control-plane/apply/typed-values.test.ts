@@ -1,7 +1,9 @@
 /** Comparing, merging and removing by the list and map types of a schema. */
+
 import { describe, expect, it } from 'vitest'
 import { noReferences } from '../schema/resolve-schema.ts'
 import type { Schema } from '../schema/schema.ts'
+import { atOnce } from '../turns.ts'
 import { misfitsOf } from './check-applied.ts'
 import { compareObjects } from './compare-objects.ts'
 import { fieldSetOf } from './field-set.ts'
@@ -46,7 +48,7 @@ describe('the fields of an applied value', () => {
     [{ map: [{ id: '1', v: 'x' }] }, { 'f:map': { [K1]: { '.': {}, 'f:id': {}, 'f:v': {} } } }],
     [{ free: { a: { b: [1] } } }, { 'f:free': { 'f:a': { '.': {}, 'f:b': {} } } }],
   ])('%j owns %j', (value, owned) => {
-    expect(toFieldsV1(fieldsOf(TYPE, value))).toEqual(owned)
+    expect(atOnce(toFieldsV1(fieldsOf(TYPE, value)))).toEqual(owned)
   })
 })
 
@@ -74,7 +76,7 @@ describe('a comparison', () => {
     ],
   ])('of %j with %j', (before, after, ...expected) => {
     const found = compareObjects(TYPE, before, after)
-    expect([found.added, found.modified, found.removed].map(toFieldsV1)).toEqual(expected)
+    expect([found.added, found.modified, found.removed].map(toFieldsV1).map(atOnce)).toEqual(expected)
   })
 })
 

@@ -7,7 +7,7 @@ import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { equalJson, type JsonObject } from '../schema/json.ts'
-import { type Steps, step } from '../turns.ts'
+import type { Steps } from '../turns.ts'
 import { capUpdaters } from './cap-updaters.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'
 import { isSame, writtenFields } from './compare-objects.ts'
@@ -78,7 +78,7 @@ function* ownersAfter(updater: Updater, object: UpdatedObject): Steps<unknown[] 
   const written = differenceOf(writtenFields(effects.comparison), UNOWNED)
   if (!isEmptySet(written)) addWritten(effects.remaining, updater, apiVersion, written)
   yield
-  return yield* step(writeManagedFields(capUpdaters(effects.remaining)))
+  return yield* writeManagedFields(capUpdaters(effects.remaining))
 }
 
 function addWritten(managers: Managers, updater: Updater, apiVersion: string, written: FieldSet): void {

@@ -4,8 +4,8 @@ import { isBuiltinKind } from '../builtin/tables.ts'
 import { ApiError, badRequest, invalid } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import { invalidError } from '../schema/field-error.ts'
-import { isObject, type JsonObject } from '../schema/json.ts'
-import { pruneUnknown } from '../schema/prune.ts'
+import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
+import { pruneUnknown, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
 import { type Steps, step } from '../turns.ts'
@@ -30,8 +30,12 @@ export function* decodeObject(definition: ResourceDefinition, body: unknown, fin
       `the object provided is unrecognized (must be of type ${definition.kind}): couldn't get version/kind: the body is not an object`,
     )
   checkTypeMeta(definition, body)
-  const { apiVersion: _apiVersion, kind: _kind, metadata, ...fields } = body
-  yield
+  const { metadata } = body
+  const fields: JsonObject = {}
+  for (const name of Object.keys(body)) {
+    if (!RESOURCE_FIELDS.has(name)) setOwn(fields, name, body[name])
+    yield
+  }
   definition.strategy?.toKeptForm?.(fields)
   yield
   const meta = yield* step(readMetaOf(definition, metadata, findings))

@@ -7,7 +7,7 @@ import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
 import type { ResolveRef, Schema } from './schema.ts'
 
-const RESOURCE_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata'])
+export const RESOURCE_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata'])
 
 interface Walk {
   readonly resolve: ResolveRef
