@@ -28,8 +28,11 @@ export async function startOurs(): Promise<ServerUnderTest> {
 }
 
 /** The pair that is recorded, and of the real controller manager what our server does by itself: deletion, aggregation of roles. */
-export async function startReal(): Promise<ServerUnderTest> {
-  const pair = await startRealPair({ recorded: true })
+export async function startReal(recorded = true): Promise<ServerUnderTest> {
+  const pair = await startRealPair({
+    recorded,
+    flags: ['--allow-privileged', '--service-cluster-ip-range=10.96.0.0/12'],
+  })
   const manager = start(join(pair.assets, 'kube-controller-manager'), [
     `--kubeconfig=${pair.kubeconfigPath}`,
     '--controllers=garbage-collector-controller,namespace-controller,clusterrole-aggregation-controller',

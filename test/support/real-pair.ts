@@ -32,11 +32,14 @@ export interface RealPairOptions {
   readonly controllers?: string
   /** The version whose answers are recorded, which `npm run assets -- source` builds. Default: the one that is at hand. */
   readonly recorded?: boolean
+  /** More flags of the kube-apiserver; they override the usual ones. */
+  readonly flags?: readonly string[]
 }
 
 export interface RealPair {
   /** The folder of the programs. */
   readonly assets: string
+  readonly pids: readonly number[]
   /** Cluster admin. */
   readonly kubeconfigPath: string
   readonly url: string
@@ -60,12 +63,12 @@ export async function startRealPair(options: RealPairOptions = {}): Promise<Real
   }
   try {
     const etcdUrl = await startEtcd(assets, dir, running)
-    const server = await startApiServer({ assets, dir, etcdUrl, running })
+    const server = await startApiServer({ assets, dir, etcdUrl, running }, options.flags)
     const { controllers } = options
     if (controllers !== undefined) {
       await startControllerManager({ ...server, assets, dir, controllers, running })
     }
-    return { ...server, assets, stop }
+    return { ...server, assets, stop, pids: running.map(({ pid }) => pid) }
   } catch (error) {
     await stop()
     throw error
@@ -73,9 +76,9 @@ export async function startRealPair(options: RealPairOptions = {}): Promise<Real
 }
 
 /** SHA-256 of the kube-apiserver whose answers are recorded. */
-export async function recordedDigest(): Promise<string> {
+export async function recordedDigest(recorded = true): Promise<string> {
   const hash = createHash('sha256')
-  await pipeline(createReadStream(join(programsFor({ recorded: true }), 'kube-apiserver')), hash)
+  await pipeline(createReadStream(join(programsFor({ recorded }), 'kube-apiserver')), hash)
   return hash.digest('hex')
 }
 
@@ -109,7 +112,7 @@ interface ApiServerInput {
   readonly running: Running[]
 }
 
-async function startApiServer({ assets, dir, etcdUrl, running }: ApiServerInput) {
+async function startApiServer({ assets, dir, etcdUrl, running }: ApiServerInput, flags: readonly string[] = []) {
   const [port] = await freePorts()
   const url = `https://127.0.0.1:${port}`
   const token = randomBytes(16).toString('hex')
@@ -130,6 +133,7 @@ async function startApiServer({ assets, dir, etcdUrl, running }: ApiServerInput)
     '--authorization-mode=RBAC',
     '--service-cluster-ip-range=10.0.0.0/24',
     '--disable-admission-plugins=ServiceAccount',
+    ...flags,
   ])
   running.push(server)
   // The server makes its own certificate on its first start.
