@@ -129,6 +129,8 @@ clusterDNS: [$net.255.10]
 clusterDomain: cluster.local
 resolvConf: /run/resolv.conf
 staticPodPath: /var/lib/kubelet/manifests
+nodeStatusUpdateFrequency: 2s # a node that boots is Ready sooner
+nodeStatusReportFrequency: 5m
 volumePluginDir: /var/lib/kubelet/plugins
 imageGCHighThresholdPercent: 100 # what it removes could not be pulled again
 evictionHard: {memory.available: 100Mi, nodefs.available: 1%, imagefs.available: 1%}
