@@ -1,5 +1,11 @@
 /** What Kubernetes' own labels and conditions say about a Node. */
 import type { Node } from './core-resources.ts'
+import { quantityOf } from './quantity.ts'
+
+export const nodeCapacity = ({ status }: Node) => ({
+  cpu: Math.round(quantityOf(status?.capacity?.['cpu'])),
+  memoryMiB: Math.round(quantityOf(status?.capacity?.['memory']) / 2 ** 20),
+})
 
 export const isControlNode = ({ metadata }: Node): boolean =>
   metadata.labels?.['node-role.kubernetes.io/control-plane'] !== undefined

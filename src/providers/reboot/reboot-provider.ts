@@ -1,8 +1,7 @@
 /** Restarts nodes from the inside, with a Job. Every Node is a machine, and its name is the machine's ID. */
 import { JOBS, type Job, type Node, PODS } from '../../api/core-resources.ts'
 import { applyDefaults } from '../../api/defaults.ts'
-import { isControlNode } from '../../api/node-facts.ts'
-import { quantityOf } from '../../api/quantity.ts'
+import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { toStructural } from '../../api/structural.ts'
 import { MANAGED_BY_SELECTOR } from '../../api/v1alpha1/labels.ts'
 import { type RebootSettings, RebootSettingsSchema } from '../../api/v1alpha1/provider-settings.ts'
@@ -126,8 +125,7 @@ function machineOf(node: Node): Machine {
     state: 'Running',
     settings: {},
     dedicationGroups: [],
-    cpu: Math.round(quantityOf(status?.capacity?.['cpu'])),
-    memoryMiB: Math.round(quantityOf(status?.capacity?.['memory']) / 2 ** 20),
+    ...nodeCapacity(node),
     kubernetesVersion: status?.nodeInfo?.kubeletVersion,
   })
 }

@@ -1,5 +1,6 @@
 /** Machines behind the user's own HTTP service. */
-import { isControlNode } from '../../api/node-facts.ts'
+import type { Node } from '../../api/core-resources.ts'
+import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
 import {
@@ -28,7 +29,7 @@ const CHANGEABLE = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 
 export function createWebhookProvider(deps: WebhookDeps): Provider {
   const act = async (cluster: ClusterTarget, request: WebhookRequest): Promise<Machine> =>
-    toMachine(parseMachine(await callWebhook(deps, cluster, request)).machine, controlNodes(cluster))
+    toMachine(parseMachine(await callWebhook(deps, cluster, request)).machine, nodesByName(cluster))
   const noUpgrades = () => Promise.reject(new ProviderError('Refused', 'provider webhook does not upgrade machines'))
   const reads = createReads(deps)
   return {
@@ -85,9 +86,9 @@ function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHe
   /** One pass asks about etcd and about every API server at once; one request answers all. */
   const pendingHealth = new Map<string, Promise<unknown>>()
   const listMachines = async (cluster: ClusterTarget): Promise<readonly Machine[]> => {
-    const labelled = controlNodes(cluster)
+    const nodes = nodesByName(cluster)
     const machines = parseList(await callWebhook(deps, cluster, { action: 'list' })).machines.map((wire) =>
-      toMachine(wire, labelled),
+      toMachine(wire, nodes),
     )
     requireUnique(machines)
     controls.set(
@@ -136,18 +137,15 @@ function requireAllowTerminate({ config }: ClusterTarget): void {
     throw new ProviderError('Refused', 'set provider.webhook.allowTerminate to create and terminate machines')
 }
 
-const controlNodes = ({ api }: ClusterTarget): ReadonlySet<string> =>
-  new Set(
-    api?.nodes
-      .list()
-      .filter(isControlNode)
-      .map(({ metadata }) => metadata.name),
-  )
+const nodesByName = ({ api }: ClusterTarget): ReadonlyMap<string, Node> =>
+  new Map(api?.nodes.list().map((node) => [node.metadata.name, node]))
 
 /** The label of the Node overrules the webhook: a control node taken for a worker would be stopped without a quorum check. */
-function toMachine(wire: WireMachine, labelledControl: ReadonlySet<string>): Machine {
-  const { id, name, state, group, zone, settings, cpu, memoryMiB, failure, restartRequired, nodeName = name } = wire
-  const type = labelledControl.has(nodeName) ? 'control' : (wire.type ?? 'worker')
+function toMachine(wire: WireMachine, nodes: ReadonlyMap<string, Node>): Machine {
+  const { id, name, state, group, zone, settings, failure, restartRequired, nodeName = name } = wire
+  const node = nodes.get(nodeName)
+  const { cpu, memoryMiB } = { ...(node && nodeCapacity(node)), ...wire }
+  const type = node && isControlNode(node) ? 'control' : (wire.type ?? 'worker')
   return omitUndefined<Machine>({
     id,
     name,
