@@ -7,7 +7,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'nodes that are unavailable already do not count against the budget',
     breaks: 'N1',
-    file: `${NODES}/plan-batch.ts`,
+    file: `${NODES}/run/plan-batch.ts`,
     find: 'return unavailable < budget\n',
     replace: 'return unavailable < 99\n',
     worlds: ['nodes-by-hand-other'],
@@ -15,7 +15,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the budget of workers is as large as the group',
     breaks: 'C14',
-    file: `${NODES}/budget.ts`,
+    file: `${NODES}/limits/budget.ts`,
     find: 'Math.max(1, Math.min(resolveAmount(asked ?? group.maxUnavailable, members), workers - 1))',
     replace: 'Math.max(1, members)',
     worlds: ['nodes-roll', 'nodes-two-at-once'],
@@ -23,7 +23,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the only worker goes without being asked for',
     breaks: 'N1',
-    file: `${NODES}/left-out.ts`,
+    file: `${NODES}/run/left-out.ts`,
     find: 'if (last && !operation.spec.allowLastWorker)',
     replace: 'if (last && operation.spec.allowLastWorker)',
     worlds: ['nodes-only-worker'],
@@ -31,7 +31,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a stop does not look at the rest of the cluster',
     breaks: 'N1',
-    file: `${NODES}/plan-batch.ts`,
+    file: `${NODES}/run/plan-batch.ts`,
     find: 'if (hold.length > 0) return `paused',
     replace: 'if (hold.length > 99) return `paused',
     worlds: ['nodes-quorum-flap', 'nodes-flap', 'nodes-etcd-sick'],
@@ -39,7 +39,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the quorum of the others is not asked for',
     breaks: 'N2',
-    file: `${NODES}/quorum.ts`,
+    file: `${NODES}/limits/quorum.ts`,
     find: 'if (healthy >= needed) return undefined',
     replace: 'if (healthy >= 0) return undefined',
     worlds: ['nodes-etcd-sick', 'nodes-quorum'],
@@ -47,7 +47,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the quorum counts the member that goes',
     breaks: 'N2',
-    file: `${NODES}/quorum.ts`,
+    file: `${NODES}/limits/quorum.ts`,
     find: 'voters.filter(({ machineId }) => machineId !== member.machine?.id)',
     replace: 'voters',
     worlds: ['nodes-etcd-sick', 'nodes-quorum'],
@@ -55,7 +55,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'strangers among the members of etcd do not matter',
     breaks: 'C16',
-    file: `${NODES}/quorum.ts`,
+    file: `${NODES}/limits/quorum.ts`,
     find: 'if (strangers !== undefined) return strangers',
     replace: 'if (strangers === member.name) return strangers',
     worlds: ['nodes-quorum-grid'],
@@ -63,7 +63,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a type that can lose none is rolled',
     breaks: 'C10',
-    file: `${NODES}/quorum.ts`,
+    file: `${NODES}/limits/quorum.ts`,
     find: "if (counts.control < 2) return 'the only",
     replace: "if (counts.control < 0) return 'the only",
     worlds: ['nodes-one-control'],
@@ -71,7 +71,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the cordon of somebody else is removed',
     breaks: 'N3',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: "const uncordon = node.cordon === 'ours'",
     replace: "const uncordon = node.cordon !== 'none'",
     worlds: ['nodes-foreign-late'],
@@ -79,7 +79,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node that somebody else cordoned is marked',
     breaks: 'C19',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: 'if (node.mark === undefined) return undefined\n    return',
     replace: 'if (node.mark !== undefined) return undefined\n    return',
     worlds: ['nodes-cordoned-before', 'nodes-foreign-cordon'],
@@ -87,7 +87,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the cordon comes before the mark',
     breaks: 'C18',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: 'if (node.mark !== bootId) return',
     replace: "if (node.mark !== bootId && node.cordon !== 'none') return",
     worlds: ['nodes-roll'],
@@ -95,7 +95,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node is stopped before it is drained',
     breaks: 'C20',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: "case 'Drained':",
     replace: "case 'Drained':\n    case 'InProgress':",
     worlds: ['nodes-foreign-cordon'],
@@ -103,7 +103,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an old mark is good enough',
     breaks: 'C18',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: 'if (node.mark !== bootId) return',
     replace: 'if (node.mark === undefined) return',
     worlds: ['nodes-no-room-once', 'nodes-cancel-again', 'nodes-everything-fails'],
@@ -111,7 +111,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node that never went down is taken for one that did',
     breaks: 'C26',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: "member.machine?.state === 'Running' &&\n  !hasRestarted",
     replace: "member.machine?.state === 'Error' &&\n  !hasRestarted",
     worlds: ['nodes-roll'],
@@ -119,7 +119,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the end of a run gives nothing back',
     breaks: 'N4',
-    file: `${NODES}/release.ts`,
+    file: `${NODES}/run/release.ts`,
     find: '!mayBeGivenBack(facts, member, node)) return []',
     replace: 'mayBeGivenBack(facts, member, node)) return []',
     worlds: ['nodes-slow', 'nodes-never-back', 'nodes-everything-fails'],
@@ -127,7 +127,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'what is left behind is not named',
     breaks: 'N4',
-    file: `${NODES}/release.ts`,
+    file: `${NODES}/run/release.ts`,
     find: "...list('left for a person', leftBehind(facts)),",
     replace: '',
     worlds: ['nodes-left-behind'],
@@ -135,7 +135,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a Ready of before the stop counts as a restart',
     breaks: 'N6',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: "return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not",
     replace: "return facts.now > 0 ? verify(facts, entry, member) : { step: 'Verifying', waits: 'it has not",
     worlds: ['nodes-roll'],
@@ -143,7 +143,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a node that went down again is not asked for yet another boot ID',
     breaks: 'N6',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: 'if (hasRestarted(entry, on.member)) return give',
     replace: 'if (entry.name === undefined) return give',
     worlds: ['nodes-by-hand-dies'],
@@ -151,7 +151,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'settings that did not take count as done',
     breaks: 'C22',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: '  if (differs(facts, member)) {\n    const message',
     replace: '  if (entry.failed !== undefined) {\n    const message',
     worlds: ['nodes-by-hand', 'nodes-by-hand-twice'],
@@ -159,7 +159,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a freeze does not stop the next batch',
     breaks: 'N7',
-    file: `${NODES}/plan-next.ts`,
+    file: `${NODES}/run/plan-next.ts`,
     find: 'if (freezes.length > 0) return frozen',
     replace: 'if (freezes.length > 9) return frozen',
     worlds: ['nodes-freeze'],
@@ -167,7 +167,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'policy.freeze is not looked at',
     breaks: 'N7',
-    file: `${NODES}/plan-next.ts`,
+    file: `${NODES}/run/plan-next.ts`,
     find: '...(spec.policy.freeze === undefined ? [] : [spec.policy.freeze])',
     replace: '...(spec.policy.freeze === undefined ? [] : [])',
     worlds: ['nodes-freeze'],
@@ -175,7 +175,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the cluster is taken from whoever holds it',
     breaks: 'N8',
-    file: `${NODES}/enter.ts`,
+    file: `${NODES}/cluster/claim-cluster.ts`,
     find: 'if (refused !== undefined) return over(',
     replace: 'if (refused === null) return over(',
     worlds: ['nodes-two-operations'],
@@ -183,7 +183,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an operation works without holding the cluster',
     breaks: 'N8',
-    file: `${NODES}/plan-node-operation.ts`,
+    file: `${NODES}/run/plan-node-operation.ts`,
     find: 'const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid',
     replace: 'const mine = holder !== undefined',
     worlds: ['nodes-two-operations'],
@@ -191,7 +191,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an operation that ended and lost the answer takes the cluster again',
     breaks: 'ESR',
-    file: `${NODES}/plan-node-operation.ts`,
+    file: `${NODES}/run/plan-node-operation.ts`,
     find: 'const actions = back.length > 0 ? back : [lastAction(facts, outcome)]',
     replace: 'const actions = back',
     worlds: ['nodes-roll'],
@@ -199,7 +199,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a cancel waits for the whole run',
     breaks: 'C25',
-    file: `${NODES}/plan-next.ts`,
+    file: `${NODES}/run/plan-next.ts`,
     find: 'return resume(facts) ?? cancelled(facts) ?? goOn(facts)',
     replace: 'return resume(facts) ?? goOn(facts)',
     worlds: ['nodes-cancel-again'],
@@ -207,7 +207,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'nodes that an earlier run left behind are not put back in use',
     breaks: 'C27',
-    file: `${NODES}/plan-next.ts`,
+    file: `${NODES}/run/plan-next.ts`,
     find: 'if (nodes.length === 0) return undefined',
     replace: 'if (nodes.length >= 0) return undefined',
     worlds: ['nodes-reverted'],
@@ -215,7 +215,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a batch has no deadline',
     breaks: 'C23',
-    file: `${NODES}/plan-batch.ts`,
+    file: `${NODES}/run/plan-batch.ts`,
     find: 'facts.now < batchDeadline(facts)) return view',
     replace: 'facts.now < batchDeadline(facts) * 2) return view',
     worlds: ['nodes-never-back'],
@@ -223,7 +223,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the old settings are not put back',
     breaks: 'ours',
-    file: `${NODES}/node-step.ts`,
+    file: `${NODES}/run/node-step.ts`,
     find: "return give('Restoring', { restoring: true })",
     replace: 'return startFailed(machine)',
     worlds: ['nodes-no-room'],
@@ -231,7 +231,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a disk is asked to shrink',
     breaks: 'C21',
-    file: `${NODES}/out-of-date.ts`,
+    file: `${NODES}/settings/out-of-date.ts`,
     find: 'return outOfDate(machine, wanted).length === 0 ? {} : settings',
     replace: 'return outOfDate(machine, wanted).length === 0 ? {} : { ...settings, rootDiskSizeGB: 1 }',
     worlds: ['nodes-roll'],
@@ -239,7 +239,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the scanner fails operations that are alive',
     breaks: 'P6',
-    file: `${NODES}/plan-managed-cluster.ts`,
+    file: `${NODES}/cluster/plan-managed-cluster.ts`,
     find: 'metadata.uid === holder.uid)) return undefined',
     replace: 'metadata.uid !== holder.uid)) return undefined',
     worlds: ['nodes-roll'],
@@ -247,7 +247,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the scanner leaves the claim of an operation that is gone',
     breaks: 'P6',
-    file: `${NODES}/plan-managed-cluster.ts`,
+    file: `${NODES}/cluster/plan-managed-cluster.ts`,
     find: '  if (holder !== undefined) {\n    if (operations',
     replace: '  if (holder !== undefined && holder.outcome !== undefined) {\n    if (operations',
     worlds: ['nodes-finalizer-stripped'],
@@ -255,7 +255,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'Alert never becomes Running again',
     breaks: 'ESR',
-    file: `${NODES}/plan-managed-cluster.ts`,
+    file: `${NODES}/cluster/plan-managed-cluster.ts`,
     find: 'return well ? ClusterState.Recovering : undefined',
     replace: 'return well ? ClusterState.Alert : undefined',
     worlds: ['nodes-no-room', 'nodes-flap'],
@@ -263,7 +263,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'what was skipped is taken again, for ever',
     breaks: 'ESR',
-    file: `${NODES}/left-out.ts`,
+    file: `${NODES}/run/left-out.ts`,
     find: 'if (facts.skipped.has(member.name))',
     replace: "if (facts.skipped.has(''))",
     worlds: ['nodes-drain-skip'],
@@ -271,7 +271,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a destroy ends while machines are left',
     breaks: 'Destroy',
-    file: `${NODES}/plan-power.ts`,
+    file: `${NODES}/run/plan-power.ts`,
     find: 'isThere: (member) => !hasMachine(member)',
     replace: "isThere: (member) => member.type !== 'worker' || !hasMachine(member)",
     worlds: ['nodes-destroy'],
@@ -279,7 +279,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'what was destroyed stays',
     breaks: 'ESR',
-    file: `${NODES}/release.ts`,
+    file: `${NODES}/run/release.ts`,
     find: "facts.holder.type === 'Destroy' && outcome.phase === 'Succeeded'",
     replace: "facts.holder.type === 'Destroy' && outcome.phase === 'Failed'",
     worlds: ['nodes-destroy'],
@@ -287,7 +287,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a write is made in every pass',
     breaks: 'I12',
-    file: `${NODES}/plan-managed-cluster.ts`,
+    file: `${NODES}/cluster/plan-managed-cluster.ts`,
     find: 'const changed = !sameStatus(cluster.status ?? {}, status)',
     replace: 'const changed = !sameStatus(cluster.status ?? {}, status) || now > 0',
     worlds: ['nodes-roll'],
