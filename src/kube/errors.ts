@@ -21,6 +21,8 @@ export interface KubeErrorDetails {
   readonly status?: number
   /** `reason` of the Status object. */
   readonly reason?: string
+  /** The resource that the error is about, such as `pods`. The API server names it; admission webhooks do not. */
+  readonly kind?: string
   readonly causes?: ReadonlyArray<{ reason?: string; message?: string; field?: string }>
   /** Seconds the server asks to wait. */
   readonly retryAfterSeconds?: number

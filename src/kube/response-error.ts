@@ -46,7 +46,11 @@ interface Status {
   code?: number
   reason?: string
   message?: string
-  details?: { causes?: { reason?: string; message?: string; field?: string }[]; retryAfterSeconds?: number }
+  details?: {
+    kind?: string
+    causes?: { reason?: string; message?: string; field?: string }[]
+    retryAfterSeconds?: number
+  }
 }
 
 function asStatus(body: unknown): Status {
@@ -63,12 +67,13 @@ function codeOf(httpStatus: number | undefined, reason: string | undefined): Kub
 
 function detailsOf(status: Status, httpStatus: number | undefined, retryAfterSeconds?: number): KubeErrorDetails {
   const retryAfter = retryAfterSeconds ?? status.details?.retryAfterSeconds
-  const causes = status.details?.causes
+  const { kind, causes } = status.details ?? {}
   return omitUndefined({
     status: httpStatus,
-    reason: status.reason ? status.reason : undefined,
-    causes: causes ? causes : undefined,
-    retryAfterSeconds: retryAfter ? retryAfter : undefined,
+    reason: status.reason || undefined,
+    kind,
+    causes,
+    retryAfterSeconds: retryAfter || undefined,
   })
 }
 

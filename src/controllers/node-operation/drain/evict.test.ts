@@ -48,11 +48,18 @@ describe('one eviction', () => {
   })
 
   test.each([
-    ['404', answered(404, { reason: 'NotFound' }), 'Gone'],
+    ['404', answered(404, { reason: 'NotFound', details: { kind: 'pods' } }), 'Gone'],
+    ['404 of an admission webhook', answered(404, { reason: 'NotFound' }), 'Denied'],
     ['429 of a budget', answered(429, { details: { causes: [{ reason: 'DisruptionBudget' }] } }), 'Budget'],
     ['429 of an API server that protects itself', answered(429, {}), 'Throttled'],
     ['500', answered(500, { reason: 'InternalError' }), 'ServerError'],
-    ['403 of a missing permission', answered(403, { reason: 'Forbidden' }), 'Forbidden'],
+    ['403 of a missing permission', answered(403, { reason: 'Forbidden', details: { kind: 'pods' } }), 'Forbidden'],
+    ['403 of an admission webhook with the reason Forbidden', answered(403, { reason: 'Forbidden' }), 'Denied'],
+    [
+      '403 of an admission policy',
+      answered(403, { reason: 'Forbidden', details: { kind: 'pods', causes: [{ message: 'no' }] } }),
+      'Denied',
+    ],
     [
       '403 of a namespace that is going',
       answered(403, { reason: 'Forbidden', details: { causes: [{ reason: 'NamespaceTerminating' }] } }),

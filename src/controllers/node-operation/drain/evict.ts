@@ -43,7 +43,8 @@ interface EvictOptions {
 async function evict(client: KubeClient, { namespace, name, uid }: PodRef, options: EvictOptions): Promise<void> {
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}/eviction`
   const deleteOptions = { preconditions: { uid }, ...options }
-  await client.raw('POST', path, {
+  // Admission webhooks learn of a dry run only from the URL. Without it, they act as on a real eviction.
+  await client.raw('POST', options.dryRun === undefined ? path : `${path}?dryRun=All`, {
     apiVersion: 'policy/v1',
     kind: 'Eviction',
     metadata: { namespace, name },
@@ -86,7 +87,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
   switch (code) {
     case 'NotFound':
     case 'Gone':
-      return 'Gone'
+      return error.details.kind === undefined ? 'Denied' : 'Gone'
     case 'Conflict':
     case 'AlreadyExists':
       return 'Conflict'
@@ -112,8 +113,12 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
   }
 }
 
-/** The API server gives its own refusals a reason; a webhook that answers 403 gives none by itself. */
+/**
+ * Only a missing permission ends a drain. A webhook may use the same code and reason but names no resource, a
+ * ValidatingAdmissionPolicy adds a cause, and a budget with too many pending evictions names itself.
+ */
 function forbidden({ details }: KubeError, isTerminating: boolean): EvictionAnswer['answer'] {
   if (isTerminating) return 'NamespaceTerminating'
-  return details.reason === 'Forbidden' ? 'Forbidden' : 'Denied'
+  if (details.kind === 'poddisruptionbudget') return 'Budget'
+  return details.kind === 'pods' && !details.causes?.length ? 'Forbidden' : 'Denied'
 }

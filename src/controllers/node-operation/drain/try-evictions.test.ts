@@ -33,7 +33,7 @@ describe('evictions on trial', () => {
     await tryEvictions({ client, clock: new FakeClock() }, pods(1))
     expect(sent).toMatchObject([
       {
-        path: '/api/v1/namespaces/default/pods/p0/eviction',
+        path: '/api/v1/namespaces/default/pods/p0/eviction?dryRun=All',
         body: { kind: 'Eviction', deleteOptions: { preconditions: { uid: 'u0' }, dryRun: ['All'] } },
       },
     ])
