@@ -1,24 +1,29 @@
 /**
- * What becomes of each pod of a node that is drained. First hit wins, in this order:
+ * What happens to each pod of a drained node. The first match wins:
  *
- *   1. mirror pods belong to the kubelet                                  -> skip
- *   2. pods of a DaemonSet that exists; it would only make them again     -> skip
- *   3. terminating pods: their end is awaited, by UID                     -> wait, unless the kubelet is silent
- *   4. label `skip`                                                       -> skip
- *   5. finished pods; no budget counts them                               -> evict
- *   6. label `wait-completed`                                             -> wait until it has finished
- *   7. emptyDir data that must not be lost                                -> block
- *   8. no controller would make it again                                  -> block
- *   9. the rest                                                           -> evict
+ *    1. mirror pod                                   -> skip
+ *    2. pod of an existing DaemonSet                 -> skip
+ *    3. terminating                                  -> wait, unless the kubelet is unreachable
+ *    4. label `skip`                                 -> skip
+ *    5. finished                                     -> evict
+ *    6. came back after eviction                     -> skip, if its budgets allow that
+ *    7. label `wait-completed`                       -> wait until it has finished
+ *    8. emptyDir data that must not be lost          -> block
+ *    9. no controller                                -> block
+ *   10. any other                                    -> evict
  *
- * Rules 1, 2, 5, 7, 8 are those of `kubectl drain` [doc].
+ * Rules 1, 2, 5, 8 and 9 are those of `kubectl drain`.
  */
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import type { DrainObserved, DrainPod } from './model.ts'
 import { controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
+import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
 
 export type PodVerdict =
-  | { readonly kind: 'skip'; readonly why: 'Mirror' | 'DaemonSet' | 'Label' | 'Unreachable' | 'MachineOff' }
+  | {
+      readonly kind: 'skip'
+      readonly why: 'Mirror' | 'DaemonSet' | 'Label' | 'Returned' | 'Unreachable' | 'MachineOff'
+    }
   | { readonly kind: 'wait'; readonly cause: 'Terminating' | 'LongJob' }
   | { readonly kind: 'evict' }
   | { readonly kind: 'block'; readonly cause: 'DaemonSetUnknown' | 'EmptyDir' | 'Unmanaged' }
@@ -26,7 +31,9 @@ export type PodVerdict =
 /** `skip`: the pod stays. `wait-completed`: it is not asked to go, its end is awaited. The second is Cluster API's [doc]. */
 export const DRAIN_LABELS = [`${GROUP}/drain`, 'cluster.x-k8s.io/drain'] as const
 
-type FilterContext = Pick<DrainObserved, 'node' | 'daemonSets' | 'policy'> & { readonly now: number }
+type FilterContext = Pick<DrainObserved, 'node' | 'daemonSets' | 'policy' | 'pods' | 'budgets' | 'history'> & {
+  readonly now: number
+}
 type Filter = (pod: DrainPod, context: FilterContext) => PodVerdict | undefined
 
 const FILTERS: readonly Filter[] = [
@@ -35,6 +42,7 @@ const FILTERS: readonly Filter[] = [
   terminating,
   labelledSkip,
   finished,
+  returned,
   labelledWait,
   emptyDirData,
   unmanaged,
@@ -61,7 +69,9 @@ function mirror(pod: DrainPod): PodVerdict | undefined {
 
 function daemon(pod: DrainPod, { daemonSets, policy }: FilterContext): PodVerdict | undefined {
   const owner = controllerOf(pod)
-  if (owner?.kind !== 'DaemonSet' || isFinished(pod)) return undefined
+  if (owner?.kind !== 'DaemonSet' || isFinished(pod) || labelled(pod, 'skip')) return undefined
+  // DaemonSets of other API groups, such as OpenKruise's, are not in `daemonSets`. The garbage collector removes their orphans.
+  if (!owner.apiVersion.startsWith('apps/')) return { kind: 'skip', why: 'DaemonSet' }
   // Taken for missing, a running daemon would be evicted again and again.
   if (daemonSets === undefined) return { kind: 'block', cause: 'DaemonSetUnknown' }
   if (daemonSets.has(`${pod.metadata.namespace ?? ''}/${owner.name}`)) return { kind: 'skip', why: 'DaemonSet' }
@@ -85,6 +95,12 @@ function labelledSkip(pod: DrainPod): PodVerdict | undefined {
 
 function finished(pod: DrainPod): PodVerdict | undefined {
   return isFinished(pod) ? { kind: 'evict' } : undefined
+}
+
+function returned(pod: DrainPod, context: FilterContext): PodVerdict | undefined {
+  return hasReturned(pod, context.history) && budgetsAllowStaying(pod, context)
+    ? { kind: 'skip', why: 'Returned' }
+    : undefined
 }
 
 function labelledWait(pod: DrainPod): PodVerdict | undefined {

@@ -17,11 +17,19 @@ export interface DrainPod extends KubeObject {
     readonly priorityClassName?: string
     readonly terminationGracePeriodSeconds?: number
     readonly volumes?: readonly DrainVolume[]
+    readonly tolerations?: readonly Toleration[]
   }
   readonly status?: {
     readonly phase?: string
     readonly conditions?: readonly { readonly type: string; readonly status: string }[]
   }
+}
+
+export interface Toleration {
+  readonly key?: string
+  readonly operator?: string
+  readonly value?: string
+  readonly effect?: string
 }
 
 export interface DrainVolume {
@@ -102,6 +110,16 @@ export interface DrainObserved {
   /** The operation's own deadline: the drain's is never later. Epoch milliseconds. */
   readonly operationDeadline: number
   readonly memory: DrainMemory
+  /** Absent before the first pass. */
+  readonly history?: EvictionHistory
+}
+
+/** What it takes to recognize pods that come back: see `returning-pods.ts`. */
+export interface EvictionHistory {
+  /** By pod UID. */
+  readonly generations: ReadonlyMap<string, number>
+  /** By workload: the generation of a pod that appears now. */
+  readonly nextGeneration: ReadonlyMap<string, number>
 }
 
 /** One request for one pod's end, and what came back. */
@@ -200,6 +218,8 @@ export interface DrainPlan {
   readonly actions: readonly DrainAction[]
   /** What is in the way now, or was at the end. */
   readonly blockers: readonly Blocker[]
+  /** `namespace/name` of pods that came back after eviction and stay. */
+  readonly returned: readonly string[]
   /** A sentence with the numbers: node, pods, budgets, last answers. */
   readonly message: string
   /** Look again after so long. Milliseconds; present while InProgress. */

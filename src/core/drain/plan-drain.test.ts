@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { podOf } from '../../../test/support/drain-grid.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { keepOnly, recordAnswer } from './memory.ts'
 import {
   type Answer,
@@ -10,6 +11,7 @@ import {
   type DrainPod,
 } from './model.ts'
 import { planDrain } from './plan-drain.ts'
+import { recordEvictions } from './returning-pods.ts'
 
 const observe = (changes: Partial<DrainObserved> = {}): DrainObserved => ({
   node: { name: 'n1', reachable: true, machineOff: false },
@@ -183,4 +185,59 @@ describe('nodes that do not answer', () => {
 
 test('the memory forgets pods that are gone', () => {
   expect([...keepOnly(answered(['a', 'Budget'], ['b', 'Budget']), [pod('b')]).keys()]).toEqual(['b'])
+})
+
+describe('pods that come back to the cordoned node', () => {
+  const tolerant = (name: string): DrainPod => ({ ...pod(name), spec: { tolerations: [{ operator: 'Exists' }] } })
+  /** Each round's first pod is evicted; answers what is observed in the last round. */
+  const afterRounds = (...rounds: DrainPod[][]): DrainObserved =>
+    rounds.reduce((before, pods) => {
+      const memory = answered([before.pods[0]?.metadata.uid ?? '', 'Accepted'])
+      return observe({
+        pods,
+        history: recordEvictions(omitUndefined({ pods: before.pods, history: before.history, memory })),
+      })
+    }, observe())
+
+  test('one that tolerates the cordon is evicted once, then stays and is named', () => {
+    expect(asked(planDrain(afterRounds([tolerant('a')]), 1))).toEqual(['Evict a'])
+    expect(planDrain(afterRounds([tolerant('a')], [tolerant('b')]), 1)).toMatchObject({
+      outcome: 'Drained',
+      returned: ['default/b'],
+    })
+  })
+
+  test('a replica that was there all along is still evicted', () => {
+    expect(asked(planDrain(afterRounds([tolerant('a'), tolerant('b')], [tolerant('b')]), 1))).toEqual(['Evict b'])
+  })
+
+  test('one that is bound by nodeName stays after coming back twice', () => {
+    expect(asked(planDrain(afterRounds([pod('a')], [pod('b')]), 1))).toEqual(['Evict b'])
+    expect(planDrain(afterRounds([pod('a')], [pod('b')], [pod('c')]), 1).outcome).toBe('Drained')
+  })
+
+  test('one that its budget cannot spare keeps the node up', () => {
+    const ready = { ...tolerant('b'), status: { conditions: [{ type: 'Ready', status: 'True' }] } }
+    const outcome = (disruptionsAllowed: number) => {
+      const budgets = [
+        {
+          metadata: { name: 'b', uid: 'b', namespace: 'default' },
+          spec: { selector: {} },
+          status: { disruptionsAllowed },
+        },
+      ]
+      return planDrain({ ...afterRounds([tolerant('a')], [ready]), budgets }, 1).outcome
+    }
+    expect([outcome(0), outcome(1)]).toEqual(['InProgress', 'Drained'])
+  })
+})
+
+test.each([
+  ['apps.kruise.io/v1alpha1', {}, 'Drained'],
+  ['apps/v1', { 'kobe.kunobi.ninja/drain': 'skip' }, 'Drained'],
+  ['apps/v1', {}, 'Failed'],
+])('a pod of an unlisted DaemonSet of %s with labels %j: %s', (apiVersion, labels, outcome) => {
+  const ownerReferences = [{ apiVersion, kind: 'DaemonSet', name: 'agent', uid: 'ds', controller: true }]
+  const pods = [{ metadata: { ...pod('a').metadata, labels, ownerReferences } }]
+  expect(planDrain(observe({ pods }), 1).outcome).toBe(outcome)
 })

@@ -19,7 +19,7 @@ import { verdictOf } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan, DrainPod } from './model.ts'
 import { detaching, dueNow } from './order.ts'
-import { isCritical, isTerminating, refOfPod } from './pod.ts'
+import { isCritical, isTerminating, podName, refOfPod } from './pod.ts'
 
 /** What is watched may be missed: a drain looks again at least so often. */
 const LONGEST_LOOK_MS = 30_000
@@ -122,5 +122,8 @@ function told(situation: Situation, outcome: DrainOutcome): Omit<DrainPlan, 'act
     outcome === 'Drained'
       ? `node ${observed.node.name}: drained in ${seconds} s`
       : `node ${observed.node.name}: ${left.length} of ${observed.pods.length} pods still to go after ${seconds} s: ${describeBlockers(blockers)}`
-  return { outcome, blockers, message, deadline }
+  const returned = judged
+    .filter(({ verdict }) => verdict.kind === 'skip' && verdict.why === 'Returned')
+    .map(({ pod }) => podName(pod))
+  return { outcome, blockers, returned, message, deadline }
 }

@@ -1,7 +1,7 @@
 /** What a drain asks about a pod. */
 import type { OwnerReference } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import type { DrainPod, PodRef } from './model.ts'
+import type { DrainPod, PodRef, Toleration } from './model.ts'
 
 const CRITICAL_CLASSES: ReadonlySet<string> = new Set(['system-cluster-critical', 'system-node-critical'])
 
@@ -51,3 +51,17 @@ export function claimsOf({ metadata, spec }: DrainPod): readonly string[] {
     return ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`]
   })
 }
+
+export function tolerates(
+  { key, operator = 'Equal', value = '', effect }: Toleration,
+  taint: { key: string; value?: string; effect: string },
+): boolean {
+  if (effect !== undefined && effect !== '' && effect !== taint.effect) return false
+  if (operator === 'Exists') return key === undefined || key === '' || key === taint.key
+  return key === taint.key && value === (taint.value ?? '')
+}
+
+const CORDON_TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
+
+export const toleratesCordon = ({ spec }: DrainPod): boolean =>
+  spec?.tolerations?.some((one) => tolerates(one, CORDON_TAINT)) ?? false

@@ -90,8 +90,16 @@ test('pods that would find no room are told: size, selector, taints and cordons 
   const tainted = [node('n1'), node('n2', { taints: [{ key: 'k', effect: 'NoSchedule' }] })]
   const tolerant = sized('tolerant', '1', { tolerations: [{ operator: 'Exists' }] })
   expect(preview({ pods: [sized('a', '1'), tolerant], allNodes: tainted })[0]?.findings).toMatchObject([
+    { kind: 'ToleratesCordon', pods: ['default/tolerant'], blocks: false },
     { pods: ['default/a'] },
   ])
   const cordoned = [node('n1'), node('n2', { unschedulable: true })]
   expect(preview({ pods: [sized('a', '1')], allNodes: cordoned })[0]?.findings).toMatchObject([{ kind: 'NoRoom' }])
+})
+
+test.each(['Succeeded', 'Failed', 'Pending'])('no budget blocks a pod that is %s', (phase) => {
+  const closed = { disruptionsAllowed: 0, expectedPods: 1, desiredHealthy: 1 }
+  const pods = [{ ...sized('a', '1'), status: { phase } }]
+  expect(preview({ pods, budgets: [budget('one', closed)] })[0]?.findings).toEqual([])
+  expect(preview({ pods, budgets: [budget('one', closed), budget('two', closed)] })[0]?.findings).toEqual([])
 })

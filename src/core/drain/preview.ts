@@ -2,11 +2,13 @@
  * What a drain of these nodes would meet, told before the first of them is touched. Findings that stop a drain say so; the
  * others cost something that a person may want to know.
  */
+
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { someOf } from './blockers.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import type { DisruptionBudget, DrainPolicy } from './model.ts'
-import { hasEmptyDir, isCritical, podName } from './pod.ts'
+import { hasEmptyDir, isCritical, isFinished, podName, toleratesCordon } from './pod.ts'
 import { homeless, type RoomNode, type RoomPod, type Rooms, roomsOf } from './room.ts'
 
 export const FINDINGS = {
@@ -23,6 +25,8 @@ export const FINDINGS = {
   LongJob: 'LongJob',
   /** No other node has room for it now. */
   NoRoom: 'NoRoom',
+  /** Its replacement may be scheduled on the cordoned node again. */
+  ToleratesCordon: 'ToleratesCordon',
   /** An admission webhook refuses its eviction, or refuses to be asked on trial. */
   Denied: 'Denied',
   /** The operator may not evict it. */
@@ -86,10 +90,10 @@ function previewNode(input: Surroundings, node: string, pods: readonly RoomPod[]
     if (verdict.kind === 'block') note(found, verdict.cause, pod)
     if (verdict.kind === 'wait' && verdict.cause === 'LongJob') note(found, 'LongJob', pod)
   }
-  for (const pod of evicted) noteBudget(found, pod, budgetsNear(pod, input))
-  for (const pod of evicted.filter(hasEmptyDir)) note(found, 'EmptyDir', pod)
+  const running = evicted.filter((pod) => !isFinished(pod))
+  for (const pod of running) noteEviction(found, pod, input)
   const findings = [...found].map(([kind, group]) => finding(input, { kind, node, group }))
-  const movable = evicted.filter((pod) => !isCritical(pod))
+  const movable = running.filter((pod) => !isCritical(pod))
   // The other nodes of a run come back before this one goes, or after.
   const lost = homeless(movable, node, input.rooms)
   const room = lost.length === 0 ? [] : [noRoom(node, lost)]
@@ -105,12 +109,26 @@ function note(found: Sorted, kind: FindingKind, pod: RoomPod): void {
   found.set(kind, [...(found.get(kind) ?? []), pod])
 }
 
-function noteBudget(found: Sorted, pod: RoomPod, budgets: readonly DisruptionBudget[]): void {
-  const covering = budgetsOf(pod, budgets)
-  const states = covering.map(budgetState)
-  if (covering.length > 1) note(found, 'SeveralBudgets', pod)
-  else if (states.includes('never')) note(found, 'ZeroBudget', pod)
-  else if (states.includes('closed')) note(found, 'ClosedBudget', pod)
+function noteEviction(found: Sorted, pod: RoomPod, input: Surroundings): void {
+  const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
+  if (blocker !== undefined) note(found, blocker, pod)
+  if (hasEmptyDir(pod)) note(found, 'EmptyDir', pod)
+  if (toleratesCordon(pod)) note(found, 'ToleratesCordon', pod)
+}
+
+/** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */
+function budgetFinding(pod: RoomPod, [budget, ...more]: readonly DisruptionBudget[]): FindingKind | undefined {
+  if (budget === undefined || pod.status?.phase === 'Pending') return undefined
+  if (more.length > 0) return 'SeveralBudgets'
+  if (!hasReadyCondition(pod) && allowsUnready(budget)) return undefined
+  const state = budgetState(budget)
+  if (state === 'never') return 'ZeroBudget'
+  return state === 'closed' ? 'ClosedBudget' : undefined
+}
+
+function allowsUnready({ spec, status }: DisruptionBudget): boolean {
+  const { currentHealthy = 0, desiredHealthy = 0 } = status ?? {}
+  return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
 }
 
 const WHY: Readonly<Record<FindingKind, string>> = {
@@ -122,6 +140,7 @@ const WHY: Readonly<Record<FindingKind, string>> = {
   DaemonSetUnknown: 'its DaemonSet could not be read',
   LongJob: 'its end is awaited',
   NoRoom: 'no other node has room for it now',
+  ToleratesCordon: 'tolerates the cordon: if it is recreated on this node, it stays and goes down with the node',
   Denied: 'its eviction is refused on trial',
   Forbidden: 'the operator may not evict it',
   ServerError: 'the API server failed at its eviction',

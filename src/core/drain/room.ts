@@ -2,17 +2,10 @@
 import { quantityOf } from '../../api/quantity.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { DrainPod } from './model.ts'
-import { isFinished, podName } from './pod.ts'
+import { isFinished, podName, tolerates } from './pod.ts'
 
 interface Container {
   readonly resources?: { readonly requests?: Readonly<Record<string, string>> }
-}
-
-interface Toleration {
-  readonly key?: string
-  readonly operator?: string
-  readonly value?: string
-  readonly effect?: string
 }
 
 /** What the scheduler looks at, of a pod. */
@@ -20,7 +13,6 @@ export interface RoomPod extends DrainPod {
   readonly spec?: DrainPod['spec'] & {
     readonly containers?: readonly Container[]
     readonly nodeSelector?: Readonly<Record<string, string>>
-    readonly tolerations?: readonly Toleration[]
   }
 }
 
@@ -112,13 +104,4 @@ function mayRunOn({ spec }: RoomPod, { metadata, spec: node }: RoomNode): boolea
   const selected = Object.entries(spec?.nodeSelector ?? {}).every(([key, value]) => metadata.labels?.[key] === value)
   const repelling = (node?.taints ?? []).filter(({ effect }) => effect === 'NoSchedule' || effect === 'NoExecute')
   return selected && repelling.every((taint) => (spec?.tolerations ?? []).some((one) => tolerates(one, taint)))
-}
-
-function tolerates(
-  { key, operator = 'Equal', value = '', effect }: Toleration,
-  taint: { key: string; value?: string; effect: string },
-): boolean {
-  if (effect !== undefined && effect !== '' && effect !== taint.effect) return false
-  if (operator === 'Exists') return key === undefined || key === '' || key === taint.key
-  return key === taint.key && value === (taint.value ?? '')
 }

@@ -1,0 +1,47 @@
+/**
+ * Pods that their controller recreates on the node being drained, because they tolerate the cordon or set `nodeName`. Evicting them
+ * would never end, so once they have come back they stay, like DaemonSet pods.
+ */
+
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { budgetsOf } from './budgets.ts'
+import type { DrainObserved, DrainPod, EvictionHistory } from './model.ts'
+import { controllerOf, isFinished, podName, toleratesCordon } from './pod.ts'
+
+const workloadOf = (pod: DrainPod): string => controllerOf(pod)?.uid ?? podName(pod)
+
+/** 0 for a pod that was there before its workload's first eviction, 1 for a replacement of such a pod, and so on. */
+const generationOf = (pod: DrainPod, history: EvictionHistory | undefined): number =>
+  history?.generations.get(pod.metadata.uid) ?? history?.nextGeneration.get(workloadOf(pod)) ?? 0
+
+/** The history after a pass. `pods` are those from before its evictions, `memory` has their answers. */
+export function recordEvictions({
+  pods,
+  memory,
+  history,
+}: Pick<DrainObserved, 'pods' | 'memory' | 'history'>): EvictionHistory {
+  const nextGeneration = new Map(history?.nextGeneration)
+  for (const pod of pods) {
+    if (isFinished(pod) || memory.get(pod.metadata.uid)?.last.answer !== 'Accepted') continue
+    const workload = workloadOf(pod)
+    nextGeneration.set(workload, Math.max(nextGeneration.get(workload) ?? 0, generationOf(pod, history) + 1))
+  }
+  return { nextGeneration, generations: new Map(pods.map((pod) => [pod.metadata.uid, generationOf(pod, history)])) }
+}
+
+/** Without the toleration, a first newcomer may just have been scheduled a moment before the cordon. */
+export const hasReturned = (pod: DrainPod, history: EvictionHistory | undefined): boolean =>
+  generationOf(pod, history) >= (toleratesCordon(pod) ? 1 : 2)
+
+/** Whether the pod's budgets allow it to go down with the node, together with the other returned pods. */
+export function budgetsAllowStaying(
+  pod: DrainPod,
+  { pods, budgets, history }: Pick<DrainObserved, 'pods' | 'budgets' | 'history'>,
+): boolean {
+  return budgetsOf(pod, budgets).every((budget) => {
+    const lost = pods.filter(
+      (one) => hasReadyCondition(one) && hasReturned(one, history) && budgetsOf(one, [budget]).length > 0,
+    )
+    return lost.length <= (budget.status?.disruptionsAllowed ?? 0)
+  })
+}
