@@ -6,8 +6,9 @@
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs } from '../../simulated-world/annotations.ts'
-import type { LifeTimes, LifeTroubles } from '../machine-life.ts'
+import type { LifeTimes, LifeTroubles, MachineRecord } from '../machine-life.ts'
 import type { MachineSettings } from '../provider.ts'
+import { ProviderError } from '../provider.ts'
 
 const PREFIX = 'sim.kobe.kunobi.ninja'
 
@@ -34,8 +35,20 @@ export const CLOUD_ANNOTATIONS = {
   apiDown: `${PREFIX}/api-down`,
   /** `true`: every call is answered with "too many requests". */
   throttled: `${PREFIX}/throttled`,
-  /** `true`: no call is answered. */
+  /** `true`: every call fails at once, as if the connection were refused. */
   unavailable: `${PREFIX}/unavailable`,
+  /** Duration: every call takes effect at once and is answered this much later. `never`: no call has an effect or an answer. */
+  answerTime: `${PREFIX}/answer-time`,
+  /** Names or offerings: a change of these machines, or to these offerings, is refused. */
+  refuseChange: `${PREFIX}/refuse-change`,
+  /** Names or offerings: stopping them is refused. */
+  refuseStop: `${PREFIX}/refuse-stop`,
+  /** Names or offerings: starting them is refused. */
+  refuseStart: `${PREFIX}/refuse-start`,
+  /** Like `no-room`, but the start call itself fails. */
+  noRoomAtOnce: `${PREFIX}/no-room-at-once`,
+  /** Names: they exist, but are missing from the list of machines. */
+  unlisted: `${PREFIX}/unlisted`,
 } as const
 
 export interface CloudScript extends LifeTroubles {
@@ -47,6 +60,11 @@ export interface CloudScript extends LifeTroubles {
   readonly apiDown: ReadonlySet<string>
   readonly throttled: boolean
   readonly unavailable: boolean
+  /** Infinite: never. */
+  readonly answerMs: number
+  readonly unlisted: ReadonlySet<string>
+  /** The error for a request that would take a machine from one record to the other. */
+  refusal(name: string, from: MachineRecord, to: MachineRecord): ProviderError | undefined
 }
 
 export function scriptOf(configMap: KubeObject): CloudScript {
@@ -68,9 +86,46 @@ export function scriptOf(configMap: KubeObject): CloudScript {
     clusterSettings: clusterOffering === undefined ? undefined : { offering: clusterOffering },
     etcdDown: names(CLOUD_ANNOTATIONS.etcdDown),
     apiDown: names(CLOUD_ANNOTATIONS.apiDown),
+    answerMs:
+      annotationOf(configMap, CLOUD_ANNOTATIONS.answerTime) === 'never'
+        ? Number.POSITIVE_INFINITY
+        : ms(CLOUD_ANNOTATIONS.answerTime, 0),
+    unlisted: names(CLOUD_ANNOTATIONS.unlisted),
+    refusal: (name, from, to) => refusalOf(configMap, name, from, to),
     throttled: annotationOf(configMap, CLOUD_ANNOTATIONS.throttled) === 'true',
     unavailable: annotationOf(configMap, CLOUD_ANNOTATIONS.unavailable) === 'true',
   })
+}
+
+function refusalOf(
+  configMap: KubeObject,
+  name: string,
+  from: MachineRecord,
+  to: MachineRecord,
+): ProviderError | undefined {
+  const { offering = 'none' } = to.settings
+  const enters = (state: string): boolean => to.state === state && from.state !== state
+  const rules = [
+    [
+      CLOUD_ANNOTATIONS.refuseChange,
+      to.settings !== from.settings,
+      'Refused',
+      `${name} may not have offering ${offering}`,
+    ],
+    [CLOUD_ANNOTATIONS.refuseStop, enters('Stopping'), 'Refused', `${name} is protected against stopping`],
+    [CLOUD_ANNOTATIONS.refuseStart, enters('Starting'), 'Refused', `the quota for offering ${offering} is used up`],
+    [
+      CLOUD_ANNOTATIONS.noRoomAtOnce,
+      enters('Starting'),
+      'InsufficientCapacity',
+      `no host has room for offering ${offering}`,
+    ],
+  ] as const
+  for (const [annotation, applies, code, message] of rules) {
+    const listed = namesIn(annotationOf(configMap, annotation))
+    if (applies && (listed.has(name) || listed.has(offering))) return new ProviderError(code, message)
+  }
+  return undefined
 }
 
 function namesIn(text = ''): ReadonlySet<string> {

@@ -8,7 +8,9 @@ import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { type ClusterTarget, type Provider, ProviderError } from '../provider.ts'
+import type { Records } from '../record-provider.ts'
 import { type CloudFacts, createRecordProvider, type RecordStore } from '../record-provider.ts'
+import type { RecordChanges } from './machine-map.ts'
 import { recordsOf, updateMachineMap } from './machine-map.ts'
 import { scriptOf } from './script.ts'
 
@@ -23,13 +25,22 @@ const THROTTLED_MS = 1_000
 
 export function createSimulatedProvider({ client, clock }: SimulatedProviderOptions): Provider {
   const inTurn = createTurns()
+  const answer = async (configMap: ConfigMap): Promise<CloudFacts> => {
+    const { answerMs } = scriptOf(configMap)
+    if (!Number.isFinite(answerMs)) return await Promise.withResolvers<never>().promise
+    if (answerMs > 0) await clock.after(answerMs)
+    return factsOf(configMap)
+  }
   const store: RecordStore = {
-    read: (cluster) => asProviderErrors(cluster, async (ref) => factsOf(answering(await client.get(CONFIG_MAPS, ref)))),
+    read: (cluster) =>
+      asProviderErrors(cluster, async (ref) => await answer(answering(await client.get(CONFIG_MAPS, ref)))),
     update: (cluster, change) =>
       asProviderErrors(cluster, async (ref) => {
         const write = () =>
-          updateMachineMap(client, ref, (present) => change(recordsOf(answering(present)), clock.now()))
-        return factsOf(await inTurn(`${ref.namespace}/${ref.name}`, write))
+          updateMachineMap(client, ref, (present) =>
+            admitted(answering(present), (records) => change(records, clock.now())),
+          )
+        return await answer(await inTurn(`${ref.namespace}/${ref.name}`, write))
       }),
   }
   return createRecordProvider('simulated', store)
@@ -64,9 +75,24 @@ function answering(configMap: ConfigMap): ConfigMap {
   return configMap
 }
 
+/** @throws ProviderError if the script refuses one of the changes */
+function admitted(configMap: ConfigMap, change: (records: Records) => RecordChanges): RecordChanges {
+  const script = scriptOf(configMap)
+  if (!Number.isFinite(script.answerMs)) return new Map()
+  const records = recordsOf(configMap)
+  const changes = change(records)
+  for (const [name, to] of changes) {
+    const from = records.get(name)
+    const refusal = from && to && script.refusal(name, from, to)
+    if (refusal !== undefined) throw refusal
+  }
+  return changes
+}
+
 function factsOf(configMap: ConfigMap): CloudFacts {
   const script = scriptOf(configMap)
-  return { ...script, records: recordsOf(configMap), troubles: script }
+  const records = new Map([...recordsOf(configMap)].filter(([name]) => !script.unlisted.has(name)))
+  return { ...script, records, troubles: script }
 }
 
 async function asProviderErrors<T>(cluster: ClusterTarget, call: (ref: ObjectRef) => Promise<T>): Promise<T> {
