@@ -874,6 +874,10 @@ spec:
                                 minLength: 1
                                 maxLength: 64
                                 type: string
+                              machineId:
+                                description: ID of its machine, by which it is recognized if its Node is deleted.
+                                minLength: 1
+                                type: string
                               before:
                                 description: What every node of the group should have. What is left out is left as it is.
                                 type: object
@@ -904,6 +908,13 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                     type: string
+                              stopped:
+                                description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
+                                type: boolean
+                              restoreCause:
+                                description: What the provider answered when the new settings failed.
+                                maxLength: 512
+                                type: string
                               restoring:
                                 description: "It could not be started with the wanted settings: those it had before are put back, once."
                                 type: boolean
@@ -976,6 +987,24 @@ spec:
                         required:
                           - name
                           - message
+                    restarted:
+                      description: Restarted machines that have no Node to record it on (external etcd).
+                      x-kubernetes-list-type: atomic
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: Machine name.
+                        minLength: 1
+                        type: string
+                    gone:
+                      description: Nodes that were deleted with their machine during their turn.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 250
+                      type: array
+                      items:
+                        description: Node name.
+                        minLength: 1
+                        type: string
                     outcome:
                       description: "How it ends: written first, then everything it holds is released."
                       type: object
@@ -1118,6 +1147,15 @@ spec:
                   type: string
                 ungrouped:
                   description: Nodes and machines that fit no group, the first few.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 16
+                  type: array
+                  items:
+                    description: Name.
+                    minLength: 1
+                    type: string
+                sameClusterAs:
+                  description: Other ManagedClusters that refer to the same Kubernetes cluster. Only one of them runs an operation at a time.
                   x-kubernetes-list-type: atomic
                   maxItems: 16
                   type: array

@@ -103,6 +103,44 @@ spec:
                         description: One name.
                         minLength: 1
                         type: string
+                restart:
+                  description: "Rollout: also restart nodes whose settings are up to date."
+                  type: object
+                  properties:
+                    when:
+                      type: string
+                      enum:
+                        - Always
+                        - Required
+                      description: "`Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`."
+                    conditions:
+                      description: "With `Required`: further Node conditions that request a restart when True."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 16
+                      type: array
+                      items:
+                        description: Condition type.
+                        minLength: 1
+                        maxLength: 317
+                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                        type: string
+                    annotations:
+                      description: "With `Required`: further Node annotations that request a restart, unless their value is `false`."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 16
+                      type: array
+                      items:
+                        description: Annotation key.
+                        minLength: 1
+                        maxLength: 317
+                        pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                        type: string
+                    id:
+                      description: "Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation."
+                      minLength: 1
+                      maxLength: 63
+                      pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                      type: string
                 settingsStored:
                   description: "False: the operation takes the cluster and waits, so that its requester can store the wanted settings in the ManagedCluster; nodes are worked on when this is true. A cancel meanwhile gives the cluster back as it was."
                   type: boolean
@@ -158,6 +196,10 @@ spec:
                   message: "selector is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
                   fieldPath: .selector
+                - rule: has(self.restart) == has(oldSelf.restart) && (!has(self.restart) || self.restart == oldSelf.restart)
+                  message: "restart is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .restart
                 - rule: has(self.version) == has(oldSelf.version) && (!has(self.version) || self.version == oldSelf.version)
                   message: "version is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
@@ -202,6 +244,10 @@ spec:
                   message: selector is only for an operation of type Rollout
                   reason: FieldValueForbidden
                   fieldPath: .selector
+                - rule: "!has(self.restart) || self.type == 'Rollout'"
+                  message: restart is only for an operation of type Rollout
+                  reason: FieldValueForbidden
+                  fieldPath: .restart
                 - rule: "!has(self.version) || self.type == 'Upgrade'"
                   message: version is only for an operation of type Upgrade
                   reason: FieldValueForbidden
@@ -344,6 +390,7 @@ spec:
                           - Stopping
                           - Changing
                           - Starting
+                          - Restarting
                           - Verifying
                           - Uncordoning
                           - Restoring

@@ -134,6 +134,7 @@ const BY_REASON: Readonly<Record<string, Meaning>> = {
     exitCode: EXIT.refused,
     fix: '`kubectl config view --flatten --minify --raw` writes one that holds everything itself',
   },
+  selector_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the nodes' },
   settings_refused: {
     exitCode: EXIT.refused,
     fix: '`kobe cluster show <cluster>` shows the groups and their settings; ask for others',

@@ -10,6 +10,7 @@ import { createClusterController } from '../controllers/cluster/controller.ts'
 import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
 import { createNodeMeter } from '../controllers/cluster/meter.ts'
+import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
 import { type ClosableClient, createSessions } from '../controllers/cluster/sessions.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
@@ -87,6 +88,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
     own: { clusters: ownWritesOf(caches.clusters), operations: ownWritesOf(caches.operations) },
     sessions,
     providers: new Map(providers.map((provider) => [provider.type, provider])),
+    providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.tell }),
     meter,
     health: createHealthMonitor({
       client,
@@ -106,8 +108,10 @@ const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [createClusterC
 export async function runNodeControllers(deps: NodeDeps, signal: AbortSignal): Promise<void> {
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)
+  signal.addEventListener('abort', deps.providerLinks.close, { once: true })
   await Promise.all(CONTROLLERS.map((create) => create(deps).run(signal)))
   stopMeter()
+  deps.providerLinks.close()
   await deps.health.stop()
   await deps.sessions.close()
 }

@@ -4,7 +4,7 @@
  */
 import { CONFIG_MAPS, NODES } from '../../src/api/core-resources.ts'
 import type { DraftObject, ResourceType } from '../../src/api/resource.ts'
-import { drainPass, EMPTY_MEMORY, readDrainView } from '../../src/controllers/node-operation/drain/drain-pass.ts'
+import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from '../../src/controllers/node-operation/drain/drain-pass.ts'
 import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { DEFAULT_DRAIN_POLICY, type DrainMemory } from '../../src/core/drain/model.ts'
 import type { KubeClient } from '../../src/kube/client.ts'
@@ -105,7 +105,13 @@ async function kobeDrain(client: KubeClient, cell: SampleCell) {
       operationDeadline: startedAt + 600_000,
       memory,
     }
-    const pass = await drainPass(deps, task, await readDrainView(client, node))
+    const pass = await drainPass(deps, {
+      ...task,
+      pods: await listPodsOn(client, node),
+      budgets: (await client.list(DISRUPTION_BUDGETS)).items,
+      daemonSets: namesOf((await client.list(DAEMON_SETS)).items),
+      attachedClaims: new Set(),
+    })
     if (pass.plan.outcome !== 'InProgress') return pass.plan
     memory = pass.memory
     await systemClock.after(Math.min(200, pass.plan.requeueAfterMs ?? 200))

@@ -13,6 +13,7 @@ import type { ClusterSession } from '../../src/controllers/cluster/sessions.ts'
 import type { HealthFacts, Member } from '../../src/core/nodes/model.ts'
 import type { Informer } from '../../src/kube/informer.ts'
 import { silentLog } from '../../src/kube/log.ts'
+import { createOwnWrites } from '../../src/kube/own-writes.ts'
 import { FakeClock } from './fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from './memory-kube.ts'
 import { aMember } from './objects/node-builders.ts'
@@ -86,6 +87,8 @@ export function createHealthWorld(): HealthWorld {
       budgets: cache('poddisruptionbudgets'),
       daemonSets: cache('daemonsets'),
       workloads: () => workloads as ReturnType<ClusterSession['workloads']>,
+      ownNodes: createOwnWrites(),
+      lastError: () => undefined,
       isCurrent: () => true,
     },
     members: [aMember('w1'), aMember('w2')],

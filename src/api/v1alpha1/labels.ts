@@ -45,6 +45,12 @@ export const Annotation = {
   cloudstackRolloutBootId: 'cloudstack.apache.org/rollout-boot-id',
   /** Nodes: set in the same write as `spec.unschedulable`, so that a cordon of ours can be told from any other. */
   cordonedBy: `${GROUP}/cordoned-by`,
+  /** Nodes: which ManagedCluster and operation set the mark, and until when they hold the node. JSON. */
+  rolloutOwner: `${GROUP}/rollout-owner`,
+  /** Nodes: set by anybody to request a restart; removed after the restart. */
+  restartRequired: `${GROUP}/restart-required`,
+  /** Nodes: ID of the last rolling restart that the node completed. */
+  restartId: `${GROUP}/restart-id`,
   /** Operations: identity of who asked for it, through the HTTP API. */
   requestedBy: `${GROUP}/requested-by`,
   /** Operations: who cancelled it through the HTTP API, or why the API itself did. */

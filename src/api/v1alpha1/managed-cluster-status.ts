@@ -16,7 +16,10 @@ const BatchNodeSchema = object('One node of the batch.', {
   bootId: optional(
     name('Boot ID it had when it was claimed: only another one proves that it was restarted.', { maxLength: 64 }),
   ),
+  machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
+  stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
+  restoreCause: optional(text('What the provider answered when the new settings failed.', { maxLength: 512 })),
   restoring: optional(
     flag('It could not be started with the wanted settings: those it had before are put back, once.'),
   ),
@@ -71,6 +74,14 @@ const HolderSchema = object('The operation that holds the cluster.', {
       { maxItems: MAX_BATCH },
     ),
   ),
+  restarted: optional(
+    list('Restarted machines that have no Node to record it on (external etcd).', name('Machine name.'), {
+      maxItems: MAX_BATCH,
+    }),
+  ),
+  gone: optional(
+    list('Nodes that were deleted with their machine during their turn.', name('Node name.'), { maxItems: MAX_BATCH }),
+  ),
   outcome: optional(
     object('How it ends: written first, then everything it holds is released.', {
       phase: choice(OPERATION_OUTCOMES, 'The end.'),
@@ -115,6 +126,13 @@ export const ManagedClusterStatusSchema = object('What the operator observes of 
     text('Why the last run stopped, and which nodes it could not do; absent when all went well.', { maxLength: 8192 }),
   ),
   ungrouped: optional(list('Nodes and machines that fit no group, the first few.', name('Name.'), { maxItems: 16 })),
+  sameClusterAs: optional(
+    list(
+      'Other ManagedClusters that refer to the same Kubernetes cluster. Only one of them runs an operation at a time.',
+      name('Name.'),
+      { maxItems: 16 },
+    ),
+  ),
   conditions: optional(ConditionsSchema),
 })
 

@@ -49,10 +49,44 @@ const FIXED = [
   'maxUnavailable',
   'allowLastWorker',
   'selector',
+  'restart',
   'version',
   'size',
   'nodes',
 ] as const
+
+const SIGNALS = { maxItems: 16 }
+const KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
+
+export const RestartSchema = object('Rollout: also restart nodes whose settings are up to date.', {
+  when: optional(
+    choice(
+      ['Always', 'Required'] as const,
+      '`Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
+    ),
+  ),
+  conditions: optional(
+    list(
+      'With `Required`: further Node conditions that request a restart when True.',
+      name('Condition type.', KEY),
+      SIGNALS,
+    ),
+  ),
+  annotations: optional(
+    list(
+      'With `Required`: further Node annotations that request a restart, unless their value is `false`.',
+      name('Annotation key.', KEY),
+      SIGNALS,
+    ),
+  ),
+  id: optional(
+    name(
+      'Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.',
+      { ...KEY, maxLength: 63 },
+    ),
+  ),
+})
+export type RestartRequest = Static<typeof RestartSchema>
 
 export const NodeOperationSpecSchema = withRules(
   object('The run as it was asked for. Only `cancel` and `settingsStored` can be changed, and only to true.', {
@@ -74,6 +108,7 @@ export const NodeOperationSpecSchema = withRules(
       false,
     ),
     selector: optional(NodeSelectorSchema),
+    restart: optional(RestartSchema),
     settingsStored: defaulted(
       flag(
         'False: the operation takes the cluster and waits, so that its requester can store the wanted settings in the ManagedCluster; nodes are worked on when this is true. A cancel meanwhile gives the cluster back as it was.',
@@ -125,6 +160,7 @@ export const NodeOperationSpecSchema = withRules(
     onlyFor('maxUnavailable', ['Rollout', 'Upgrade']),
     onlyFor('strategy', ['Rollout', 'Upgrade']),
     onlyFor('selector', ['Rollout']),
+    onlyFor('restart', ['Rollout']),
     onlyFor('version', ['Upgrade']),
     onlyFor('size', ['Scale']),
     onlyFor('nodes', ['Scale']),
@@ -140,6 +176,7 @@ export const NODE_STEPS = [
   'Stopping',
   'Changing',
   'Starting',
+  'Restarting',
   'Verifying',
   'Uncordoning',
   'Restoring',

@@ -13,6 +13,12 @@ export const NodeReason = {
   SettingsRefused: 'SettingsRefused',
   /** The provider, or this operator, cannot do what is asked for. */
   Unsupported: 'Unsupported',
+  /** The selector names a node or zone that does not exist, or matches no node. */
+  SelectorRefused: 'SelectorRefused',
+  /** Another ManagedCluster refers to the same Kubernetes cluster. */
+  RegisteredTwice: 'RegisteredTwice',
+  /** The settings in the spec changed after the rollout started; it continues with the earlier ones. */
+  SettingsChanged: 'SettingsChanged',
   /** The cluster is held, and its requester still stores the settings. */
   StoringSettings: 'StoringSettings',
   /** Everything the run held is released. */
@@ -27,6 +33,8 @@ export const NodeReason = {
   BatchClaimed: 'BatchClaimed',
   /** A node has come through and is in use again. */
   NodeDone: 'NodeDone',
+  /** A node of the batch was deleted with its machine; the rollout continues without it. */
+  NodeGone: 'NodeGone',
   /** Every node of the batch is done. */
   BatchDone: 'BatchDone',
   /** Nothing is left to do. */
@@ -49,6 +57,10 @@ export const NodeReason = {
   Changing: 'Changing',
   /** Its machine is started. */
   Starting: 'Starting',
+  /** The machine is being restarted in place. */
+  Restarting: 'Restarting',
+  /** Evicted pods were recreated on the cordoned node; they stay there, like DaemonSet pods. */
+  PodsReturned: 'PodsReturned',
   /** Its machine is terminated. */
   Terminating: 'Terminating',
   /** It has to come back Ready, with a new boot ID. */
@@ -85,6 +97,8 @@ export const NodeReason = {
   DoNotDisrupt: 'DoNotDisrupt',
   /** Its drain took too long, and it is to be skipped then. */
   DrainSkipped: 'DrainSkipped',
+  /** The provider cannot tell whether the node needs a restart. */
+  RestartUnknown: 'RestartUnknown',
 
   // Failures
   /** Its pods could not be moved. */
@@ -95,6 +109,8 @@ export const NodeReason = {
   Restored: 'Restored',
   /** It could not be started, not even with the former settings. */
   StartFailed: 'StartFailed',
+  /** The provider refused a request, or reported that a restart failed. */
+  ProviderRefused: 'ProviderRefused',
   /** It was restarted and still differs. */
   SettingsNotTaken: 'SettingsNotTaken',
   /** Another node of the batch failed; this one was given back. */

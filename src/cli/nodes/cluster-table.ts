@@ -38,13 +38,17 @@ function operationText({ operation }: ClusterView): string | undefined {
   return `${operation.type} ${operation.name} (${since(operation.since, Date.now()) ?? operation.since})`
 }
 
+const FINE = new Set(['Healthy', 'Stopped'])
+
 export function printCluster(context: CommandContext, cluster: ClusterDetail): void {
   const { output, format } = context
   const { lastOperation: last, capacity, ungrouped } = cluster
   printFields(context, [
     ['Cluster', cluster.name],
     ['State', cluster.state],
+    ['Problem', cluster.conditions?.find(({ type, reason }) => type === 'Ready' && !FINE.has(reason))?.message],
     ['Provider', cluster.provider],
+    ['Same as', cluster.sameClusterAs?.join(', ')],
     ['Operation', operationText(cluster)],
     ['Last one', last === undefined ? undefined : `${last.name}: ${last.phase}, ${last.endedAt}`],
     ['Frozen', cluster.frozen],
@@ -77,12 +81,21 @@ const groupRow = ({ name, type, settings, maxUnavailable, ...counts }: Group): s
   settingsText(settings) || '-',
 ]
 
-const nodeRow = ({ name, group, machine = '-', ready, cordon = 'none', step, outOfDate }: NodeRow): string[] => [
+const nodeRow = ({
+  name,
+  group,
+  machine = '-',
+  ready,
+  cordon = 'none',
+  step,
+  outOfDate,
+  restartRequired,
+}: NodeRow): string[] => [
   name,
   group,
   machine,
   ready === undefined ? '-' : ready ? 'yes' : 'no',
   cordon === 'none' ? '-' : cordon,
   step ?? '-',
-  outOfDate.length === 0 ? '-' : outOfDate.join('; '),
+  outOfDate.concat(restartRequired === undefined ? [] : `restart required: ${restartRequired}`).join('; ') || '-',
 ]

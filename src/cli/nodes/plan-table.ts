@@ -32,8 +32,8 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
 }
 
 function batchRows({ group, nodes, estimateMs }: Batch, number: number): string[][] {
-  return nodes.map(({ name, reasons, leftover, findings }, index) => {
-    const because = [...(leftover === true ? ['left behind by an earlier run'] : []), ...reasons].join('; ')
+  return nodes.map(({ name, reasons, findings }, index) => {
+    const because = reasons.join('; ')
     return [String(number), name, group, because, blockedBy(findings), index === 0 ? elapsed(estimateMs) : '']
   })
 }
@@ -78,7 +78,7 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
 /** A few lines, for before the work begins. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan): void {
   const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
-  if (totalNodes === 0) output.line(`${cluster}: no node differs from its settings`)
+  if (totalNodes === 0) output.line(`${cluster}: no node to update or restart`)
   else output.line(`${cluster}: ${totalNodes} node(s) in ${batches.length} batch(es), about ${elapsed(estimateMs)}`)
   for (const { group, names, most } of groupsOf(batches)) {
     output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)

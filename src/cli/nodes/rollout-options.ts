@@ -10,6 +10,26 @@ export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
 
 export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   ...SETTINGS_OPTIONS,
+  { flags: '--restart', description: 'restart the nodes even if their settings are up to date' },
+  {
+    flags: '--if-required',
+    description:
+      'with --restart: only nodes that request it (marker file, condition RebootRequired, or annotation kobe.kunobi.ninja/restart-required)',
+  },
+  {
+    flags: '--if-condition <type>',
+    description: 'like --if-required, and also nodes where this condition is True; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--if-annotation <key>',
+    description: 'like --if-required, and also nodes with this annotation; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--restart-id <id>',
+    description: 'with --restart: skip nodes already restarted under this ID, to resume (default: a new ID)',
+  },
   {
     flags: '--max-unavailable <amount>',
     description: 'most workers of a group at a time, a number or a percentage (default: what the group says)',
@@ -34,9 +54,30 @@ export function rolloutRequest(input: CommandInput): RolloutRequest {
   const selector = selectorOf(input)
   return omitUndefined({
     settings,
-    maxUnavailable: most === undefined ? undefined : most.endsWith('%') ? most : Number(most),
-    allowLastWorker: input.options['allowLastWorker'] === true ? true : undefined,
+    restart: restartOf(input),
+    maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
+    allowLastWorker: input.options['allowLastWorker'] === true || undefined,
     selector: Object.keys(selector).length === 0 ? undefined : selector,
+  })
+}
+
+function restartOf(input: CommandInput): RolloutRequest['restart'] {
+  const given = (name: string) => (listOption(input, name).length === 0 ? undefined : [...listOption(input, name)])
+  const conditions = given('ifCondition')
+  const annotations = given('ifAnnotation')
+  const id = stringOption(input, 'restartId')
+  const isConditional = input.options['ifRequired'] === true || (conditions ?? annotations) !== undefined
+  if (input.options['restart'] === true)
+    return omitUndefined<NonNullable<RolloutRequest['restart']>>({
+      when: isConditional ? 'Required' : 'Always',
+      conditions,
+      annotations,
+      id,
+    })
+  if (!isConditional && id === undefined) return undefined
+  throw new UserError('--if-required, --if-condition, --if-annotation and --restart-id apply only to restarts', {
+    fix: 'add --restart',
+    exitCode: EXIT.usage,
   })
 }
 

@@ -33,7 +33,10 @@ export function settingsOptions(input: CommandInput): SettingsByGroup | undefine
   const groups = listOption(input, 'group')
   if (Object.keys(settings).length === 0) {
     if (groups.length === 0) return undefined
-    throw usage('--group names a group, and no setting is given for it', 'add --offering, --root-disk or --affinity')
+    throw usage(
+      '--group names a group, and no setting is given for it',
+      'add --offering, --root-disk or --affinity; to select nodes, use --node, --zone or --label',
+    )
   }
   if (groups.length > 0) return Object.fromEntries(groups.map((group) => [group, settings]))
   throw usage('which group are the settings for?', 'add --group <name>, or --group worker for all groups of workers')

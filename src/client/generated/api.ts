@@ -1642,6 +1642,12 @@ export interface Operations {
          */
         ungrouped?: string[]
         /**
+         * Other registrations of the same Kubernetes cluster.
+         *
+         * Items: Name.
+         */
+        sameClusterAs?: string[]
+        /**
          * Absent when there are none.
          *
          * Items: One aspect of the state of the object.
@@ -1986,6 +1992,12 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -2183,6 +2195,12 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -2255,6 +2273,10 @@ export interface Operations {
          */
         outOfDate: string[]
         /**
+         * How it requests a restart; absent if it does not.
+         */
+        restartRequired?: string
+        /**
          * Where the run that holds the cluster is with it.
          */
         step?:
@@ -2265,6 +2287,7 @@ export interface Operations {
           | 'Stopping'
           | 'Changing'
           | 'Starting'
+          | 'Restarting'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -2413,6 +2436,7 @@ export interface Operations {
               | 'DaemonSetUnknown'
               | 'LongJob'
               | 'NoRoom'
+              | 'ToleratesCordon'
               | 'Denied'
               | 'Forbidden'
               | 'ServerError'
@@ -2590,6 +2614,35 @@ export interface Operations {
          */
         names?: string[]
       }
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
+      }
     }
     /**
      * What a rollout would do now. Nothing is done by asking.
@@ -2703,6 +2756,7 @@ export interface Operations {
               | 'DaemonSetUnknown'
               | 'LongJob'
               | 'NoRoom'
+              | 'ToleratesCordon'
               | 'Denied'
               | 'Forbidden'
               | 'ServerError'
@@ -3004,6 +3058,12 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
        * Absent when there are none.
        *
        * Items: One aspect of the state of the object.
@@ -3179,6 +3239,7 @@ export interface Operations {
             | 'Stopping'
             | 'Changing'
             | 'Starting'
+            | 'Restarting'
             | 'Verifying'
             | 'Uncordoning'
             | 'Restoring'
@@ -3218,6 +3279,35 @@ export interface Operations {
          */
         allowLastWorker: boolean
         /**
+         * Also restart nodes whose settings are up to date.
+         */
+        restart?: {
+          /**
+           * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+           */
+          when?: 'Always' | 'Required'
+          /**
+           * With `Required`: further Node conditions that request a restart when True.
+           *
+           * @maxItems 16
+           *
+           * Items: Condition type.
+           */
+          conditions?: string[]
+          /**
+           * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+           *
+           * @maxItems 16
+           *
+           * Items: Annotation key.
+           */
+          annotations?: string[]
+          /**
+           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           */
+          id?: string
+        }
+        /**
          * It holds the cluster, or waits for it, until its settings are stored.
          */
         storingSettings?: boolean
@@ -3247,7 +3337,7 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker` and `selector` are for a Rollout only.
+     * A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker`, `restart` and `selector` are for a Rollout only.
      */
     body: {
       /**
@@ -3322,6 +3412,35 @@ export interface Operations {
          * Items: One name.
          */
         names?: string[]
+      }
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
       }
       /**
        * The same key and body from the same caller answer the same operation. Also as header `Idempotency-Key`.
@@ -3454,6 +3573,7 @@ export interface Operations {
           | 'Stopping'
           | 'Changing'
           | 'Starting'
+          | 'Restarting'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -3492,6 +3612,35 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
+      }
       /**
        * It holds the cluster, or waits for it, until its settings are stored.
        */
@@ -3652,6 +3801,7 @@ export interface Operations {
           | 'Stopping'
           | 'Changing'
           | 'Starting'
+          | 'Restarting'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -3690,6 +3840,35 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
+      }
       /**
        * It holds the cluster, or waits for it, until its settings are stored.
        */
@@ -3848,6 +4027,7 @@ export interface Operations {
             | 'Stopping'
             | 'Changing'
             | 'Starting'
+            | 'Restarting'
             | 'Verifying'
             | 'Uncordoning'
             | 'Restoring'
@@ -3886,6 +4066,35 @@ export interface Operations {
          * Whether the only worker may be taken down.
          */
         allowLastWorker: boolean
+        /**
+         * Also restart nodes whose settings are up to date.
+         */
+        restart?: {
+          /**
+           * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+           */
+          when?: 'Always' | 'Required'
+          /**
+           * With `Required`: further Node conditions that request a restart when True.
+           *
+           * @maxItems 16
+           *
+           * Items: Condition type.
+           */
+          conditions?: string[]
+          /**
+           * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+           *
+           * @maxItems 16
+           *
+           * Items: Annotation key.
+           */
+          annotations?: string[]
+          /**
+           * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+           */
+          id?: string
+        }
         /**
          * It holds the cluster, or waits for it, until its settings are stored.
          */
@@ -4064,6 +4273,7 @@ export interface Operations {
           | 'Stopping'
           | 'Changing'
           | 'Starting'
+          | 'Restarting'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -4102,6 +4312,35 @@ export interface Operations {
        * Whether the only worker may be taken down.
        */
       allowLastWorker: boolean
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
+      }
       /**
        * It holds the cluster, or waits for it, until its settings are stored.
        */

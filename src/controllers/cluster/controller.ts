@@ -2,6 +2,8 @@
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import { earliest } from '../../base/earliest.ts'
+import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
 import { keyOf, splitKey } from '../../kube/object-key.ts'
 import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
@@ -12,6 +14,7 @@ import { writeStatus } from '../write-status.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
 import { trimHistory } from './history.ts'
+import type { ObserveOptions } from './observe-cluster.ts'
 import { observeCluster } from './observe-cluster.ts'
 import { createShowPace } from './show-pace.ts'
 
@@ -41,17 +44,17 @@ export function createClusterController(deps: NodeDeps): Controller {
       notes.forget(key)
       pace.forget(key)
       deps.health.forget(key)
+      deps.providerLinks.forget(key)
       await deps.sessions.forget(key)
       return {}
     }
     const cluster = deps.own.clusters.latest(cached)
     const operations = operationsOf(deps, namespace, name)
-    const { facts } = await observeCluster(deps, cluster, { fresh: false })
-    const plan = planManagedCluster({ ...facts, cluster, operations }, deps.clock.now())
+    const plan = await planCluster(deps, cluster, operations)
     notes.publish(cluster, plan.notes)
     await trimHistory(deps, operations)
     const showIn = await show(key, cluster, plan)
-    return { requeueAfterMs: Math.min(showIn ?? SCAN_MS, plan.requeueAfterMs ?? SCAN_MS) }
+    return { requeueAfterMs: earliest(SCAN_MS, showIn, plan.requeueAfterMs, deps.providerLinks.of(cluster)?.pollInMs) }
   }
 
   /** Answers when the status has to be shown, if not now. */
@@ -72,6 +75,22 @@ export function createClusterController(deps: NodeDeps): Controller {
     ]),
     deps.sessions.on((cluster) => controller.enqueueAfter(cluster, GATHER_MS)),
   ])
+}
+
+/** A change of state is confirmed with the provider: a Node that just joined is not in its cached list yet. */
+async function planCluster(
+  deps: NodeDeps,
+  cluster: ManagedCluster,
+  operations: readonly NodeOperation[],
+): Promise<ManagedClusterPlan> {
+  const plan = async (options: ObserveOptions) => {
+    const { facts } = await observeCluster(deps, cluster, options)
+    return planManagedCluster({ ...facts, cluster, operations }, deps.clock.now())
+  }
+  const cached = await plan({})
+  return cached.status.state === stateOf(cluster)
+    ? cached
+    : await plan({ freshMachines: true, freshControlPlane: true })
 }
 
 /** Nothing depends on them: who holds the cluster, and in which state it is, stays the same. */

@@ -11,6 +11,7 @@ import type { ControllerMetrics } from '../engine/controller-metrics.ts'
 import type { NodeCaches } from './caches.ts'
 import type { HealthMonitor } from './health/monitor.ts'
 import type { NodeMeter } from './meter.ts'
+import type { ProviderLinks } from './provider/provider-link.ts'
 import type { Sessions } from './sessions.ts'
 
 export interface NodeDeps {
@@ -23,6 +24,8 @@ export interface NodeDeps {
   readonly sessions: Sessions
   /** What runs machines, by type. */
   readonly providers: ReadonlyMap<string, Provider>
+  /** Every call to a provider goes through these. */
+  readonly providerLinks: ProviderLinks
   /** Health checks that the clusters name. */
   readonly health: HealthMonitor
   /** Name of the Node that this process runs on: it goes last. */

@@ -1,7 +1,7 @@
 /** Answers what is asked about standing clusters without changing them. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
+import { missingData } from '../../core/nodes/limits/preflight.ts'
 import type { Member, ProviderProblems, Settings } from '../../core/nodes/model.ts'
 import type {
   AskedSettings,
@@ -17,18 +17,19 @@ import { groupsToStore, settingsProblems as problemsWith } from '../../core/node
 import { field } from '../../core/optional-field.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { isProviderError } from '../../providers/provider.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { previewDrains } from '../node-operation/preview.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
 import { nodeRows } from './node-rows.ts'
-import { NO_CAPABILITIES, type ObservedCluster, observeCluster } from './observe-cluster.ts'
+import { capabilitiesOf, type ObservedCluster, observeCluster } from './observe-cluster.ts'
 import type { ClusterSession } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
 /** A session that was just opened needs a moment until its caches are filled. */
 const FILLED_MS = 5_000
+/** An HTTP request is waiting for the provider's answers. */
+const PROVIDER_TIMEOUT_MS = 10_000
 
 export function createClusterInsight(deps: NodeDeps): ClusterInsight {
   const waitedFor: Deadlines = new WeakMap()
@@ -96,13 +97,17 @@ interface Planner {
 
 async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan> {
   const { deps } = planner
-  const seen = await observeCluster(deps, cluster, { fresh: false })
+  const seen = await observeCluster(deps, cluster, {
+    freshMachines: true,
+    freshControlPlane: true,
+    timeoutMs: PROVIDER_TIMEOUT_MS,
+  })
   const told = await askProvider(seen, cluster, request.settings)
   const observed = {
     ...seen.facts,
     cluster,
     operations: operationsOf(deps, cluster),
-    capabilities: seen.provider?.capabilities(seen.target.config) ?? NO_CAPABILITIES,
+    capabilities: capabilitiesOf(seen),
     freezes: [],
     problems: told.problems,
     ...field('clusterWide', told.clusterWide),
@@ -145,7 +150,7 @@ async function judgeSettings(
   cluster: ManagedCluster,
   { settings, rollout }: SettingsCheck,
 ): Promise<JudgedSettings> {
-  const seen = await observeCluster(deps, cluster, { fresh: false })
+  const seen = await observeCluster(deps, cluster, { freshMachines: true, timeoutMs: PROVIDER_TIMEOUT_MS })
   const { refusal, problems, unknown, nodeGroups } = await askProvider(seen, cluster, settings)
   if (unknown.length > 0) return { nodeGroups, refusals: unknown }
   if (refusal !== undefined) return { nodeGroups, refusals: [refusal] }
@@ -164,7 +169,7 @@ interface Told {
 }
 
 async function askProvider(
-  { provider, target, facts }: ObservedCluster,
+  { link, target, facts }: ObservedCluster,
   { spec }: ManagedCluster,
   asked: AskedSettings | undefined,
 ): Promise<Told> {
@@ -173,15 +178,15 @@ async function askProvider(
     const refusal = { reason: NodeReason.NoData, temporary: true, message }
     return { nodeGroups, problems: new Map(), unknown: [], refusal }
   }
-  if (!facts.machinesKnown) return unsure('the machines could not be read: try again')
-  try {
+  if (link === undefined || !facts.machinesKnown) return unsure(`${missingData(facts)?.message}`)
+  const { provider } = link
+  const validate = async (): Promise<Told> => {
     const clusterWide = asked === undefined ? undefined : await provider?.clusterSettings?.(target)
     const from = { members: facts.members, ...field('clusterWide', clusterWide) }
     const stored = asked === undefined ? { nodeGroups, problems: [] } : groupsToStore(nodeGroups, asked, from)
     const problems = await settingsProblems(provider, target, stored.nodeGroups)
-    return omitUndefined({ nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, clusterWide })
-  } catch (error) {
-    if (!isProviderError(error)) throw error
-    return unsure(`the provider could not be asked about the settings: ${error.message}`)
+    return { nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, ...field('clusterWide', clusterWide) }
   }
+  const { value, error } = await link.calls.run('validateSettings', validate, PROVIDER_TIMEOUT_MS)
+  return error === undefined ? value : unsure(`the provider could not validate the settings: ${error.message}`)
 }

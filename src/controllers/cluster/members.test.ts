@@ -4,7 +4,8 @@ import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import type { Machine } from '../../providers/provider.ts'
-import { groupMembers, markAnnotation } from './members.ts'
+import { groupMembers } from './members.ts'
+import { markAnnotation } from './node-mark.ts'
 
 const cluster = (provider: ManagedClusterInput['spec']['provider'] = { type: 'simulated' }) =>
   withManagedClusterDefaults({
@@ -40,6 +41,7 @@ const machine = (name: string, more: Partial<Machine> = {}): Machine => ({
 describe('members of a cluster', () => {
   test('a machine meets its Node by name or provider ID; a node is in the first group of its type that fits it', () => {
     const { members, ungrouped } = groupMembers(cluster(), {
+      now: 0,
       machines: [
         machine('a', { nodeName: 'a', zone: 'z2' }),
         machine('i-7', { providerID: 'cloud:///7' }),
@@ -78,6 +80,7 @@ describe('members of a cluster', () => {
     ],
   ])('%s', (_, meta, spec, cordon) => {
     const { members } = groupMembers(cluster(), {
+      now: 0,
       machines: [machine('a', { nodeName: 'a', zone: 'z2' })],
       nodes: [node('a', meta, spec)],
       ownNode: 'a',

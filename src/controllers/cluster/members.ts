@@ -1,107 +1,107 @@
-/** Machines with their Nodes, each in its group. */
+/** Pairs machines with their Nodes and assigns each pair to its node group. */
 import type { Node } from '../../api/core-resources.ts'
+import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
-import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeType } from '../../api/v1alpha1/node-group.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Cordon, Member, NodeFacts } from '../../core/nodes/model.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import type { ClusterFacts, MachineFacts, Member, NodeFacts } from '../../core/nodes/model.ts'
 import { fits } from '../../core/nodes/run/run-facts.ts'
-import type { Machine } from '../../providers/provider.ts'
+import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
 
-const CONTROL_LABEL = 'node-role.kubernetes.io/control-plane'
 const ZONE_LABEL = 'topology.kubernetes.io/zone'
 
-export interface Grouped {
-  readonly members: readonly Member[]
-  /** Names of nodes and machines that fit no group. */
-  readonly ungrouped: readonly string[]
-  /** Those of them that are machines. */
-  readonly ungroupedMachines: readonly string[]
-}
+type GroupedMembers = Pick<ClusterFacts, 'members' | 'ungrouped' | 'ungroupedMachines' | 'foreignMark'>
+type UngroupedMember = Omit<Member, 'group'>
 
-/** The name of the mark of a run on the Nodes of this cluster: CloudStack has a name of its own for it [C]. */
-export function markAnnotation({ spec }: ManagedCluster): string {
-  return spec.provider.type === 'cloudstack' ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
-}
-
-export interface Seen {
-  readonly machines: readonly Machine[]
+export interface Inventory {
+  readonly machines: readonly MachineFacts[]
   readonly nodes: readonly Node[]
   /** Name of the Node that this process runs on. */
   readonly ownNode?: string
+  readonly now: number
 }
 
-export function groupMembers(cluster: ManagedCluster, { machines, nodes, ownNode }: Seen): Grouped {
-  const left = new Map(nodes.map((node) => [node.metadata.name, node]))
-  const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID ?? '', node.metadata.name]))
-  const mark = markAnnotation(cluster)
+export function groupMembers(cluster: ManagedCluster, inventory: Inventory): GroupedMembers {
+  const { machines, nodes, now } = inventory
+  const unpaired = new Map(nodes.map((node) => [node.metadata.name, node]))
+  const byProviderId = new Map(nodes.map((node) => [node.spec?.providerID, node.metadata.name]))
+  byProviderId.delete(undefined)
+  // A machine of the batch keeps its name when its Node is deleted; otherwise it would be taken for gone and left stopped.
+  const claimed = new Map(holderOf(cluster)?.batch?.nodes.map(({ machineId, name }) => [machineId, name]))
+  const pair = (name: string, type: NodeType, node?: Node, machine?: MachineFacts): UngroupedMember =>
+    omitUndefined({
+      name,
+      type,
+      machine,
+      zone: machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
+      node: node && nodeFacts(node, cluster, inventory),
+    })
   const withMachine = machines.map((machine) => {
-    const nodeName = machine.nodeName ?? byProviderId.get(machine.providerID ?? ' ') ?? ''
-    const node = left.get(nodeName)
-    left.delete(nodeName)
-    return bareMember({ name: nodeName || machine.name, type: machine.type, machine }, node, { mark, ownNode })
+    const nodeName = machine.nodeName ?? byProviderId.get(machine.providerID)
+    const node = nodeName === undefined ? undefined : unpaired.get(nodeName)
+    if (nodeName !== undefined) unpaired.delete(nodeName)
+    return pair(nodeName || (claimed.get(machine.id) ?? machine.name), machine.type, node, machine)
   })
-  const alone = [...left].map(([name, node]) => bareMember({ name, type: typeOf(node) }, node, { mark, ownNode }))
-  return inGroups(cluster, [...withMachine, ...alone])
+  const withoutMachine = [...unpaired].map(([name, node]) => pair(name, typeOf(node), node))
+  const [foreignMark] = nodes.flatMap((node) => {
+    const owner = foreignOwnerOf(node, cluster, now)
+    return owner === undefined ? [] : { ...owner, node: node.metadata.name }
+  })
+  return omitUndefined({ ...assignGroups(cluster, [...withMachine, ...withoutMachine]), foreignMark })
 }
 
-type Bare = Omit<Member, 'group'>
-
-function bareMember(
-  bare: Pick<Bare, 'name' | 'type' | 'machine'>,
-  node: Node | undefined,
-  { mark, ownNode }: { mark: string; ownNode: string | undefined },
-): Bare {
-  return omitUndefined({
-    ...bare,
-    zone: bare.machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
-    node: node === undefined ? undefined : nodeFacts(node, mark, ownNode),
-  })
-}
-
-/** A node belongs to the first group of its type that fits it. */
-function inGroups({ spec }: ManagedCluster, bare: readonly Bare[]): Grouped {
+/** A node belongs to the first matching group of its type. One in the batch stays in its group even if its labels change. */
+function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMember[]): GroupedMembers {
+  const batch = holderOf(cluster)?.batch
+  const claimed = new Map(batch?.nodes.map(({ name }) => [name, batch.group]))
   const members: Member[] = []
-  const ungrouped: string[] = []
-  const ungroupedMachines: string[] = []
-  for (const one of bare) {
-    const group = spec.nodeGroups.find(
-      ({ type, selector }) => type === one.type && fits(selector, { ...one, group: '' }),
-    )
-    if (group === undefined) {
-      ungrouped.push(one.name)
-      if (one.machine !== undefined) ungroupedMachines.push(one.name)
-    } else members.push({ ...one, group: group.name })
+  const rest: UngroupedMember[] = []
+  for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
+    const group =
+      claimed.get(one.name) ??
+      cluster.spec.nodeGroups.find(({ type, selector }) => type === one.type && fits(selector, one))?.name
+    if (group === undefined) rest.push(one)
+    else members.push({ ...one, group })
   }
-  const byName = (a: { name: string }, b: { name: string }): number => (a.name < b.name ? -1 : 1)
   return {
-    members: members.toSorted(byName),
-    ungrouped: ungrouped.toSorted(),
-    ungroupedMachines: ungroupedMachines.toSorted(),
+    members,
+    ungrouped: rest.map(({ name }) => name),
+    ungroupedMachines: rest.filter(({ machine }) => machine !== undefined).map(({ name }) => name),
   }
 }
 
-function typeOf({ metadata }: Node): NodeType {
-  return metadata.labels?.[CONTROL_LABEL] === undefined ? 'worker' : 'control'
-}
+const typeOf = (node: Node): NodeType => (isControlNode(node) ? 'control' : 'worker')
 
-function nodeFacts({ metadata, spec, status }: Node, mark: string, ownNode: string | undefined): NodeFacts {
-  const ready = status?.conditions?.find(({ type }) => type === 'Ready')?.status === 'True'
+function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Inventory): NodeFacts {
+  const { metadata, status } = node
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
     resourceVersion: metadata.resourceVersion ?? '',
     labels: metadata.labels ?? {},
-    ready,
+    annotations: metadata.annotations,
+    conditions: status?.conditions,
+    createdAt: metadata.creationTimestamp,
+    ready: hasReadyCondition(node),
     bootId: status?.nodeInfo?.bootID ?? '',
-    cordon: cordonOf(spec?.unschedulable === true, metadata.annotations),
-    mark: metadata.annotations?.[mark],
-    doNotDisrupt: metadata.annotations?.[Annotation.doNotDisrupt] === undefined ? undefined : true,
-    holdsOperator: ownNode !== undefined && metadata.name === ownNode ? true : undefined,
+    ...ownership(node, cluster, now),
+    doNotDisrupt: metadata.annotations?.[Annotation.doNotDisrupt] !== undefined || undefined,
+    holdsOperator: metadata.name === ownNode || undefined,
   })
 }
 
-/** An annotation of ours on a node that is not cordoned says nothing: somebody else has uncordoned it. */
-function cordonOf(unschedulable: boolean, annotations: Readonly<Record<string, string>> = {}): Cordon {
-  if (!unschedulable) return 'none'
-  return annotations[Annotation.cordonedBy] === undefined ? 'foreign' : 'ours'
+function ownership(
+  node: Node,
+  cluster: ManagedCluster,
+  now: number,
+): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun'> {
+  const annotations = foreignOwnerOf(node, cluster, now) === undefined ? node.metadata.annotations : undefined
+  const cordonedBy = annotations?.[Annotation.cordonedBy] === undefined ? 'foreign' : 'ours'
+  // Our annotation on a schedulable node means nothing: someone uncordoned it.
+  const cordon = node.spec?.unschedulable ? cordonedBy : 'none'
+  const mark = annotations?.[markAnnotation(cluster)]
+  if (mark === undefined) return { cordon }
+  return { cordon, mark, markFromEarlierRun: markOwnerOf(node)?.operation !== holderOf(cluster)?.name }
 }

@@ -3,27 +3,31 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import { requestedRestart } from '../../core/nodes/run/restart.ts'
 import { outOfDate } from '../../core/nodes/settings/out-of-date.ts'
 import type { NodeDeps } from './deps.ts'
 import { observeMembers } from './observe-cluster.ts'
 
 /** In the order of the groups, then by name. */
 export async function nodeRows(deps: NodeDeps, cluster: ManagedCluster): Promise<readonly NodeRow[]> {
-  const { members } = await observeMembers(deps, cluster, { fresh: false })
+  const { members } = (await observeMembers(deps, cluster)).facts
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     members.filter(({ group }) => group === name).map((member) => rowOf(member, outOfDate(member.machine, settings))),
   )
 }
 
-function rowOf({ name, group, type, zone, machine, node }: Member, differences: readonly string[]): NodeRow {
+function rowOf(member: Member, differences: readonly string[]): NodeRow {
+  const { name, group, type, zone, machine, node } = member
   return omitUndefined({
     name,
     group,
     type,
     zone,
     machine: machine?.state,
-    ...(node === undefined ? {} : { ready: node.ready, cordon: node.cordon }),
+    ready: node?.ready,
+    cordon: node?.cordon,
     marked: node?.mark === undefined ? undefined : true,
     outOfDate: differences,
+    restartRequired: requestedRestart(member),
   })
 }

@@ -1,85 +1,99 @@
-/** A standing cluster as it is: its machines, nodes, etcd and API servers. What does not answer is said to be unknown. */
-import type { Node } from '../../api/core-resources.ts'
-import { NODES } from '../../api/core-resources.ts'
+/** Observes a managed cluster: machines, nodes, etcd and API servers. What does not answer is reported as unknown, with the cause. */
+import { NODES, type Node } from '../../api/core-resources.ts'
+import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Capabilities, ClusterFacts, EtcdFacts } from '../../core/nodes/model.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import type { Capabilities, ClusterFacts, EtcdFacts, MachineFacts } from '../../core/nodes/model.ts'
+import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { type ClusterTarget, isProviderError, type Machine, type Provider } from '../../providers/provider.ts'
+import { objectKey, splitKey } from '../../kube/object-key.ts'
+import type { ClusterTarget } from '../../providers/provider.ts'
 import type { NodeDeps } from './deps.ts'
-import { type Grouped, groupMembers } from './members.ts'
+import { listInPages } from './list-in-pages.ts'
+import { groupMembers } from './members.ts'
+import type { CallResult } from './provider/provider-calls.ts'
+import { CALL_TIMEOUT_MS } from './provider/provider-calls.ts'
+import type { ProviderLink } from './provider/provider-link.ts'
 import type { ClusterSession } from './sessions.ts'
+import { trimNode } from './trim.ts'
 
 export interface ObservedCluster {
   readonly facts: ClusterFacts
-  /** Absent: the API of the cluster cannot be reached, or its caches are not filled, or are behind. */
-  readonly session?: ClusterSession
-  readonly provider: Provider | undefined
+  /** Undefined while the cluster's API is unreachable or its caches are not in sync. */
+  readonly session: ClusterSession | undefined
+  readonly link: ProviderLink | undefined
   readonly target: ClusterTarget
 }
 
-/** Of a provider that this operator does not have. */
-export const NO_CAPABILITIES: Capabilities = { restart: false, replace: false, changes: new Set<never>() }
+const NO_CAPABILITIES: Capabilities = { restart: false, replace: false, changes: new Set<never>() }
 
+export const capabilitiesOf = ({ link, target }: ObservedCluster): Capabilities =>
+  link?.provider.capabilities(target.config) ?? NO_CAPABILITIES
+
+/** Each field set bypasses a cache. */
 export interface ObserveOptions {
-  /** Nodes are read anew rather than taken from the cache: before something that cannot be undone. */
-  readonly fresh: boolean
+  readonly freshNodes?: boolean
+  readonly freshMachines?: boolean
+  /** etcd and the API servers. */
+  readonly freshControlPlane?: boolean
+  /** How long to wait for each fresh read from the provider. */
+  readonly timeoutMs?: number
 }
 
 export async function observeCluster(
   deps: NodeDeps,
   cluster: ManagedCluster,
-  { fresh }: ObserveOptions,
+  options: ObserveOptions = {},
 ): Promise<ObservedCluster> {
-  const seen = await observeMembers(deps, cluster, { fresh })
-  const { provider, target, session, machines } = seen
-  const controls = machines.filter(({ type }) => type === 'control')
-  const [etcd, serving] = await Promise.all([
-    readEtcd(provider, target, session?.client),
-    readServing(provider, target, controls),
-  ])
-  const { members, ungrouped, ungroupedMachines, nodesKnown, machinesKnown } = seen
-  const bare = { members, ungrouped, ungroupedMachines, nodesKnown, machinesKnown, etcd, serving }
-  const health = deps.health.results({ cluster, facts: bare, session })
-  return { facts: { ...bare, health }, provider, target, ...(session === undefined ? {} : { session }) }
+  const seen = await observeMembers(deps, cluster, options)
+  const freshWithinMs = options.freshControlPlane ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
+  const [etcd, serving] = await Promise.all([readEtcd(seen, freshWithinMs), readServing(seen, freshWithinMs)])
+  const facts = {
+    ...seen.facts,
+    etcd: etcd?.value,
+    etcdError: etcd?.error?.message,
+    serving,
+    duplicates: duplicatesOf(deps, cluster),
+  }
+  const health = deps.health.results({ cluster, facts, session: seen.session })
+  return { ...seen, facts: { ...facts, health } }
 }
 
-export interface ObservedMembers
-  extends Grouped,
-    Pick<ClusterFacts, 'nodesKnown' | 'machinesKnown'>,
-    Pick<ObservedCluster, 'provider' | 'target'> {
-  readonly session: ClusterSession | undefined
-  readonly machines: readonly Machine[]
+interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {
+  readonly facts: Omit<ClusterFacts, 'etcd' | 'serving' | 'health'>
+  readonly machines: readonly MachineFacts[]
 }
 
-/** Its nodes and machines alone. */
+/** Only its nodes and machines. */
 export async function observeMembers(
   deps: NodeDeps,
   cluster: ManagedCluster,
-  { fresh }: ObserveOptions,
+  options: ObserveOptions = {},
 ): Promise<ObservedMembers> {
-  const provider = deps.providers.get(cluster.spec.provider.type)
-  const target = targetOf(cluster)
-  const session = await sessionOf(deps, cluster)
-  const [nodes, machines] = await Promise.all([readNodes(session, fresh), readMachines(deps, provider, target)])
-  const grouped = groupMembers(
-    cluster,
-    omitUndefined({
-      machines: machines ?? [],
-      nodes: nodes ?? [],
-      ownNode: deps.ownNode,
-    }),
-  )
-  return {
-    ...grouped,
-    provider,
-    target,
-    session,
-    machines: machines ?? [],
+  const link = deps.providerLinks.of(cluster)
+  const { session, error } = await sessionOf(deps, cluster)
+  const target = omitUndefined<ClusterTarget>({ ...targetOf(cluster), api: session })
+  const freshWithinMs = options.freshMachines ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
+  // The provider may be slow: nodes are read after it, so that they are current.
+  const listed = await link?.machines(target, holderOf(cluster)?.uid, freshWithinMs)
+  const { nodes, error: nodesError = error } = await readNodes(session, options)
+  const machines = listed?.value ?? []
+  const facts = omitUndefined<ObservedMembers['facts']>({
+    ...groupMembers(
+      cluster,
+      omitUndefined({ machines, nodes: nodes ?? [], ownNode: deps.ownNode, now: deps.clock.now() }),
+    ),
     nodesKnown: nodes !== undefined,
-    machinesKnown: machines !== undefined,
-  }
+    nodesError,
+    machinesKnown: listed?.value !== undefined,
+    machinesError: listed?.error && truncate(listed.error.message),
+    providerDownMs: link === undefined ? Number.POSITIVE_INFINITY : link.downMs,
+    providerMissing:
+      link === undefined ? unavailableMessage('provider', target.config.type, [...deps.providers.keys()]) : undefined,
+  })
+  return { facts, machines, link, target, session }
 }
 
 export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
@@ -87,88 +101,73 @@ export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
   return { namespace, name, uid, config: spec.provider }
 }
 
-async function sessionOf(deps: NodeDeps, cluster: ManagedCluster): Promise<ClusterSession | undefined> {
+function duplicatesOf({ sessions, caches, own }: NodeDeps, cluster: ManagedCluster): ManagedCluster[] {
+  return sessions.sameClusterAs(objectKey(cluster)).flatMap((key) => {
+    const { namespace, name } = splitKey(key)
+    const other = caches.clusters.get(namespace, name)
+    return other === undefined ? [] : own.clusters.latest(other)
+  })
+}
+
+async function sessionOf(
+  deps: NodeDeps,
+  cluster: ManagedCluster,
+): Promise<{ session?: ClusterSession; error?: string | undefined }> {
   try {
     const session = await deps.sessions.of(cluster)
-    return session.isCurrent() ? session : undefined
+    return session.isCurrent() ? { session } : { error: session.lastError() }
   } catch (error) {
     deps.log.warn({ ManagedCluster: cluster.metadata.name, err: error }, 'the API of the cluster cannot be reached')
-    return undefined
+    // A parser's message may quote the kubeconfig, which must not reach a status.
+    return { error: isKubeError(error) ? error.message : "its kubeconfig is unusable; the operator's log says why" }
   }
 }
 
-async function readNodes(session: ClusterSession | undefined, fresh: boolean): Promise<readonly Node[] | undefined> {
-  if (session === undefined) return undefined
-  if (!fresh) return session.nodes.list()
+async function readNodes(
+  session: ClusterSession | undefined,
+  { freshNodes }: ObserveOptions,
+): Promise<{ nodes?: readonly Node[]; error?: string }> {
+  if (session === undefined) return {}
+  if (!freshNodes) return { nodes: session.nodes.list().map(session.ownNodes.latest) }
   try {
-    return (await session.client.list(NODES)).items
+    return { nodes: await listInPages(session.client, NODES, trimNode) }
   } catch (error) {
-    if (isKubeError(error)) return undefined
+    if (isKubeError(error)) return { error: error.message }
     throw error
-  }
-}
-
-async function readMachines(
-  deps: NodeDeps,
-  provider: Provider | undefined,
-  target: ClusterTarget,
-): Promise<readonly Machine[] | undefined> {
-  try {
-    return await provider?.listMachines(target)
-  } catch (error) {
-    if (!isProviderError(error)) throw error
-    deps.log.warn({ ManagedCluster: target.name, code: error.code, err: error }, 'the machines cannot be read')
-    return undefined
   }
 }
 
 async function readEtcd(
-  provider: Provider | undefined,
-  target: ClusterTarget,
-  client: KubeClient | undefined,
-): Promise<EtcdFacts | undefined> {
-  if (provider === undefined || client === undefined) return undefined
-  try {
-    const [{ members }, ready] = await Promise.all([provider.etcdHealth(target), isEtcdReady(client)])
-    return { members, ready }
-  } catch (error) {
-    if (isProviderError(error)) return undefined
-    throw error
-  }
+  { link, target, session, facts }: ObservedMembers,
+  freshWithinMs?: number,
+): Promise<CallResult<EtcdFacts> | undefined> {
+  if (link === undefined || session === undefined || !facts.machinesKnown) return undefined
+  return await link.etcd(target, () => isEtcdReady(session.client), freshWithinMs)
 }
 
-/** An API server without this check has no etcd that it could ask: then its own readiness counts. */
-async function isEtcdReady(client: KubeClient): Promise<boolean> {
-  try {
-    await client.raw('GET', '/readyz/etcd')
-    return true
-  } catch (error) {
-    return isKubeError(error, 'NotFound') ? await answers(client, '/readyz') : false
-  }
-}
-
-async function answers(client: KubeClient, path: string): Promise<boolean> {
+/** An API server without this check has no etcd to ask: then its own readiness counts. */
+async function isEtcdReady(client: KubeClient, path = '/readyz/etcd'): Promise<boolean> {
   try {
     await client.raw('GET', path)
     return true
   } catch (error) {
-    if (isKubeError(error)) return false
-    throw error
+    if (!isKubeError(error)) throw error
+    return error.code === 'NotFound' && path !== '/readyz' && (await isEtcdReady(client, '/readyz'))
   }
 }
 
 async function readServing(
-  provider: Provider | undefined,
-  target: ClusterTarget,
-  controls: readonly Machine[],
+  { link, target, machines, facts }: ObservedMembers,
+  freshWithinMs?: number,
 ): Promise<ReadonlySet<string>> {
-  if (provider === undefined) return new Set()
-  const asked = controls.map(async ({ id, name, nodeName }) => {
-    const serves = await provider.serves(target, id).catch((error: unknown) => {
-      if (isProviderError(error)) return false
-      throw error
-    })
-    return serves ? [nodeName ?? name] : []
-  })
-  return new Set((await Promise.all(asked)).flat())
+  const controls = machines.filter(({ type, state }) => type === 'control' && state === 'Running')
+  if (link === undefined || controls.length === 0) return new Set()
+  const ids = await link.serving(
+    target,
+    controls.map(({ id }) => id),
+    freshWithinMs,
+  )
+  const memberName = ({ id, name }: MachineFacts): string =>
+    facts.members.find(({ machine }) => machine?.id === id)?.name ?? name
+  return new Set(controls.filter(({ id }) => ids.has(id)).map(memberName))
 }

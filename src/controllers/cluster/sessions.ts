@@ -4,46 +4,24 @@
  * watches are not open it says so: what its caches hold then is old. When that lasts it is opened anew.
  */
 
-import type { Node } from '../../api/core-resources.ts'
-import { NODES } from '../../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { DisruptionBudget } from '../../core/drain/model.ts'
-import type { RoomPod } from '../../core/drain/room.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { EventRecorder } from '../../kube/event-recorder.ts'
-import { createInformer, type Informer, type InformerOptions } from '../../kube/informer.ts'
 import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../node-operation/drain/kinds.ts'
 import { followClient } from './followed-client.ts'
-import { DEPLOYMENTS, STATEFUL_SETS, type StatefulSet, type Workload } from './workload-kinds.ts'
+import type { SessionCaches } from './session-caches.ts'
+import { startSessionCaches } from './session-caches.ts'
+import { untrimmedKinds } from './trim.ts'
 
 /** For Events that are not written yet when a session is closed. */
 const FLUSH_MS = 1_000
 
-/** Index of pods by the name of their node. */
-export const BY_NODE = 'node'
-
-export interface ClusterSession {
+export interface ClusterSession extends SessionCaches {
   readonly client: KubeClient
-  /** Events about its objects. */
+  /** Records Events in that cluster. */
   readonly recorder: EventRecorder
-  readonly nodes: Informer<Node>
-  /** Indexed: `BY_NODE`. */
-  readonly pods: Informer<RoomPod>
-  readonly budgets: Informer<DisruptionBudget>
-  readonly daemonSets: Informer<KubeObject>
-  /** Watched from the first call on; undefined until their caches are filled, and whenever those are behind. */
-  workloads(): WorkloadCaches | undefined
-  /** The caches have been filled, and every change since is told: what they hold is how things are. */
-  isCurrent(): boolean
-}
-
-export interface WorkloadCaches {
-  readonly deployments: Informer<Workload>
-  readonly statefulSets: Informer<StatefulSet>
 }
 
 export interface ClosableClient extends KubeClient {
@@ -65,6 +43,8 @@ export interface Sessions {
   on(listener: (cluster: string) => void): () => void
   /** Something else about the cluster has changed. */
   tell(cluster: string): void
+  /** Keys of other open sessions that reach the same Kubernetes cluster. */
+  sameClusterAs(cluster: string): string[]
   forget(cluster: string): Promise<void>
   close(): Promise<void>
 }
@@ -107,7 +87,7 @@ export function createSessions(options: SessionsOptions): Sessions {
     await open?.close()
   }
   const current = async (key: string, cluster: ManagedCluster): Promise<ClusterSession> => {
-    const reachedBy = JSON.stringify([cluster.metadata.uid, cluster.spec.connection])
+    const reachedBy = JSON.stringify([cluster.metadata.uid, cluster.spec.connection, untrimmedKinds(cluster)])
     const present = held.get(key)
     if (present?.reachedBy === reachedBy && isGood(present, options.clock.monotonic())) return present.session
     await close(key)
@@ -127,10 +107,19 @@ export function createSessions(options: SessionsOptions): Sessions {
     },
     tell,
     forget,
+    sameClusterAs: (key) => sharingNodes(held, key),
     async close() {
       await Promise.all([...turns.keys()].map(forget))
     },
   }
+}
+
+/** Addresses and credentials of one cluster may differ; the UIDs of its Nodes do not. */
+function sharingNodes(held: ReadonlyMap<string, Held>, key: string): string[] {
+  const sample = held.get(key)?.session.nodes.list().slice(0, 3) ?? []
+  const shares = ({ session }: Held): boolean =>
+    sample.some(({ metadata }) => session.nodes.get(undefined, metadata.name)?.metadata.uid === metadata.uid)
+  return [...held].flatMap(([other, open]) => (other !== key && shares(open) ? other : []))
 }
 
 function isGood(held: Held, now: number): boolean {
@@ -149,51 +138,23 @@ async function open(
   const closable = await connect(cluster)
   const followed = followClient(closable, clock, tell)
   const { client } = followed
-  const stopping = new AbortController()
-  const caches: Cache[] = []
-  const cache = <T extends KubeObject>(type: ResourceType<T>, indexes: InformerOptions<T>['indexes'] = {}) => {
-    const informer = createInformer(client, type, { clock, log: log.child({ cluster: objectKey(cluster) }), indexes })
-    caches.push({ informer, filled: informer.start(stopping.signal) })
-    informer.on(tell)
-    return informer
-  }
-  const isCurrent = (...of: readonly Informer<KubeObject>[]): boolean =>
-    of.every((informer) => informer.hasSynced() && followed.isFollowing(informer.type))
-  const nodes = cache(NODES)
-  const pods = cache(DRAIN_PODS, { [BY_NODE]: ({ spec }) => (spec?.nodeName === undefined ? [] : [spec.nodeName]) })
-  const budgets = cache(DISRUPTION_BUDGETS)
-  const daemonSets = cache(DAEMON_SETS)
-  let workloads: WorkloadCaches | undefined
+  const caches = startSessionCaches({
+    followed,
+    untrimmed: untrimmedKinds(cluster),
+    notify: tell,
+    clock,
+    log: log.child({ cluster: objectKey(cluster) }),
+  })
   const recorder = recorderOf(client)
   return {
     reachedBy,
     goodAt: clock.monotonic(),
     wasCurrent: false,
-    session: {
-      client,
-      recorder,
-      nodes,
-      pods,
-      budgets,
-      daemonSets,
-      isCurrent: () => isCurrent(nodes, pods, budgets, daemonSets),
-      workloads() {
-        workloads ??= { deployments: cache(DEPLOYMENTS), statefulSets: cache(STATEFUL_SETS) }
-        return isCurrent(workloads.deployments, workloads.statefulSets) ? workloads : undefined
-      },
-    },
+    session: { ...caches, client, recorder },
     async close() {
-      stopping.abort()
-      await recorder.flush(FLUSH_MS)
+      await Promise.all([caches.stop(), recorder.flush(FLUSH_MS)])
       recorder.close()
-      await Promise.all(caches.map(({ filled }) => filled))
-      await Promise.all(caches.map(({ informer }) => informer.stopped()))
       closable.close?.()
     },
   }
-}
-
-interface Cache {
-  readonly informer: Informer<KubeObject>
-  readonly filled: Promise<void>
 }

@@ -1,75 +1,125 @@
 /**
- * The drains that are under way in this process, by operation and node. Only what was answered is remembered; an operator that
- * takes over begins with an empty memory, and the deadline, which comes from the claim, stays the same.
+ * The drains of one operation. Pods and budgets come from the watch caches; the pods of a node are listed only right before it goes
+ * down. An operator that takes over starts with no memory of past evictions, and with the same deadlines.
  */
+
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { DrainMemory } from '../../core/drain/model.ts'
+import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
+import { planDrain } from '../../core/drain/plan-drain.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Member } from '../../core/nodes/model.ts'
-import { BY_NODE, type ClusterSession } from '../cluster/sessions.ts'
-import { type DrainTask, type DrainView, EMPTY_MEMORY, namesOf } from './drain/drain-pass.ts'
+import type { NodeAction } from '../../core/nodes/run/action.ts'
+import type { NodeDeps } from '../cluster/deps.ts'
+import { BY_NODE } from '../cluster/session-caches.ts'
+import type { ClusterSession } from '../cluster/sessions.ts'
+import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from './drain/drain-pass.ts'
 import { drainPolicyOf } from './drain/policy.ts'
+import { AttachedVolumes } from './drain/volumes.ts'
 
-export interface HeldDrain {
-  readonly startedAt: number
-  /** Of the batch. */
-  readonly deadline: number
-  memory: DrainMemory
-  /** Volumes are not watched: as the last pass saw them. */
-  attachedClaims: ReadonlySet<string>
+type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
+type NodeDrain = Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'>
+
+export interface DrainContext {
+  readonly cluster: ManagedCluster
+  readonly session: ClusterSession
+  readonly members: readonly Member[]
 }
 
-export interface Drains {
-  of(operation: NodeOperation, node: string): HeldDrain | undefined
-  /** The drain of that node, begun when there is none. */
-  begin(operation: NodeOperation, node: string, times: { startedAt: number; deadline: number }): HeldDrain
-  /** Forgets nodes that are not in the batch any more. */
-  keepOnly(operation: NodeOperation, nodes: ReadonlySet<string>): void
-  forget(operationUid: string): void
-  cachedView(session: ClusterSession, held: HeldDrain, node: string): DrainView
-  task(cluster: ManagedCluster, held: HeldDrain, member: Member): DrainTask
-}
+export class Drains {
+  readonly #deps: NodeDeps
+  readonly #drains = new Map<string, NodeDrain>()
+  /** From the last observation. */
+  readonly #plans = new Map<string, DrainPlan>()
+  #volumes = new AttachedVolumes()
+  #volumesReadAt = 0
 
-export function createDrains(): Drains {
-  const byOperation = new Map<string, Map<string, HeldDrain>>()
-  const heldBy = (operation: NodeOperation): Map<string, HeldDrain> => {
-    const uid = operation.metadata.uid
-    const present = byOperation.get(uid) ?? new Map<string, HeldDrain>()
-    byOperation.set(uid, present)
-    return present
+  constructor(deps: NodeDeps) {
+    this.#deps = deps
   }
-  const task = (cluster: ManagedCluster, { startedAt, deadline, memory }: HeldDrain, member: Member): DrainTask => ({
-    node: {
-      name: member.name,
-      reachable: member.node?.ready ?? false,
-      machineOff: member.machine?.state === 'Stopped',
-    },
-    policy: drainPolicyOf(cluster),
-    startedAt,
-    operationDeadline: deadline,
-    memory,
-  })
-  return {
-    of: (operation, node) => byOperation.get(operation.metadata.uid)?.get(node),
-    begin(operation, node, times) {
-      const held = heldBy(operation)
-      const drain = held.get(node) ?? { ...times, memory: EMPTY_MEMORY, attachedClaims: new Set<string>() }
-      held.set(node, drain)
-      return drain
-    },
-    keepOnly(operation, nodes) {
-      const held = byOperation.get(operation.metadata.uid)
-      for (const node of held?.keys() ?? []) if (!nodes.has(node)) held?.delete(node)
-    },
-    forget: (uid) => {
-      byOperation.delete(uid)
-    },
-    cachedView: (session, held, node) => ({
-      pods: session.pods.byIndex(BY_NODE, node),
+
+  /** Time until a pass over this drain has something to send. */
+  waitMs(node: string): number | undefined {
+    const plan = this.#plans.get(node)
+    return plan?.actions.length === 0 ? plan.requeueAfterMs : 0
+  }
+
+  forget(node: string): void {
+    this.#drains.delete(node)
+    this.#plans.delete(node)
+    if (this.#drains.size === 0) this.#volumes = new AttachedVolumes()
+  }
+
+  /** The members with the state of their drains. Pods and volumes of the nodes in `fresh` are read from the API server. */
+  async observe(context: DrainContext, fresh: ReadonlySet<string>): Promise<readonly Member[]> {
+    const batch = batchNodes(context)
+    for (const node of this.#drains.keys()) if (!batch.has(node)) this.forget(node)
+    if (this.#drains.size === 0) return context.members
+    if (fresh.size > 0 || this.#awaitsDetach(context)) await this.#readVolumes(context)
+    const listed = new Map(
+      await Promise.all(
+        [...fresh].map(async (node) => [node, await listPodsOn(context.session.client, node)] as const),
+      ),
+    )
+    for (const observed of this.#observed(context)) {
+      const { name } = observed.node
+      this.#plans.set(name, planDrain({ ...observed, pods: listed.get(name) ?? observed.pods }, this.#deps.clock.now()))
+    }
+    return context.members.map((member) => {
+      const drain = this.#plans.get(member.name)
+      return drain === undefined ? member : { ...member, drain }
+    })
+  }
+
+  /** One pass over each of these drains. */
+  async run(context: DrainContext, actions: readonly DrainNode[]): Promise<void> {
+    const starting = actions.filter(({ node }) => !this.#drains.has(node))
+    if (starting.length > 0) await this.#readVolumes(context)
+    for (const { node, startedAt, deadline } of starting)
+      this.#drains.set(node, { startedAt, operationDeadline: deadline, memory: EMPTY_MEMORY })
+    const { clock, random, meter } = this.#deps
+    const onAnswer = (answer: EvictionAnswer['answer']): void => meter.evicted(context.cluster.metadata.name, answer)
+    const deps = { client: context.session.client, now: () => clock.now(), random, onAnswer }
+    const due = new Set(actions.map(({ node }) => node))
+    const passes = this.#observed(context)
+      .filter(({ node }) => due.has(node.name))
+      .map(async (observed) => {
+        const { memory, history } = await drainPass(deps, observed)
+        const { node, startedAt, operationDeadline } = observed
+        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history })
+      })
+    await Promise.all(passes)
+  }
+
+  #observed({ cluster, session, members }: DrainContext): DrainObserved[] {
+    const shared = {
+      policy: drainPolicyOf(cluster),
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
-      attachedClaims: held.attachedClaims,
-    }),
-    task,
+    }
+    return members.flatMap(({ name, node, machine }) => {
+      const drain = this.#drains.get(name)
+      if (drain === undefined || node === undefined) return []
+      return {
+        ...shared,
+        ...drain,
+        node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
+        pods: session.pods.byIndex(BY_NODE, name),
+        attachedClaims: this.#volumes.claimsOn(name),
+      }
+    })
+  }
+
+  /** Volumes are not watched: they are polled only while a drain waits for one to detach. */
+  #awaitsDetach({ cluster }: DrainContext): boolean {
+    if (this.#deps.clock.monotonic() - this.#volumesReadAt < drainPolicyOf(cluster).retryIntervalMs) return false
+    return [...this.#plans.values()].some(({ blockers }) => blockers.some(({ cause }) => cause === 'VolumeAttached'))
+  }
+
+  async #readVolumes(context: DrainContext): Promise<void> {
+    await this.#volumes.refresh(context.session.client, batchNodes(context))
+    this.#volumesReadAt = this.#deps.clock.monotonic()
   }
 }
+
+const batchNodes = ({ cluster }: DrainContext): ReadonlySet<string> =>
+  new Set(holderOf(cluster)?.batch?.nodes.map(({ name }) => name))

@@ -1,6 +1,6 @@
 /**
- * Carries out a plan over the nodes of a cluster. All but the finalizers is guarded: the cluster is observed anew, planned again
- * with the same function, and only what both plans ask for is done.
+ * Executes a plan. Every action but the finalizers is guarded: what it depends on (`freshness.ts`) is read again, the planner runs
+ * again, and only actions that are in both plans are executed.
  */
 
 import { NODES } from '../../api/core-resources.ts'
@@ -8,21 +8,27 @@ import { Annotation, Finalizer, OPERATOR_NAME } from '../../api/v1alpha1/labels.
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
-import type { EvictionAnswer } from '../../core/drain/model.ts'
-import type { NodeAction } from '../../core/nodes/run/action.ts'
+import { earliest } from '../../base/earliest.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { MachineAction, NodeAction } from '../../core/nodes/run/action.ts'
+import { isMachineAction, takesNodeDown } from '../../core/nodes/run/action.ts'
+import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
+import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { field } from '../../core/optional-field.ts'
 import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
-import type { Provider } from '../../providers/provider.ts'
+import type { ClusterTarget, Provider } from '../../providers/provider.ts'
+import { ProviderError } from '../../providers/provider.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { forgetHistory } from '../cluster/history.ts'
-import { markAnnotation } from '../cluster/members.ts'
+import { markAnnotation, renderMark } from '../cluster/node-mark.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
+import { trimNode } from '../cluster/trim.ts'
 import { type WriteResult, writeStatus } from '../write-status.ts'
-import { drainPass, readDrainView } from './drain/drain-pass.ts'
 import type { Drains } from './drains.ts'
+import type { Reread } from './observe.ts'
 import { freshSubject, type OperationView, observeOperation, type Subject } from './observe.ts'
 
 export interface Executor {
@@ -30,16 +36,39 @@ export interface Executor {
   readonly drains: Drains
 }
 
-/** Answers the last plan that was made: its status is what is to be written. Undefined: the operation or its cluster is gone. */
+export interface Execution {
+  /** The last plan that was made: its status is the one to write. */
+  readonly plan: NodeOperationPlan
+  /** When there will be more to execute; undefined if only the plan knows. */
+  readonly nextInMs: number | undefined
+}
+
+export const AT_ONCE_MS = 10
+/** After the fresh plan differed from the cached one: the caches need a moment to catch up. */
+const CATCH_UP_MS = 500
+
+/** Undefined if the operation or its cluster is gone. */
 export async function executeOperation(
   executor: Executor,
   view: OperationView,
   plan: NodeOperationPlan,
-): Promise<NodeOperationPlan | undefined> {
+): Promise<Execution | undefined> {
   const unguarded = plan.actions.filter(isUnguarded)
   for (const action of unguarded) await finalizer(executor, view, action)
-  if (plan.actions.length === unguarded.length) return plan
-  return await guarded(executor, view.observed, plan)
+  if (unguarded.length > 0) return { plan, nextInMs: AT_ONCE_MS }
+  const due = plan.actions.filter((action) => waitMs(executor, view, action) === 0)
+  if (due.length > 0 || isEnding(view, plan)) return await guarded(executor, view.observed, due)
+  return { plan, nextInMs: earliest(...plan.actions.map((action) => waitMs(executor, view, action))) }
+}
+
+/** An ended status is final, so it is guarded like an action. */
+const isEnding = ({ observed: { operation } }: OperationView, { status }: NodeOperationPlan): boolean =>
+  !hasEnded(operation) && hasEnded({ ...operation, status })
+
+/** An action that is backing off costs no reads. */
+function waitMs({ drains }: Executor, { link, observed }: OperationView, action: NodeAction): number | undefined {
+  if (isMachineAction(action)) return link?.requests.waitMs(observed.operation.metadata.uid, action)
+  return action.kind === 'DrainNode' ? drains.waitMs(action.node) : 0
 }
 
 type Unguarded = Extract<NodeAction, { kind: 'AddFinalizer' | 'RemoveFinalizer' }>
@@ -64,64 +93,86 @@ const nameOf = (action: NodeAction): string => ('node' in action ? `${action.kin
 async function guarded(
   executor: Executor,
   subject: Subject,
-  plan: NodeOperationPlan,
-): Promise<NodeOperationPlan | undefined> {
-  const asked = new Set(plan.actions.map(nameOf))
-  const again = await planAgain(executor, subject)
-  if (again === undefined) return undefined
-  const open = again.plan.actions.filter((action): action is Guarded => !isUnguarded(action))
-  await actAll(
-    executor,
-    again.view,
-    open.filter((action) => asked.has(nameOf(action))),
-  )
-  return again.plan
-}
-
-async function planAgain(
-  { deps, drains }: Executor,
-  subject: Subject,
-): Promise<{ view: OperationView; plan: NodeOperationPlan } | undefined> {
+  due: readonly NodeAction[],
+): Promise<Execution | undefined> {
+  const { deps, drains } = executor
+  const reread = rereadFor(due, subject)
   const fresh = await freshSubject(deps, subject)
   if (fresh === undefined) return undefined
-  const view = await observeOperation(deps, drains, fresh, true)
-  return { view, plan: planNodeOperation(view.observed, deps.clock.now()) }
+  const view = await observeOperation(deps, drains, fresh, reread)
+  const plan = planNodeOperation(view.observed, deps.clock.now())
+  const planned = new Set(due.map(nameOf))
+  const confirmed = plan.actions.filter(
+    (action) => planned.has(nameOf(action)) && freshnessFor(action, fresh.cluster) <= reread.freshness,
+  )
+  await actAll(executor, view, confirmed)
+  return { plan, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
 }
 
-/** Nodes do not wait for each other; the first failure is told when all are through, and the next pass sees what has become. */
-async function actAll(executor: Executor, view: OperationView, actions: readonly Guarded[]): Promise<void> {
-  const settled = await Promise.allSettled(actions.map((action) => act(executor, view, action)))
+function rereadFor(actions: readonly NodeAction[], { cluster }: Subject): Reread {
+  const needed = actions.map((action) => freshnessFor(action, cluster))
+  return {
+    freshness: needed.sort().at(-1) ?? Freshness.Everything,
+    goingDown: new Set(
+      actions
+        .filter(isMachineAction)
+        .filter(takesNodeDown)
+        .map(({ node }) => node),
+    ),
+  }
+}
+
+/** Nodes do not wait for each other. The first error is thrown after all actions have finished. */
+async function actAll(executor: Executor, view: OperationView, actions: readonly NodeAction[]): Promise<void> {
+  const toDrain = actions.filter((action) => action.kind === 'DrainNode')
+  const settled = await Promise.allSettled([
+    toDrain.length > 0 && executor.drains.run({ ...view.observed, session: sessionOf(view) }, toDrain),
+    ...actions.map((action) => action.kind === 'DrainNode' || isUnguarded(action) || act(executor, view, action)),
+  ])
   const failed = settled.find((one) => one.status === 'rejected')
   if (failed !== undefined) throw failed.reason
 }
 
-async function act(executor: Executor, view: OperationView, action: Guarded): Promise<void> {
+async function act(executor: Executor, view: OperationView, action: Exclude<Guarded, Of<'DrainNode'>>): Promise<void> {
+  const { link, target, observed } = view
+  const { name, uid } = observed.operation.metadata
+  if (isMachineAction(action))
+    return await link?.requests.send(uid, action, () => callProvider(link.provider, target, action))
   switch (action.kind) {
     case 'SetCluster':
       return await setCluster(executor, view, action)
     case 'MarkNode':
-      return await patchNode(view, action, { annotations: { [markAnnotation(view.observed.cluster)]: action.bootId } })
+      return await patchNode(view, action, { annotations: renderMark(observed.cluster, name, action.bootId) })
     case 'CordonNode':
+      // If someone uncordoned it during the drain, pods that arrived since did not defy a cordon.
+      executor.drains.forget(action.node)
       return await patchNode(view, action, {
         annotations: { [Annotation.cordonedBy]: OPERATOR_NAME },
         spec: { unschedulable: true },
       })
     case 'ReleaseNode':
-      return await patchNode(view, action, released(view, action.uncordon))
-    case 'DrainNode':
-      return await drain(executor, view, action)
-    case 'StopMachine':
-      return await withProvider(view, (provider) => provider.stop(view.target, action.machineId))
-    case 'StartMachine':
-      return await withProvider(view, (provider) => provider.start(view.target, action.machineId))
-    case 'TerminateMachine':
-      return await withProvider(view, (provider) => provider.terminate(view.target, action.machineId))
+      return await patchNode(view, action, released(view, action))
     case 'DeleteCluster':
       return await deleteCluster(executor.deps, view, action)
+    default:
+      return assertNever(action)
+  }
+}
+
+async function callProvider(provider: Provider, target: ClusterTarget, action: MachineAction): Promise<unknown> {
+  switch (action.kind) {
+    case 'StopMachine':
+      return await provider.stop(target, action.machineId)
+    case 'StartMachine':
+      return await provider.start(target, action.machineId)
+    case 'RebootMachine':
+      if (provider.reboot === undefined)
+        throw new ProviderError('Refused', `provider ${provider.type} cannot restart machines in place`)
+      return await provider.reboot(target, action.machineId, action.bootId)
     case 'ApplySettings':
-      return await withProvider(view, (provider) =>
-        provider.applySettings(view.target, action.machineId, action.settings),
-      )
+      return await provider.applySettings(target, action.machineId, action.settings)
+    case 'TerminateMachine':
+      return await provider.terminate(target, action.machineId)
     default:
       return assertNever(action)
   }
@@ -151,10 +202,15 @@ interface NodeChange {
   readonly spec?: object
 }
 
-function released({ observed }: OperationView, uncordon: boolean): NodeChange {
-  const mark = { [markAnnotation(observed.cluster)]: null }
-  if (!uncordon) return { annotations: mark }
-  return { annotations: { ...mark, [Annotation.cordonedBy]: null }, spec: { unschedulable: null } }
+function released({ observed }: OperationView, { uncordon, restartId }: Of<'ReleaseNode'>): NodeChange {
+  const ours = {
+    [markAnnotation(observed.cluster)]: null,
+    [Annotation.rolloutOwner]: null,
+    [Annotation.cordonedBy]: null,
+  }
+  const restarted =
+    restartId === undefined ? {} : { [Annotation.restartId]: restartId, [Annotation.restartRequired]: null }
+  return omitUndefined({ annotations: { ...ours, ...restarted }, spec: uncordon ? { unschedulable: null } : undefined })
 }
 
 /** A node that somebody else wrote to meanwhile is looked at again in the next pass. */
@@ -164,28 +220,8 @@ async function patchNode(
   { annotations, spec }: NodeChange,
 ): Promise<void> {
   const body = { metadata: { uid, resourceVersion, annotations }, ...(spec === undefined ? {} : { spec }) }
-  await sessionOf(view).client.patch(NODES, { name: node }, { type: 'merge', body })
-}
-
-async function drain({ deps, drains }: Executor, view: OperationView, action: Of<'DrainNode'>): Promise<void> {
-  const { observed } = view
-  const member = observed.members.find(({ name }) => name === action.node)
-  if (member === undefined) return
-  const { client } = sessionOf(view)
-  const held = drains.begin(observed.operation, action.node, action)
-  const seen = await readDrainView(client, action.node)
-  const task = drains.task(observed.cluster, held, member)
-  const cluster = observed.cluster.metadata.name
-  const pass = { client, now: () => deps.clock.now(), random: deps.random }
-  const answered = (answer: EvictionAnswer['answer']): void => deps.meter.evicted(cluster, answer)
-  const { memory } = await drainPass({ ...pass, answered }, task, seen)
-  held.memory = memory
-  held.attachedClaims = seen.attachedClaims
-}
-
-async function withProvider(view: OperationView, call: (provider: Provider) => Promise<unknown>): Promise<void> {
-  // Plans over an unknown provider ask for nothing of it.
-  if (view.provider !== undefined) await call(view.provider)
+  const { client, ownNodes } = sessionOf(view)
+  ownNodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
 }
 
 function sessionOf({ session, target }: OperationView): ClusterSession {

@@ -3,17 +3,14 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { DrainFacts, Member, NodesObserved } from '../../core/nodes/model.ts'
+import type { NodesObserved } from '../../core/nodes/model.ts'
+import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { keyOf, splitKey } from '../../kube/object-key.ts'
-import { isProviderError } from '../../providers/provider.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
-import { NO_CAPABILITIES, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
-import type { ClusterSession } from '../cluster/sessions.ts'
+import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
-import { createDrainReader, planTask } from './drain/drain-pass.ts'
 import type { Drains } from './drains.ts'
 
 export interface OperationView extends ObservedCluster {
@@ -63,85 +60,54 @@ const refOfNamed = ({ metadata }: NodeOperation | ManagedCluster) => ({
   namespace: metadata.namespace ?? '',
 })
 
+/** What an observation reads past the caches. */
+export interface Reread {
+  readonly freshness: Freshness
+  /** Nodes about to go down: their pods and volumes. */
+  readonly goingDown: ReadonlySet<string>
+}
+
+const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() }
+
 export async function observeOperation(
   deps: NodeDeps,
   drains: Drains,
   { operation, cluster }: Subject,
-  fresh: boolean,
+  { freshness, goingDown }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
-  const seen = await observeCluster(deps, cluster, { fresh })
-  const members = await withDrains(
-    { deps, drains, cluster, operation, session: seen.session, fresh },
-    seen.facts.members,
-  )
-  const capabilities = seen.provider?.capabilities(seen.target.config) ?? NO_CAPABILITIES
-  const problems = await problemsOf(seen, { operation, cluster })
-  const observed = {
-    ...seen.facts,
-    members,
-    cluster,
-    operation,
-    capabilities,
-    freezes: [],
-    ...field('problems', problems),
+  const everything = freshness === Freshness.Everything
+  const seen = await observeCluster(deps, cluster, {
+    freshMachines: freshness >= Freshness.Machines,
+    freshNodes: everything,
+    freshControlPlane: everything,
+  })
+  const { session, facts } = seen
+  const members =
+    session === undefined
+      ? facts.members
+      : await drains.observe({ cluster, session, members: facts.members }, goingDown)
+  const validation = await validateSettings(seen, { operation, cluster })
+  return {
+    ...seen,
+    observed: { ...facts, ...validation, members, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] },
   }
-  return { ...seen, observed }
 }
 
-/** Asked while the run is not bound to the settings yet. */
-async function problemsOf(
-  { provider, target, facts }: ObservedCluster,
+/** Asks the provider about the stored settings, until the rollout has pinned them. */
+async function validateSettings(
+  { link, target, facts }: ObservedCluster,
   { operation, cluster }: Subject,
-): Promise<NodesObserved['problems']> {
+): Promise<Pick<NodesObserved, 'problems' | 'problemsError'>> {
   const holder = cluster.status?.operation
   const { type, settingsStored } = operation.spec
-  if (type !== 'Rollout' || !settingsStored || hasEnded(operation)) return undefined
-  const isBound = holder !== undefined && (holder.uid !== operation.metadata.uid || holder.wanted !== undefined)
-  if (isBound) return undefined
-  if (!facts.machinesKnown) return 'unknown'
-  try {
-    return await settingsProblems(provider, target, cluster.spec.nodeGroups)
-  } catch (error) {
-    if (isProviderError(error)) return 'unknown'
-    throw error
-  }
-}
-
-interface DrainContext extends Subject {
-  readonly deps: NodeDeps
-  readonly drains: Drains
-  readonly session: ClusterSession | undefined
-  readonly fresh: boolean
-}
-
-/** How the drains stand is worked out anew each time: a pod that came meanwhile, or a cordon that was taken off, counts. */
-async function withDrains(context: DrainContext, members: readonly Member[]): Promise<readonly Member[]> {
-  const { cluster, operation, session, drains } = context
-  const batch = cluster.status?.operation
-  if (session === undefined || batch?.uid !== operation.metadata.uid) return members
-  const entries = new Set((batch?.batch?.nodes ?? []).map(({ name }) => name))
-  drains.keepOnly(operation, entries)
-  const read = createDrainReader(session.client)
-  return await Promise.all(
-    members.map(async (member) =>
-      entries.has(member.name)
-        ? { ...member, ...field('drain', await drainOf(context, { session, read }, member)) }
-        : member,
-    ),
+  if (type !== 'Rollout' || !settingsStored || hasEnded(operation)) return {}
+  const isPinned = holder !== undefined && (holder.uid !== operation.metadata.uid || holder.wanted !== undefined)
+  if (isPinned) return {}
+  if (link === undefined || !facts.machinesKnown) return { problems: 'unknown' }
+  const { value, error } = await link.calls.run('validateSettings', () =>
+    settingsProblems(link.provider, target, cluster.spec.nodeGroups),
   )
-}
-
-async function drainOf(
-  { deps, drains, cluster, operation, fresh }: DrainContext,
-  { session, read }: { session: ClusterSession; read: ReturnType<typeof createDrainReader> },
-  member: Member,
-): Promise<DrainFacts | undefined> {
-  const held = drains.of(operation, member.name)
-  if (held === undefined || member.node === undefined) return undefined
-  const view = fresh ? await read(member.name) : drains.cachedView(session, held, member.name)
-  held.attachedClaims = view.attachedClaims
-  const { outcome, message, requeueAfterMs } = planTask(drains.task(cluster, held, member), view, deps.clock.now())
-  return omitUndefined({ outcome, message, requeueAfterMs })
+  return error === undefined ? { problems: value } : { problems: 'unknown', problemsError: error.message }
 }
 
 export const clusterKeyOf = ({ metadata, spec }: NodeOperation): string =>

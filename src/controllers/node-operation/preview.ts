@@ -118,7 +118,7 @@ function notesOf({ findings, notes }: DrainsPreview): readonly Note[] {
 
 const worstFirst = (a: Finding, b: Finding): number => Number(b.blocks) - Number(a.blocks)
 
-const EXPECTED: ReadonlySet<FindingKind> = new Set(['ClosedBudget', 'LongJob'])
+const EXPECTED: ReadonlySet<FindingKind> = new Set(['ClosedBudget', 'LongJob', 'ToleratesCordon'])
 
 function noteOf({ kind, node, blocks, message }: Finding): Note {
   const level = blocks || !EXPECTED.has(kind) ? 'Warning' : 'Info'

@@ -34,6 +34,7 @@ export interface MachineFacts {
   readonly type: NodeType
   readonly group?: string
   readonly nodeName?: string
+  readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
   readonly settings: Settings
@@ -41,11 +42,33 @@ export interface MachineFacts {
   readonly dedicationGroups?: readonly string[]
   readonly cpu?: number
   readonly memoryMiB?: number
-  /**
-   * Why the last thing that was asked of it failed. Only when this process asked since the batch was claimed: what an earlier
-   * run, or an operator before a restart, failed at is worth another try.
-   */
-  readonly failure?: { readonly code: string; readonly message: string }
+  /** Why the machine requests a restart. */
+  readonly restartRequired?: string
+  /** Why the provider cannot tell whether it requests one. */
+  readonly restartUnknown?: string
+  /** What the provider is doing with it. */
+  readonly activity?: string
+  /** Only for requests that this process made in this operation: an older failure is worth another try. */
+  readonly failure?: MachineFailure
+  /** A request has not been answered yet. */
+  readonly awaitingAnswer?: boolean
+  /** A recent stop or reboot may still take effect, although the machine is reported as Running. */
+  readonly mayGoDown?: boolean
+}
+
+export type MachineRequestKind = 'StopMachine' | 'RebootMachine' | 'ApplySettings' | 'StartMachine' | 'TerminateMachine'
+
+/** Why the last request for a machine failed. */
+export interface MachineFailure {
+  readonly code: string
+  readonly message: string
+  readonly request?: MachineRequestKind
+  /** What a failed `ApplySettings` asked for. */
+  readonly settings?: Settings
+  /** How often the same request was made in a row. */
+  readonly attempts?: number
+  /** The provider accepted the request and reported the failure later. */
+  readonly afterAccepting?: boolean
 }
 
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
@@ -56,11 +79,16 @@ export interface NodeFacts {
   readonly uid: string
   readonly resourceVersion: string
   readonly labels?: Readonly<Record<string, string>>
+  readonly annotations?: Readonly<Record<string, string>>
+  readonly conditions?: readonly { readonly type: string; readonly status: string }[]
+  readonly createdAt?: string
   readonly ready: boolean
   readonly bootId: string
   readonly cordon: Cordon
   /** Boot ID in the mark of a run; absent: no mark. */
   readonly mark?: string
+  /** The mark's owner annotation is from an earlier operation: it no longer keeps other operators away. */
+  readonly markFromEarlierRun?: boolean
   /** It asks not to be disrupted: it is left out and reported. */
   readonly doNotDisrupt?: boolean
   /** The operator runs on it: it goes last. */
@@ -72,6 +100,8 @@ export interface DrainFacts {
   readonly outcome: 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
   readonly message: string
   readonly requeueAfterMs?: number
+  /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
+  readonly returned?: readonly string[]
 }
 
 /** A machine with its Node, in its group. */
@@ -94,6 +124,8 @@ export interface EtcdMemberFacts {
   readonly machineId?: string
   readonly healthy: boolean
   readonly voter: boolean
+  /** The provider's explanation. */
+  readonly message?: string
 }
 
 export interface EtcdFacts {
@@ -115,7 +147,10 @@ export interface Freeze {
 }
 
 export interface Capabilities {
+  /** Machines can be stopped and started. */
   readonly restart: boolean
+  /** Machines can be restarted in place. */
+  readonly reboot?: boolean
   readonly replace: boolean
   readonly changes: ReadonlySet<keyof Settings>
   /** How long a stop, a change and a start usually take, the boot included. Milliseconds; absent: not known. */
@@ -144,8 +179,27 @@ export interface ClusterFacts {
   readonly nodesKnown: boolean
   /** False: the provider did not answer, so `machine` of the members is worth nothing. */
   readonly machinesKnown: boolean
+  /** Why the nodes could not be read. */
+  readonly nodesError?: string
+  /** Why the machines could not be read, in the provider's words. */
+  readonly machinesError?: string
+  /** For how long every read of the machines has failed. */
+  readonly providerDownMs?: number
+  /** Set if this operator has no provider of the cluster's type: the explanation. */
+  readonly providerMissing?: string
+  /** Other ManagedClusters that refer to the same Kubernetes cluster. */
+  readonly duplicates?: readonly ManagedCluster[]
+  /** A node that an operation of another ManagedCluster, perhaps of another operator, is working on. */
+  readonly foreignMark?: {
+    readonly node: string
+    readonly cluster: string
+    readonly operation: string
+    readonly until: string
+  }
   /** Undefined: nothing can be said, which counts as unhealthy. */
   readonly etcd: EtcdFacts | undefined
+  /** Why `etcd` is undefined. */
+  readonly etcdError?: string | undefined
   /** Names of the control members whose API server answers. */
   readonly serving: ReadonlySet<string>
   readonly health: readonly HealthFacts[]
@@ -161,6 +215,8 @@ export interface NodesObserved extends ClusterFacts {
    * `unknown`: it could not be asked.
    */
   readonly problems?: ProviderProblems | 'unknown'
+  /** Why `problems` is unknown. */
+  readonly problemsError?: string
 }
 
 export interface ManagedClusterObserved extends ClusterFacts {

@@ -2,7 +2,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
-import { NODE_STEPS } from '../../api/v1alpha1/node-operation.ts'
+import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
 import { ConditionView } from '../server/condition-schema.ts'
 
@@ -48,6 +48,15 @@ export const SelectorBody = Type.Object(
     ),
   },
   { description: 'Only the nodes that fit every part that is given.', additionalProperties: false },
+)
+
+const { when, id, conditions, annotations } = RestartSchema.properties
+const signals = ({ items, description = '' }: typeof conditions) =>
+  Type.Optional(Type.Array(items, { description, maxItems: 16 }))
+
+export const RestartBody = Type.Object(
+  { when, conditions: signals(conditions), annotations: signals(annotations), id },
+  { description: 'Also restart nodes whose settings are up to date.', additionalProperties: false },
 )
 
 export const MaxUnavailable = Amount(
@@ -181,6 +190,9 @@ const clusterFields = {
   ungrouped: Type.Optional(
     Type.Array(text('Name.'), { description: 'Nodes and machines that fit no group, the first few.' }),
   ),
+  sameClusterAs: Type.Optional(
+    Type.Array(text('Name.'), { description: 'Other registrations of the same Kubernetes cluster.' }),
+  ),
   conditions: Type.Optional(Type.Array(ConditionView, { description: 'Absent when there are none.' })),
 }
 
@@ -205,6 +217,7 @@ const NodeView = Type.Object(
     outOfDate: Type.Array(text('One difference.'), {
       description: 'Why a rollout would restart it; empty: it would not.',
     }),
+    restartRequired: Type.Optional(text('How it requests a restart; absent if it does not.')),
     step: Type.Optional(choice(NODE_STEPS, 'Where the run that holds the cluster is with it.')),
     since: Type.Optional(text('When it came to that step (RFC 3339).')),
     waitingFor: Type.Optional(text('What that step waits for, or why it failed.')),

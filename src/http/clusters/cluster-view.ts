@@ -14,6 +14,7 @@ export function clusterView(cluster: ManagedCluster): ClusterView {
     createdAt: metadata.creationTimestamp,
     state: stateOf(cluster),
     provider: spec.provider.type,
+    sameClusterAs: status.sameClusterAs,
     operation: holderView(cluster),
     lastOperation: lastOperation(cluster),
     frozen: spec.policy.freeze?.reason,

@@ -27,6 +27,11 @@ export const CLUSTER_ERRORS = {
     'The kubeconfig is refused',
     'It is incomplete, it would run a program or read a file of the operator, or the Secret that is named cannot be used. `detail` names the field.',
   ),
+  selector_refused: define(
+    422,
+    'The node selection is refused',
+    'It names a node or zone that does not exist, or matches no node; `detail` says which. Nothing was changed.',
+  ),
   settings_refused: define(
     422,
     'The settings are refused',

@@ -4,7 +4,7 @@ import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
 import { FINDINGS, type FindingKind } from '../../core/drain/preview.ts'
 import { NoteView } from '../server/note-schema.ts'
-import { AllowLastWorker, MaxUnavailable, SelectorBody, SettingsByGroup } from './cluster-schema.ts'
+import { AllowLastWorker, MaxUnavailable, RestartBody, SelectorBody, SettingsByGroup } from './cluster-schema.ts'
 
 const text = (description: string) => Type.String({ description })
 const count = (description: string) => Type.Integer({ description, minimum: 0 })
@@ -17,6 +17,7 @@ export const PlanBody = Type.Object(
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
+    restart: Type.Optional(RestartBody),
   },
   { description: 'A rollout that is only planned. Nothing is stored and no node is touched.' },
 )

@@ -50,7 +50,10 @@ const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
   [NodeReason.StateRefused]: 'cluster_state_refused',
   [NodeReason.Unsupported]: 'operation_unsupported',
   [NodeReason.SettingsRefused]: 'settings_refused',
+  [NodeReason.SelectorRefused]: 'selector_refused',
 }
+
+const FIELDS: Partial<Record<ApiErrorReason, string>> = { settings_refused: 'settings', selector_refused: 'selector' }
 
 /** Why it was refused; undefined: it was not. */
 export function refusalOf(operation: NodeOperation): ApiError | undefined {
@@ -59,6 +62,6 @@ export function refusalOf(operation: NodeOperation): ApiError | undefined {
   if (status?.phase !== OperationPhase.Failed || reason === undefined) return undefined
   return new ApiError(reason, {
     detail: `${operation.metadata.name}: ${status.message ?? ''}`,
-    field: reason === 'settings_refused' ? 'settings' : 'cluster',
+    field: FIELDS[reason] ?? 'cluster',
   })
 }

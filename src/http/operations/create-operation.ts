@@ -88,6 +88,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       allowLastWorker: allowLastWorker ?? false,
       settingsStored: settings === undefined,
       cancel: false,
+      restart: request.restart,
       maxUnavailable,
       selector,
     }),

@@ -1,6 +1,7 @@
 /** `POST /v1/operations` from body to request: what can be checked without looking at the cluster. */
 import { createHash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
+import type { RestartRequest } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -19,10 +20,11 @@ export interface OperationRequest {
   readonly maxUnavailable?: number | string
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector
+  readonly restart?: RestartRequest
   readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
 }
 
-const FOR_ROLLOUT = ['settings', 'maxUnavailable', 'allowLastWorker', 'selector'] as const
+const FOR_ROLLOUT = ['settings', 'maxUnavailable', 'allowLastWorker', 'selector', 'restart'] as const
 
 /** @throws ApiError: the first that is wrong */
 export function parseOperationRequest(
@@ -40,6 +42,7 @@ export function parseOperationRequest(
     principal,
     cluster,
     type,
+    restart: body.restart,
     settings,
     maxUnavailable: amountOf(body.maxUnavailable),
     allowLastWorker,
@@ -52,7 +55,9 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
   const key = idempotencyKeyOf(body, header)
   if (key === undefined) return undefined
   const { cluster, type, settings, maxUnavailable, allowLastWorker, selector } = body
-  const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector]
+  // Appended only when present, so that hashes stored without it still match.
+  const restart = body.restart === undefined ? [] : [body.restart]
+  const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart]
   return {
     keyHash: sha256(`${ownerKey(principal)}\n${key}`),
     requestHash: sha256(JSON.stringify(parts.map((part) => sorted(part) ?? null))),

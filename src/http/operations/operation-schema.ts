@@ -2,7 +2,13 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
-import { AllowLastWorker, MaxUnavailable, SelectorBody, SettingsByGroup } from '../clusters/cluster-schema.ts'
+import {
+  AllowLastWorker,
+  MaxUnavailable,
+  RestartBody,
+  SelectorBody,
+  SettingsByGroup,
+} from '../clusters/cluster-schema.ts'
 import { NoteView } from '../server/note-schema.ts'
 
 const text = (description: string) => Type.String({ description })
@@ -21,13 +27,14 @@ export const CreateOperationBody = Type.Object(
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
+    restart: Type.Optional(RestartBody),
     idempotencyKey: Type.Optional(
       text('The same key and body from the same caller answer the same operation. Also as header `Idempotency-Key`.'),
     ),
   },
   {
     description:
-      'A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker` and `selector` are for a Rollout only.',
+      'A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker`, `restart` and `selector` are for a Rollout only.',
   },
 )
 export type CreateOperationBody = Static<typeof CreateOperationBody>
@@ -81,6 +88,7 @@ export const OperationView = Type.Object(
       Type.Unsafe<number | string>({ description: 'Most workers of a group at a time, where it was asked for.' }),
     ),
     allowLastWorker: Type.Boolean({ description: 'Whether the only worker may be taken down.' }),
+    restart: Type.Optional(RestartBody),
     storingSettings: Type.Optional(
       Type.Boolean({ description: 'It holds the cluster, or waits for it, until its settings are stored.' }),
     ),

@@ -2,10 +2,10 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
-import type { NodeOperation, NodeStep, OperationNode } from '../../api/v1alpha1/node-operation.ts'
+import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { hasEnded } from '../../core/nodes/run/operation-status.ts'
+import { hasEnded, isUnfinished } from '../../core/nodes/run/operation-status.ts'
 import type { OperationView } from './operation-schema.ts'
 
 /** `now` is epoch milliseconds. */
@@ -32,6 +32,7 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     lastError: status.phase === OperationPhase.Failed ? status.message : undefined,
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,
+    restart: spec.restart,
     storingSettings: ended || spec.settingsStored ? undefined : true,
     cancelRequested: spec.cancel,
     cancelReason: metadata.annotations?.[Annotation.cancelReason],
@@ -39,12 +40,10 @@ export function operationView(operation: NodeOperation, now: number): OperationV
   })
 }
 
-const LEFT_OUT: ReadonlySet<NodeStep> = new Set(['Failed', 'Skipped'])
-
-/** Those that are worked on, failed or were skipped: a run that has succeeded works on none, wherever it was seen last. */
-export function nodesOf({ status }: NodeOperation): readonly OperationNode[] {
-  const nodes = status?.nodes ?? []
-  return status?.phase === OperationPhase.Succeeded ? nodes.filter(({ step }) => LEFT_OUT.has(step)) : nodes
+/** An ended operation works on no node, whatever step an older operator stored last. */
+export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
+  const nodes = operation.status?.nodes ?? []
+  return hasEnded(operation) ? nodes.filter(isUnfinished) : nodes
 }
 
 /** Every status says why in the reason of its condition Ready. */

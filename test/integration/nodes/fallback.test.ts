@@ -66,7 +66,7 @@ describe('a cluster with two API servers', () => {
 
   /** What a pass sees: the names of the nodes, or that it does not know them. */
   async function seen(): Promise<readonly string[] | 'unknown'> {
-    const { nodesKnown, members } = await observeMembers(deps, cluster, { fresh: false })
+    const { nodesKnown, members } = (await observeMembers(deps, cluster, {})).facts
     return nodesKnown ? members.map(({ name }) => name) : 'unknown'
   }
 

@@ -33,6 +33,8 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
       return drain(held, action)
     case 'StopMachine':
       return stop(held, action.node)
+    case 'RebootMachine':
+      return reboot(held, action)
     case 'ApplySettings':
       return apply(held, actor, action)
     case 'StartMachine':
@@ -215,4 +217,10 @@ function apply<W extends NodesWorld>(
 function start<W extends NodesWorld>(world: W, actor: Actor, name: string): W {
   if (memberNamed(world, name)?.machine.state !== 'Stopped') return world
   return changeMachine(attempt(withoutFailure(world, name), name, actor), name, { state: 'Starting' })
+}
+
+function reboot<W extends NodesWorld>(world: W, { node, bootId }: Extract<NodeAction, { kind: 'RebootMachine' }>): W {
+  const member = memberNamed(world, node)
+  if (member?.machine.state !== 'Running' || bootId !== `boot-${member.machine.boot}`) return world
+  return changeMachine(checkStop(world, member), node, { state: 'Starting' })
 }

@@ -22,6 +22,8 @@ export const rolloutCommand = defineCommand({
       'kobe node rollout prod-1 --group workers --offering large --max-unavailable 2',
       'to these, two workers at a time',
     ],
+    ['kobe node rollout prod-1 --restart', 'restart every node'],
+    ['kobe node rollout prod-1 --restart --if-required', 'restart only the nodes that request it'],
     ['kobe node rollout prod-1 --no-wait', 'and go on at once'],
     ['kobe node rollout prod-1 -o json', 'for a program: events until the end'],
   ],

@@ -10,7 +10,7 @@
  * Pods on nodes that do not serve are not judged: the run took those down, or another check tells of them.
  */
 import type { KubeObject } from '../../../api/resource.ts'
-import { Label } from '../../../api/v1alpha1/labels.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isServing } from '../../../core/nodes/run/run-facts.ts'
 import type { StatefulSet, Workload, WorkloadPod } from '../workload-kinds.ts'
@@ -88,6 +88,8 @@ export function troubleOf({ facts }: Sight, pods: readonly WorkloadPod[]): Reado
 
 function isInTrouble({ metadata, spec, status }: WorkloadPod, serving: ReadonlySet<string>): boolean {
   if (metadata.deletionTimestamp !== undefined || metadata.labels?.[Label.healthCheck] !== undefined) return false
+  // Such as the pods that restart nodes.
+  if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
   if (spec?.nodeName !== undefined && !serving.has(spec.nodeName)) return false
   if (status?.phase === 'Pending') return true
   const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]

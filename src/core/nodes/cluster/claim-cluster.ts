@@ -6,12 +6,16 @@ import { OperationPhase, type OperationType } from '../../../api/v1alpha1/node-p
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Problem } from '../limits/preflight.ts'
+import { missingData } from '../limits/preflight.ts'
 import type { NodesObserved, Settings } from '../model.ts'
 import { isCancelled } from '../run/plan-next.ts'
+import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
 import { refuseStored } from '../settings/store-settings.ts'
 import { entryOf } from './cluster-state.ts'
 import { holderOf, setCluster, stateOf } from './held-cluster.ts'
+import { rivalOperation } from './rival-operation.ts'
+import { selectionRefusal } from './selection.ts'
 
 /**
  * Why the run may not be bound to the settings that are stored: all that is wrong with them. Asked before it is, while a
@@ -42,7 +46,12 @@ export function planEnter(observed: NodesObserved, now: number): Step {
   if (isCancelled(observed)) return over('Cancelled', NodeReason.Cancelled, 'cancelled before it took the cluster')
   const refused = refusal(observed) ?? settingsRefusal(observed)
   if (refused !== undefined) return over('Failed', refused.reason, refused.message)
-  if (observed.problems === 'unknown') return waitForProvider(now)
+  const unchecked = cannotCheckYet(observed)
+  if (unchecked !== undefined) {
+    const until = momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)
+    if (now < until) return waitForData(unchecked, now)
+    return over('Failed', NodeReason.NoData, `could not start within ${cluster.spec.nodeTimeout}: ${unchecked}`)
+  }
   if (!(operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)) {
     const message = 'about to take the cluster'
     return { actions: [{ kind: 'AddFinalizer' }], phase: OperationPhase.Pending, reason: NodeReason.Entered, message }
@@ -50,8 +59,15 @@ export function planEnter(observed: NodesObserved, now: number): Step {
   return take(observed, now)
 }
 
-export function waitForProvider(now: number): Step {
-  const message = 'waits: the provider could not be asked about the settings'
+/** Why the settings or the selector cannot be validated now; undefined if they can. */
+export function cannotCheckYet(observed: NodesObserved): string | undefined {
+  const unreadable = missingData(observed)?.message
+  if (observed.problems !== 'unknown') return observed.operation.spec.selector === undefined ? undefined : unreadable
+  return unreadable ?? `the provider could not validate the settings: ${observed.problemsError ?? 'no answer'}`
+}
+
+export function waitForData(why: string, now: number): Step {
+  const message = `waiting: ${why}`
   return {
     reason: NodeReason.NoData,
     message,
@@ -82,10 +98,12 @@ export function refusal(observed: NodesObserved): Problem | undefined {
   }
   if (cluster.metadata.deletionTimestamp !== undefined)
     return { reason: NodeReason.StateRefused, message: 'the ManagedCluster is being deleted' }
+  if (observed.providerMissing !== undefined) return missingData(observed)
   const entry = entryOf(type, stateOf(cluster))
   if (!entry.allowed) return { reason: NodeReason.StateRefused, message: entry.message }
   const missing = unsupported(observed)
-  return missing === undefined ? undefined : { reason: NodeReason.Unsupported, message: missing }
+  if (missing !== undefined) return { reason: NodeReason.Unsupported, message: missing }
+  return rivalOperation(observed) ?? selectionRefusal(observed)
 }
 
 function unsupported(observed: NodesObserved): string | undefined {
@@ -94,11 +112,16 @@ function unsupported(observed: NodesObserved): string | undefined {
   const own = observed.members.find(({ node }) => node?.holdsOperator === true)
   if (own !== undefined && (type === 'Destroy' || type === 'Stop'))
     return `this operator runs on ${own.name}: it would not come to the end of it`
-  if (type === 'Destroy') return observed.capabilities.replace ? undefined : 'the provider cannot terminate machines'
-  if (!observed.capabilities.restart) return 'the provider cannot stop and start machines'
-  if (type !== 'Rollout') return undefined
   if (strategy !== 'Restart') return `strategy ${strategy} is not carried out by this operator: use Restart`
-  return unchangeable(observed)
+  return beyondProvider(observed) ?? (type === 'Rollout' ? unchangeable(observed) : undefined)
+}
+
+function beyondProvider({ operation: { spec }, cluster, capabilities }: NodesObserved): string | undefined {
+  if (spec.type === 'Destroy') return capabilities.replace ? undefined : 'the provider cannot terminate machines'
+  if (capabilities.restart) return undefined
+  if (!capabilities.reboot) return 'the provider cannot stop and start machines'
+  if (spec.restart !== undefined) return undefined
+  return `provider ${cluster.spec.provider.type} cannot stop, start or change machines, only restart them in place: use \`kobe node rollout ${cluster.metadata.name} --restart\``
 }
 
 const CHANGED = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const

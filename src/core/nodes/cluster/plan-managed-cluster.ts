@@ -40,11 +40,24 @@ export function planManagedCluster(observed: ManagedClusterObserved, now: number
   const changed = !sameStatus(cluster.status ?? {}, status)
   return omitUndefined({
     actions: changed ? [setCluster(cluster, status)] : [],
-    notes: move?.notes ?? [],
+    notes: [...(move?.notes ?? []), ...duplicateNames(observed).map(registeredTwice)],
     status,
     requeueAfterMs: move?.state === ClusterState.Recovering ? POLL_MS : undefined,
   })
 }
+
+const duplicateNames = ({ duplicates = [] }: ManagedClusterObserved): string[] =>
+  duplicates.map(({ metadata }) => metadata.name).sort()
+
+const firstFew = (names: readonly string[]): string[] | undefined =>
+  names.length === 0 ? undefined : names.slice(0, 16)
+
+const registeredTwice = (other: string): Note =>
+  note(
+    NodeReason.RegisteredTwice,
+    `ManagedCluster ${other} is the same cluster: only one of the two runs an operation at a time`,
+    'Warning',
+  )
 
 interface Move {
   readonly state: ClusterState
@@ -85,7 +98,8 @@ function leftBehind(members: readonly Member[]): string {
 function moved(observed: ManagedClusterObserved, problem: Problem | undefined): Move | undefined {
   const { cluster } = observed
   // No data moves nothing: an API that does not answer for a moment is no reason for an alarm, a machine that is down is.
-  if (cluster.status?.operation !== undefined || problem?.reason === NodeReason.NoData) return undefined
+  if (cluster.status?.operation !== undefined || !observed.machinesKnown || problem?.reason === NodeReason.NoData)
+    return undefined
   const state = nextState(observed, problem === undefined)
   if (state === undefined) return undefined
   const message = `${stateOf(cluster)} -> ${state}`
@@ -121,18 +135,20 @@ interface Findings {
 
 function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Findings): ManagedClusterStatus {
   const { cluster, ungrouped } = observed
-  const { operation: holder, ...before } = cluster.status ?? {}
+  const { operation: holder, sameClusterAs, ungrouped: _recounted, ...before } = cluster.status ?? {}
+
   const operation = move?.drops ? undefined : holder
   const state = move?.state ?? stateOf(cluster)
   return {
     ...before,
     ...counted(observed),
+    ...field('sameClusterAs', observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs),
     ...field('operation', operation),
     ...field('observedGeneration', cluster.metadata.generation),
     state,
     rotation: operation?.type === 'Rollout' ? 'Rotate' : 'Freeze',
     ...field('lastError', move?.lastError ?? before.lastError),
-    ...field('ungrouped', ungrouped.length === 0 ? undefined : ungrouped.slice(0, 16)),
+    ...field('ungrouped', firstFew(ungrouped)),
     ...(move?.drops && holder !== undefined ? { lastOperation: goneOperation(holder, now) } : {}),
     conditions: conditionsOf(observed, { state, problem, now }),
   }
@@ -168,8 +184,9 @@ function conditionsOf(
   const holder = cluster.status?.operation
   const operating = holder !== undefined && OPERATION_STATES.has(state)
   const cause = causeOf(state, problem)
-  const ready = state === ClusterState.Running || state === ClusterState.Stopped
-  const moving = operating || state === ClusterState.Recovering || state === ClusterState.Created
+  const isSupported = problem?.reason !== NodeReason.Unsupported
+  const ready = isSupported && (state === ClusterState.Running || state === ClusterState.Stopped)
+  const moving = isSupported && (operating || state === ClusterState.Recovering || state === ClusterState.Created)
   const doing = {
     reason: NodeReason.Operating,
     message: holder === undefined ? state : `operation ${holder.name}: ${state}`,

@@ -2,22 +2,24 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { hasNode, isRunning, isServing } from '../run/run-facts.ts'
-import { named, type Problem } from './preflight.ts'
+import { missingData, named, type Problem } from './preflight.ts'
+import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
 /** What is wrong; undefined when every machine runs, every node is Ready and etcd is well. No data is wrong. */
 export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   const wrong = (message: string): Problem => ({ reason: NodeReason.Unhealthy, message })
-  if (!facts.machinesKnown) return { reason: NodeReason.NoData, message: 'the machines could not be read' }
+  if (!facts.machinesKnown) return missingData(facts)
   const down = facts.members.filter((member) => !isRunning(member))
   if (down.length > 0) return wrong(`${down.length} machine(s) do not run: ${named(down)}`)
-  if (!facts.nodesKnown) return { reason: NodeReason.NoData, message: 'the nodes could not be read' }
+  if (!facts.nodesKnown) return missingData(facts)
   const notReady = facts.members.filter((member) => hasNode(member) && !isServing(member))
   if (notReady.length > 0) return wrong(`${notReady.length} node(s) are not Ready: ${named(notReady)}`)
   const hasEtcd = facts.members.some(({ type }) => type !== 'worker')
   if (!hasEtcd) return undefined
-  if (facts.etcd === undefined) return wrong('nothing is known of the health of etcd')
+  if (facts.etcd === undefined) return wrong(etcdUnknown(facts))
   const sick = facts.etcd.members.filter(({ healthy }) => !healthy)
-  if (sick.length > 0) return wrong(`${sick.length} etcd member(s) are not healthy: ${named(sick)}`)
+  if (sick.length > 0)
+    return wrong(`${sick.length} etcd member(s) are not healthy: ${named(sick)}${firstEtcdComplaint(sick)}`)
   return facts.etcd.ready ? undefined : wrong('etcd does not report ready')
 }
 

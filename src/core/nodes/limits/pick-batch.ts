@@ -5,7 +5,8 @@
  */
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
-import { type LeftOut, leavesOut } from '../run/left-out.ts'
+import { type LeftOut, leavesOut, undecidedRestarts } from '../run/left-out.ts'
+import { completedRestart, isRestart } from '../run/restart.ts'
 import { differs, hasNode, isServing, isStopped, isWork, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf, unavailableIn } from './budget.ts'
 
@@ -41,6 +42,7 @@ export function workOf(facts: RunFacts): Work {
       if (why !== undefined) leftOut.push({ name: member.name, ...why })
       return why === undefined
     })
+    leftOut.push(...undecidedRestarts(facts, group.name))
     if (candidates.length > 0) queue.push({ group, candidates: inOrder(candidates) })
   }
   return { queue, leftOut }
@@ -94,7 +96,9 @@ export function pickBatch(facts: RunFacts, work: Work): Pick | undefined {
 
 /** A group none of whose nodes serves with the wanted settings yet has to show first that they work. */
 const isUntried = (facts: RunFacts, group: NodeGroup): boolean =>
-  !(facts.byGroup.get(group.name) ?? []).some((member) => isServing(member) && !differs(facts, member))
+  !(facts.byGroup.get(group.name) ?? []).some(
+    (member) => isServing(member) && !differs(facts, member) && (!isRestart(facts) || completedRestart(facts, member)),
+  )
 
 function canarySize(facts: RunFacts, group: NodeGroup, candidates: readonly Member[]): number {
   const { canary } = facts.spec.pace

@@ -3,7 +3,7 @@
  * each step that has not yet taken its node down. All that is wrong is collected.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Member } from '../model.ts'
+import type { ClusterFacts, Member } from '../model.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { hasNode, isRunning, type RunFacts } from '../run/run-facts.ts'
 import { holdsEtcd, quorumRisk } from './quorum.ts'
@@ -23,13 +23,24 @@ interface Question {
 }
 
 export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] {
-  const { nodesKnown, machinesKnown, members } = facts.observed
-  if (!nodesKnown) return [{ reason: NodeReason.NoData, message: 'the nodes could not be read' }]
-  if (!machinesKnown) return [{ reason: NodeReason.NoData, message: 'the machines could not be read' }]
+  const { members } = facts.observed
+  const unreadable = missingData(facts.observed)
+  if (unreadable !== undefined) return [unreadable]
   const names = new Set(going.map(({ name }) => name))
   const others = members.filter((member) => !names.has(member.name) && !isLeftover(facts, member))
   const question = { facts, going, names, others }
   return CHECKS.flatMap((check) => check(question) ?? [])
+}
+
+/** What could not be read, and why; undefined if both nodes and machines are known. */
+export function missingData(facts: ClusterFacts): Problem | undefined {
+  if (facts.providerMissing !== undefined) return { reason: NodeReason.Unsupported, message: facts.providerMissing }
+  const failed = (what: string, why?: string): string => `the ${what} could not be read${why ? `: ${why}` : ''}`
+  const parts = [
+    ...(facts.nodesKnown ? [] : [failed('nodes', facts.nodesError)]),
+    ...(facts.machinesKnown ? [] : [failed('machines', facts.machinesError)]),
+  ]
+  return parts.length === 0 ? undefined : { reason: NodeReason.NoData, message: parts.join('; ') }
 }
 
 /** So many names stand in a message. */

@@ -1,5 +1,5 @@
 /** Whether etcd can lose one member. Also what makes a type of node impossible to roll [C]. */
-import type { EtcdMemberFacts, Member } from '../model.ts'
+import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
@@ -21,7 +21,7 @@ export const holdsEtcd = (facts: RunFacts, { type }: Member): boolean =>
 /** Why taking this member down would put the quorum at risk; undefined when it would not. No data is a reason. */
 export function quorumRisk(facts: RunFacts, member: Member): string | undefined {
   const { etcd } = facts.observed
-  if (etcd === undefined) return 'nothing is known of the health of etcd'
+  if (etcd === undefined) return etcdUnknown(facts.observed)
   if (!etcd.ready) return 'etcd does not report ready'
   const strangers = unexpected(facts, etcd.members)
   if (strangers !== undefined) return strangers
@@ -30,7 +30,16 @@ export function quorumRisk(facts: RunFacts, member: Member): string | undefined 
   const healthy = others.filter((other) => other.healthy).length
   const needed = quorumOf(voters.length)
   if (healthy >= needed) return undefined
-  return `${healthy} of the ${others.length} other etcd members are healthy, ${needed} are needed`
+  return `${healthy} of the ${others.length} other etcd members are healthy, ${needed} are needed${firstEtcdComplaint(others)}`
+}
+
+export const etcdUnknown = ({ etcdError }: Pick<ClusterFacts, 'etcdError'>): string =>
+  `nothing is known of the health of etcd${etcdError === undefined ? '' : `: ${etcdError}`}`
+
+/** What the provider says about the first unhealthy member, to append to a message. */
+export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string {
+  const unhealthy = members.find(({ healthy, message }) => !healthy && message)
+  return unhealthy === undefined ? '' : ` (${unhealthy.name}: ${unhealthy.message})`
 }
 
 /** The members of etcd have to be the machines that there are: a name that came back is not yet a member. */

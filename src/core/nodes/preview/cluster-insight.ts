@@ -3,6 +3,7 @@
  * be accepted. HTTP asks; the controllers' side observes and answers.
  */
 import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { FindingKind } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
@@ -31,6 +32,7 @@ export interface RolloutRequest {
   /** Default false. */
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector
+  readonly restart?: RestartRequest
 }
 
 export interface SettingsCheck {
@@ -69,6 +71,8 @@ export interface NodeRow {
   readonly marked?: boolean
   /** Why a rollout would restart it; empty when it would not. */
   readonly outOfDate: readonly string[]
+  /** How it requests a restart; absent if it does not. */
+  readonly restartRequired?: string
 }
 
 export interface PlannedFinding {

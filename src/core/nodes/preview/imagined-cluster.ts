@@ -1,7 +1,9 @@
 /** The cluster as it will be after nodes were renewed, for a look ahead. It has lists of its own, changed in place. */
 
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdFacts, MachineFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import { restartIdOf } from '../run/restart.ts'
 import { hasNode, isServing, type RunFacts, wantedOf } from '../run/run-facts.ts'
 import { changesOf } from '../settings/out-of-date.ts'
 
@@ -56,7 +58,12 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
-  return { ...rest, machine: { ...machine, settings }, ...(node === undefined ? {} : { node: givenBack(node) }) }
+  return { ...rest, machine: { ...machine, settings }, ...(node === undefined ? {} : { node: restarted(facts, node) }) }
+}
+
+function restarted(facts: RunFacts, node: NodeFacts): NodeFacts {
+  const id = restartIdOf(facts)
+  return givenBack(id === undefined ? node : { ...node, annotations: { [Annotation.restartId]: id } })
 }
 
 /** As `release` leaves it: the cordon of somebody else stays. */

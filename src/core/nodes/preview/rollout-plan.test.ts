@@ -180,12 +180,7 @@ describe('refusals', () => {
       { settings: { wrkr: {} } },
       { reason: 'SettingsRefused', message: 'there is no node group or type wrkr' },
     ],
-    [
-      'nothing could be read',
-      { nodesKnown: false },
-      {},
-      { reason: 'NoData', message: 'the nodes or the machines could not be read: nothing can be planned' },
-    ],
+    ['nothing could be read', { nodesKnown: false }, {}, { reason: 'NoData', message: 'the nodes could not be read' }],
   ])('%s', (_what, over, request, refused) => {
     expect(plan([...doneControl, ...named(['w1', 'w2'])], request, {}, over).refused).toEqual(refused)
   })

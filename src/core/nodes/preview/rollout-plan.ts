@@ -14,9 +14,10 @@ import type { Finding } from '../../drain/preview.ts'
 import { field } from '../../optional-field.ts'
 import type { Note } from '../../plan.ts'
 import { refusal, wantedNow } from '../cluster/claim-cluster.ts'
-import { stateOf } from '../cluster/held-cluster.ts'
+import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/preflight.ts'
+import { missingData } from '../limits/preflight.ts'
 import type {
   Capabilities,
   Freeze,
@@ -28,6 +29,7 @@ import type {
 } from '../model.ts'
 import type { LeftOut } from '../run/left-out.ts'
 import { freezesOf, leftBehindAndWell } from '../run/plan-next.ts'
+import { restartReason } from '../run/restart.ts'
 import { differs, isRunning, isStopped, isWork, type RunFacts, runFacts, wantedOf } from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
 import { outOfDate } from '../settings/out-of-date.ts'
@@ -96,7 +98,11 @@ function factsOf(
     wanted: wantedNow(asked),
   }
   const facts = runFacts(asked, holder, now)
-  const back = new Set(leftBehindAndWell(facts).map(({ name }) => name))
+  const back = new Set(
+    leftBehindAndWell(facts)
+      .filter((member) => inProgressBy(facts, member) === undefined)
+      .map(({ name }) => name),
+  )
   if (back.size === 0) return { facts, unknown }
   const members = asked.members.map((member) =>
     back.has(member.name) && member.node !== undefined ? { ...member, node: givenBack(member.node) } : member,
@@ -114,26 +120,18 @@ function foreseenHealth({ cluster, health }: RolloutObserved): NodesObserved['he
 
 function operationFor(
   { name, namespace }: RolloutObserved['cluster']['metadata'],
-  { maxUnavailable, allowLastWorker, selector }: RolloutRequest,
+  { maxUnavailable, allowLastWorker, selector, restart }: RolloutRequest,
 ): NodesObserved['operation'] {
   return withNodeOperationDefaults({
     metadata: { name: '', uid: '', ...field('namespace', namespace) },
-    spec: {
-      type: 'Rollout',
-      clusterRef: { name },
-      ...field('maxUnavailable', maxUnavailable),
-      ...field('allowLastWorker', allowLastWorker),
-      ...field('selector', selector),
-    },
+    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, maxUnavailable, allowLastWorker, selector, restart }),
   })
 }
 
 const canTell = ({ machinesKnown, nodesKnown }: RolloutObserved): boolean => machinesKnown && nodesKnown
 
 function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRequest): readonly Problem[] {
-  const blind: Problem[] = canTell(observed)
-    ? []
-    : [{ reason: NodeReason.NoData, message: 'the nodes or the machines could not be read: nothing can be planned' }]
+  const blind = [missingData(observed) ?? []].flat()
   const entering = refusal(facts.observed)
   if (entering !== undefined) return [entering, ...blind]
   return [...settingsRefusals(observed, facts, request), ...blind]
@@ -163,10 +161,20 @@ function plannedBatch(facts: RunFacts, pace: Pace, { group, members, waitsFor }:
   }
 }
 
+/** Name of the running operation, if the node is in its batch. */
+function inProgressBy({ observed }: RunFacts, { name }: Member): string | undefined {
+  const holder = holderOf(observed.cluster)
+  return holder?.batch?.nodes.some((entry) => entry.name === name) ? holder.name : undefined
+}
+
 function plannedNode(facts: RunFacts, member: Member): PlannedNode {
+  const causes = outOfDate(member.machine, wantedOf(facts, member)).concat(restartReason(facts, member) ?? [])
+  const running = inProgressBy(facts, member)
+  if (running !== undefined)
+    return { name: member.name, reasons: [...causes, `in progress in operation ${running}`], findings: [] }
   const marked = member.node?.mark !== undefined
   const reasons = [
-    ...outOfDate(member.machine, wantedOf(facts, member)),
+    ...causes,
     ...(isStopped(member) ? ['its machine is stopped'] : []),
     ...(marked ? ['an earlier run left its mark on it'] : []),
   ]

@@ -7,7 +7,7 @@
  * that is not right now.
  */
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Settings } from '../model.ts'
+import type { NodeFacts, Settings } from '../model.ts'
 
 interface OfNode {
   readonly node: string
@@ -35,11 +35,28 @@ export type NodeAction =
   /** One pass of `core/drain`; what it answers becomes `Member.drain`. Both moments are epoch milliseconds. */
   | { readonly kind: 'DrainNode'; readonly node: string; readonly startedAt: number; readonly deadline: number }
   | ({ readonly kind: 'StopMachine' } & OfMachine)
+  /** Restarts the machine in place if it still runs this boot. */
+  | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)
   | ({ readonly kind: 'ApplySettings'; readonly settings: Settings } & OfMachine)
   | ({ readonly kind: 'StartMachine' } & OfMachine)
   /** For good. */
   | ({ readonly kind: 'TerminateMachine' } & OfMachine)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
-  /** Takes the mark off and, when `uncordon` is set, our cordon, in one write. */
-  | ({ readonly kind: 'ReleaseNode'; readonly uncordon: boolean } & OfNode)
+  /** One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. */
+  | ({ readonly kind: 'ReleaseNode'; readonly uncordon: boolean; readonly restartId?: string } & OfNode)
+
+export type MachineAction = Extract<NodeAction, OfMachine>
+
+export const isMachineAction = (action: NodeAction): action is MachineAction => 'machineId' in action
+
+export const takesNodeDown = (action: NodeAction | undefined): boolean =>
+  action?.kind === 'StopMachine' || action?.kind === 'RebootMachine'
+
+export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => ({ node: name, uid, resourceVersion })
+
+export const releaseNode = (node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> => ({
+  kind: 'ReleaseNode',
+  ...nodeFence(node),
+  uncordon: node.cordon === 'ours',
+})

@@ -2,7 +2,8 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
-import { isStopped, isWork, type RunFacts } from './run-facts.ts'
+import { isRestart, restartUndecided } from './restart.ts'
+import { isSelected, isStopped, isWork, type RunFacts } from './run-facts.ts'
 
 export interface LeftOut {
   readonly name: string
@@ -32,3 +33,17 @@ export const isLeftover = (facts: RunFacts, member: Member): boolean =>
   (isStopped(member) || member.node?.mark !== undefined) &&
   isWork(facts, member) &&
   leavesOut(facts, member) === undefined
+
+/** Nodes of the group for which the provider cannot tell whether they need a restart. */
+export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {
+  if (!isRestart(facts)) return []
+  return (facts.byGroup.get(group) ?? []).flatMap((member) => {
+    const why = restartUndecided(facts, member)
+    if (why === undefined || !isSelected(facts.observed, member) || isWork(facts, member)) return []
+    return {
+      name: member.name,
+      reason: NodeReason.RestartUnknown,
+      message: `cannot tell whether it needs a restart: ${why}`,
+    }
+  })
+}

@@ -2,7 +2,12 @@
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperation, NodeOperationStatus, OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
+import type {
+  NodeOperation,
+  NodeOperationStatus,
+  OperationCounts,
+  OperationNode,
+} from '../../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
@@ -20,6 +25,8 @@ const ENDS: ReadonlySet<OperationPhase> = new Set([
 
 export const hasEnded = ({ status }: NodeOperation): boolean => status?.phase !== undefined && ENDS.has(status.phase)
 
+export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
+
 export interface StatusInput {
   readonly operation: NodeOperation
   readonly step: Step
@@ -32,7 +39,7 @@ export function operationStatus({ operation, step, now, facts }: StatusInput): N
   const before = operation.status ?? {}
   const phase = step.phase ?? activePhase(facts)
   const ended = ENDS.has(phase)
-  const shown = step.nodes ?? (ended ? before.nodes : undefined) ?? []
+  const shown = step.nodes ?? (ended ? before.nodes?.filter(isUnfinished) : undefined) ?? []
   const nodes = nodesOf(before.nodes ?? [], shown, now)
   return omitUndefined({
     observedGeneration: operation.metadata.generation ?? before.observedGeneration,

@@ -127,12 +127,10 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
     expect(next({ ...stopped, node: { ready: false, ...marked } })).toEqual(['CordonNode w1'])
   })
 
-  it('a node that came back and went down again has to show yet another boot ID', () => {
-    const over = { node: { ...ours, bootId: 'boot-2', ready: false }, machine: { state: 'Stopped' as const, ...back } }
-    const { actions } = plan([...rest, aMember('w1', over)], { batch: ['w1'] })
-    expect(actions[0]).toMatchObject({
-      status: { operation: { batch: { nodes: [{ name: 'w1', bootId: 'boot-2' }] } } },
-    })
+  it('a machine reported as stopped with a new boot ID is started only once its Ready cannot be stale', () => {
+    const machine = { state: 'Stopped' as const, ...back }
+    expect(next({ node: { ...ours, bootId: 'boot-2' }, machine })).toEqual([])
+    expect(next({ node: { ...ours, bootId: 'boot-2', ready: false }, machine })).toEqual(['StartMachine w1'])
   })
 })
 
@@ -268,8 +266,12 @@ describe('a start that fails', () => {
   })
 
   it('settings that are refused on the way are given up the same way', () => {
-    expect(next(down({}, { failure: { ...failure, code: 'Refused' } }), entry)).toEqual(['remember [w1 restoring]'])
-    expect(next(down({}, { failure: { ...failure, code: 'Refused' } }), restoring)).toEqual(['StartMachine w1'])
+    expect(next(down({}, { failure: { ...failure, code: 'Refused', request: 'ApplySettings' } }), entry)).toEqual([
+      'remember [w1 restoring]',
+    ])
+    expect(next(down({}, { failure: { ...failure, code: 'Refused', request: 'ApplySettings' } }), restoring)).toEqual([
+      'StartMachine w1',
+    ])
   })
 
   it('when that fails too, the node is left for a person', () => {

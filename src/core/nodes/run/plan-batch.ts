@@ -8,17 +8,26 @@ import type { Batch, BatchNode, OperationHolder } from '../../../api/v1alpha1/ma
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { someOf } from '../../drain/blockers.ts'
 import type { Note } from '../../plan.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
 import type { NodeAction } from './action.ts'
-import { type StepView, stepOf } from './node-step.ts'
+import { takesNodeDown } from './action.ts'
+import { stepOf } from './node-step.ts'
+import { isRestart } from './restart.ts'
 import { batchDeadline, isServing, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
+import type { StepView } from './step-view.ts'
+import { truncate } from './step-view.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch): Step {
-  const views = batch.nodes.map((entry) => judged(facts, stepOf(facts, entry)))
+  const rival = rivalOperation(facts.observed)
+  const views = batch.nodes
+    .map((entry) => judged(facts, stepOf(facts, entry)))
+    .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(givesUpWithTheOthers) : views
   return remember(facts, batch, settled) ?? takeSteps(facts, settled)
@@ -27,7 +36,7 @@ export function planBatch(facts: RunFacts, batch: Batch): Step {
 /** A node whose time is over is given up where it is. */
 function judged(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
-  if (entry.failed !== undefined || entry.skipped !== undefined || done === true) return view
+  if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
   if (change?.failed !== undefined || facts.now < batchDeadline(facts)) return view
   const message = `not done within ${facts.spec.nodeTimeout}: ${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`
   return failed(view, NodeReason.NodeTimeout, message)
@@ -48,15 +57,35 @@ const failed = ({ entry, member, step }: StepView, reason: NodeReason, message: 
 
 /** Writes down what changed, and lets go of the batch when nothing of it is left to do. Undefined when there is nothing to write. */
 function remember(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step | undefined {
-  const kept = views.filter(({ done }) => done !== true)
-  const done = views.length - kept.length
-  const open = kept.filter(({ settled }) => settled !== true)
-  const changed = kept.some(({ change }) => change !== undefined)
-  if (open.length === 0) return closeBatch(facts, views, kept)
-  if (done === 0 && !changed) return undefined
-  const nodes = kept.map(({ entry, change }): BatchNode => ({ ...entry, ...change }))
-  const holder = { ...facts.holder, batch: { ...batch, nodes }, done: (facts.holder.done ?? 0) + done }
-  return write(facts, views, holder)
+  const kept = views.filter(({ done, gone }) => !done && !gone)
+  if (kept.every(({ settled }) => settled)) return closeBatch(facts, batch, views, kept)
+  if (kept.length === views.length && kept.every(({ change }) => change === undefined)) return undefined
+  return write(facts, views, { ...withProgress(facts, views), batch: remaining(batch, kept) })
+}
+
+const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
+  ...batch,
+  nodes: kept.map(({ entry, change }): BatchNode => ({ ...entry, ...change })),
+})
+
+/** The claim, updated for the nodes that leave the batch. */
+function withProgress(facts: RunFacts, views: readonly StepView[]): OperationHolder {
+  const { holder } = facts
+  const done = views.filter((view) => view.done)
+  const append = (names: string[] | undefined, more: readonly StepView[]) =>
+    more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
+  return omitUndefined({
+    ...holder,
+    done: (holder.done ?? 0) + done.length,
+    gone: append(
+      holder.gone,
+      views.filter(({ gone }) => gone),
+    ),
+    restarted: append(
+      holder.restarted,
+      isRestart(facts) ? done.filter(({ member }) => member?.node === undefined) : [],
+    ),
+  })
 }
 
 function write(facts: RunFacts, views: readonly StepView[], holder: OperationHolder): Step {
@@ -65,13 +94,13 @@ function write(facts: RunFacts, views: readonly StepView[], holder: OperationHol
     notes: views.flatMap(noteOf),
     reason: NodeReason.BatchClaimed,
     message: summary(views),
-    nodes: views.map(nodeOf),
+    nodes: views.filter(({ gone }) => !gone).map(nodeOf),
   }
 }
 
-function closeBatch(facts: RunFacts, views: readonly StepView[], kept: readonly StepView[]): Step {
-  const { batch: _closed, ...rest } = facts.holder
-  const done = (facts.holder.done ?? 0) + views.length - kept.length
+function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], kept: readonly StepView[]): Step {
+  const { batch: _closed, ...rest } = withProgress(facts, views)
+  const { done = 0 } = rest
   const failures = kept.flatMap(({ entry }) =>
     entry.failed === undefined ? [] : { name: entry.name, ...entry.failed },
   )
@@ -82,7 +111,7 @@ function closeBatch(facts: RunFacts, views: readonly StepView[], kept: readonly 
     const restored = failures.some(({ reason }) => reason === NodeReason.Restored)
     const reason = restored ? NodeReason.Restored : first.reason
     const outcome = { phase: 'Failed' as const, reason, message: message.slice(0, 4000) }
-    return write(facts, views, { ...facts.holder, done, outcome })
+    return write(facts, views, { ...rest, batch: remaining(batch, kept), outcome })
   }
   const skipped = [
     ...(facts.holder.skipped ?? []),
@@ -107,6 +136,7 @@ function takeSteps(facts: RunFacts, views: readonly StepView[]): Step {
     notes: [
       ...hold.map(({ reason, message }) => note(reason, `paused: ${message}`, 'Warning')),
       ...nodes.flatMap(noteOf),
+      ...nodes.flatMap(returnedPodsNote),
     ],
     reason: hold[0]?.reason ?? NodeReason.BatchClaimed,
     message: hold.length > 0 ? `paused: ${hold.map(({ message }) => message).join('; ')}` : summary(nodes),
@@ -132,7 +162,7 @@ function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepVi
       const { action: _not, ...waiting } = view
       return { ...waiting, waits: closed }
     }
-    if (view.action?.kind === 'StopMachine') stops += costOf(view)
+    if (takesNodeDown(view.action)) stops += costOf(view)
     return view
   })
 }
@@ -142,7 +172,7 @@ const costOf = ({ member }: StepView): number => (member !== undefined && isServ
 
 function whyNot(facts: RunFacts, hold: readonly Problem[], view: StepView, stops: number): string | undefined {
   if (hold.length > 0) return `paused: ${hold[0]?.message ?? ''}`
-  return view.action?.kind === 'StopMachine' && costOf(view) > 0 ? overBudget(facts, view, stops) : undefined
+  return takesNodeDown(view.action) && costOf(view) > 0 ? overBudget(facts, view, stops) : undefined
 }
 
 /** All nodes of a batch are of one group. */
@@ -160,26 +190,37 @@ const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   CordonNode: NodeReason.Cordoning,
   DrainNode: NodeReason.Draining,
   StopMachine: NodeReason.Stopping,
+  RebootMachine: NodeReason.Restarting,
   ApplySettings: NodeReason.Changing,
   StartMachine: NodeReason.Starting,
   ReleaseNode: NodeReason.Uncordoning,
 }
 
-function noteOf({ entry, member, step, action, waits, change, done }: StepView): Note[] {
+function returnedPodsNote({ entry, member }: StepView): Note[] {
+  const pods = member?.drain?.returned ?? []
+  if (pods.length === 0) return []
+  const message = `${entry.name}: ${someOf(pods)} came back after eviction despite the cordon, and will go down with the node`
+  return [note(NodeReason.PodsReturned, message, 'Warning', aboutNode(entry.name, member?.node?.uid))]
+}
+
+function noteOf({ entry, member, step, action, waits, change, done, gone }: StepView): Note[] {
   const about = aboutNode(entry.name, member?.node?.uid)
-  if (done === true) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
-  if (change?.failed !== undefined)
-    return [note(change.failed.reason as NodeReason, `${entry.name}: ${change.failed.message}`, 'Warning', about)]
-  if (change?.skipped !== undefined)
-    return [note(NodeReason.DrainSkipped, `${entry.name}: ${change.skipped}`, 'Warning', about)]
-  if (action === undefined)
-    return waits === undefined ? [] : [note(NodeReason.Verifying, `${entry.name}: ${step}: ${waits}`, 'Debug', about)]
+  const say = (reason: NodeReason, message: string, level: Note['level']) => [
+    note(reason, `${entry.name}: ${message}`, level, about),
+  ]
+  if (done) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
+  if (gone) return say(NodeReason.NodeGone, 'deleted with its machine; continuing without it', 'Warning')
+  if (change?.failed !== undefined) return say(change.failed.reason as NodeReason, change.failed.message, 'Warning')
+  if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, 'Warning')
+  if (change?.restoreCause !== undefined) return say(NodeReason.Restoring, change.restoreCause, 'Warning')
+  if (action === undefined) return waits === undefined ? [] : say(NodeReason.Verifying, `${step}: ${waits}`, 'Debug')
   const reason = step === 'Restoring' ? NodeReason.Restoring : REASONS[action.kind]
-  return [note(reason ?? NodeReason.Verifying, `${entry.name}: ${step}`, 'Info', about)]
+  return say(reason ?? NodeReason.Verifying, step, 'Info')
 }
 
 function nodeOf({ entry, member, step, waits, change }: StepView): Omit<NonNullable<Step['nodes']>[number], 'since'> {
-  const message = change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? waits
+  const message =
+    change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
   const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
   return omitUndefined({
     name: entry.name,

@@ -13,13 +13,26 @@ import type { BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.t
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { field } from '../../optional-field.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
+import type { Work } from '../limits/pick-batch.ts'
 import { bootIdOf, type Pick, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { restorable } from '../settings/out-of-date.ts'
+import { releaseNode } from './action.ts'
 import { isHeld } from './node-step.ts'
-import { differs, isSelected, isWork, momentOf, nodeTimeoutMs, type RunFacts } from './run-facts.ts'
+import { isRestart } from './restart.ts'
+import {
+  differs,
+  isSelected,
+  isWork,
+  momentOf,
+  nodeTimeoutMs,
+  PROVIDER_PATIENCE_MS,
+  type RunFacts,
+} from './run-facts.ts'
 import { aboutNode, foreignCordonNotes, note, POLL_MS, type Step } from './step.ts'
 
 export function planNext(facts: RunFacts): Step {
@@ -37,9 +50,7 @@ function resume(facts: RunFacts): Step | undefined {
   const nodes = leftBehindAndWell(facts).flatMap(({ node }) => node ?? [])
   if (nodes.length === 0) return undefined
   return {
-    actions: nodes.map(({ name, uid, resourceVersion, cordon }) => {
-      return { kind: 'ReleaseNode', node: name, uid, resourceVersion, uncordon: cordon === 'ours' }
-    }),
+    actions: nodes.map(releaseNode),
     notes: nodes.map(({ name, uid }) => {
       const message = `${name} was left behind by an earlier run and is back in use`
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, uid))
@@ -77,7 +88,11 @@ function cancelled(facts: RunFacts): Step | undefined {
 
 function goOn(facts: RunFacts): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
+  const rival = rivalOperation(facts.observed)
+  if (rival !== undefined) return end(facts, { phase: 'Failed', ...rival })
   const work = workOf(facts)
+  const undecided = awaitRestartAnswers(facts, work)
+  if (undecided !== undefined) return undecided
   const pick = pickBatch(facts, work)
   const notes = work.leftOut.map(({ name, reason, message }) =>
     note(reason, `${name} is left out: ${message}`, 'Warning', aboutNode(name)),
@@ -88,6 +103,21 @@ function goOn(facts: RunFacts): Step {
   const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
   const next = problems.length > 0 ? wait(facts, problems) : claim(facts, pick)
   return { ...next, notes: [...notes, ...(next.notes ?? [])] }
+}
+
+/** Providers need a moment to find out which nodes request a restart. Starting before that would break the order of the groups. */
+function awaitRestartAnswers({ holder, now }: RunFacts, { leftOut }: Work): Step | undefined {
+  const undecided = leftOut.filter(({ reason }) => reason === NodeReason.RestartUnknown)
+  const [first] = undecided
+  if (first === undefined || now >= momentOf(holder.startedAt, now) + PROVIDER_PATIENCE_MS) return undefined
+  return { reason: first.reason, message: `waiting for ${named(undecided)}: ${first.message}`, wakeAt: [now + POLL_MS] }
+}
+
+function successMessage(facts: RunFacts, leftOut: number): string {
+  const { done = 0, gone } = facts.holder
+  if (done > 0 || leftOut > 0 || gone !== undefined)
+    return `${done} node(s) ${isRestart(facts) ? 'restarted' : 'updated'}`
+  return isRestart(facts) ? 'no node needed a restart' : 'every node was up to date'
 }
 
 /** What keeps anything new from starting. */
@@ -106,7 +136,7 @@ function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {
     return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
   }
   const done = facts.holder.done ?? 0
-  const message = done === 0 ? 'every node was up to date' : `${done} node(s) were brought to the wanted settings`
+  const message = successMessage(facts, notes.length)
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
   return {
     ...end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message }),
@@ -181,9 +211,10 @@ function entryOf(member: Member): BatchNode {
   return {
     name: member.name,
     ...bootIdOf(member),
-    before: omitUndefined({
-      offering: before.offering,
-      affinityGroups: groups === undefined ? undefined : [...groups],
-    }),
+    ...field('machineId', member.machine?.id),
+    before: {
+      ...(before.offering === undefined ? {} : { offering: before.offering }),
+      ...(groups === undefined ? {} : { affinityGroups: [...groups] }),
+    },
   }
 }

@@ -12,7 +12,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
-import { planEnter, settingsRefusal, waitForProvider, wantedNow } from '../cluster/claim-cluster.ts'
+import { cannotCheckYet, planEnter, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'
@@ -22,6 +22,7 @@ import { isCancelled, planNext } from './plan-next.ts'
 import { planPower } from './plan-power.ts'
 import { lastAction, planRelease, releaseActions } from './release.ts'
 import { momentOf, nodeTimeoutMs, type RunFacts, runFacts } from './run-facts.ts'
+import { withSettingsWarning } from './settings-warning.ts'
 import { note, type Step } from './step.ts'
 
 export type NodeOperationPlan = Plan<NodeAction, NodeOperationStatus>
@@ -31,7 +32,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
   const facts = mine ? runFacts(observed, holder, now) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
-  const step = facts === undefined ? planEnter(observed, now) : planHeld(facts)
+  const step = facts === undefined ? planEnter(observed, now) : withSettingsWarning(facts, planHeld(facts))
   return {
     actions: step.actions ?? [],
     notes: step.notes ?? [],
@@ -84,12 +85,13 @@ function whileStoring(facts: RunFacts): Step | undefined {
   })
   if (isCancelled(observed)) return giveUp('Cancelled', 'cancelled before the settings were stored')
   const { settingsStored } = observed.operation.spec
-  if (settingsStored && observed.problems === 'unknown') return waitForProvider(now)
+  const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
+  const unchecked = settingsStored ? cannotCheckYet(observed) : undefined
+  if (unchecked !== undefined) return now < until ? waitForData(unchecked, now) : giveUp('Failed', unchecked)
   if (settingsStored) {
     const refused = settingsRefusal(observed)
     return refused === undefined ? fix(facts, holder) : giveUp('Failed', refused.message, refused.reason)
   }
-  const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
   if (now >= until) return giveUp('Failed', `the settings were not stored within ${facts.spec.nodeTimeout}`)
   const message = 'waits for its requester to store the settings'
   return {

@@ -9,10 +9,12 @@ import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setOutcome } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
 import { clusterProblem } from '../limits/health.ts'
-import { named, type Problem } from '../limits/preflight.ts'
+import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { MachineState, Member, NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'
+import { describeFailure } from './machine-step.ts'
 import { freezesOf, isCancelled } from './plan-next.ts'
 import { hasMachine, isRunning, isStopped, momentOf, nodeTimeoutMs, type RunFacts } from './run-facts.ts'
 import { note, POLL_MS, type Step } from './step.ts'
@@ -78,7 +80,11 @@ export function planPower(facts: RunFacts): Step {
   const { observed, holder, now } = facts
   const course = courseOf(holder)
   if (isCancelled(observed)) return end(facts, 'Cancelled', NodeReason.Cancelled, 'cancelled on the way')
+  const rival = rivalOperation(observed)
+  if (rival !== undefined) return end(facts, 'Failed', rival.reason, rival.message)
   const open = openTier(facts, course)
+  const refused = providerAnswer(open.filter(({ machine }) => machine?.failure?.code === 'Refused'))
+  if (refused !== undefined) return end(facts, 'Failed', NodeReason.ProviderRefused, refused)
   const message = missing(facts, course, open)
   if (message === undefined) return end(facts, 'Succeeded', NodeReason.Succeeded, course.done(observed.members.length))
   const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
@@ -102,9 +108,15 @@ function goOn(facts: RunFacts, open: readonly Member[], message: string, until: 
 
 /** What is not as it should be at the end; undefined when nothing is. */
 function missing({ observed }: RunFacts, { left }: Course, open: readonly Member[]): string | undefined {
-  if (!observed.machinesKnown) return 'the machines could not be read'
-  if (open.length > 0) return `${open.length} machine(s) to go: ${named(open)}`
-  return left(observed)?.message
+  if (!observed.machinesKnown) return missingData(observed)?.message
+  if (open.length === 0) return left(observed)?.message
+  const answer = providerAnswer(open)
+  return `${open.length} machine(s) to go: ${named(open)}${answer === undefined ? '' : `; ${answer}`}`
+}
+
+function providerAnswer(members: readonly Member[]): string | undefined {
+  for (const { name, machine } of members) if (machine?.failure) return `${name}: ${describeFailure(machine.failure)}`
+  return undefined
 }
 
 const end = (facts: RunFacts, phase: Outcome['phase'], reason: NodeReason, message: string): Step => ({

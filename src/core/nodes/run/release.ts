@@ -8,6 +8,7 @@
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedClusterStatus, OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -15,10 +16,13 @@ import { endState } from '../cluster/cluster-state.ts'
 import { setCluster, stateOf } from '../cluster/held-cluster.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { workOf } from '../limits/pick-batch.ts'
+import { missingData } from '../limits/preflight.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import type { NodeAction } from './action.ts'
+import { releaseNode } from './action.ts'
 import { hasRestarted, isHeld, neverWentDown } from './node-step.ts'
-import { isStopped, type RunFacts } from './run-facts.ts'
+import { restartIdOf } from './restart.ts'
+import { isProviderLost, isStopped, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
 
 /** Gives nodes back, one write each; empty when there is nothing left that may be given back. */
@@ -26,12 +30,12 @@ export function releaseActions(facts: RunFacts): NodeAction[] {
   return facts.observed.members.flatMap((member) => {
     const { node } = member
     if (node === undefined || !isHeld(node) || !mayBeGivenBack(facts, member, node)) return []
-    const { name, uid, resourceVersion } = node
-    return [{ kind: 'ReleaseNode', node: name, uid, resourceVersion, uncordon: node.cordon === 'ours' }]
+    return [releaseNode(node)]
   })
 }
 
 function mayBeGivenBack(facts: RunFacts, member: Member, node: NodeFacts): boolean {
+  if (isProviderLost(facts)) return node.ready
   const entry = facts.entries.get(member.name)
   if (entry !== undefined) {
     if (neverWentDown(facts, entry, member)) return true
@@ -45,15 +49,17 @@ const isBack = (member: Member, node: NodeFacts): boolean =>
   member.machine?.state === 'Running' && node.ready && node.mark !== node.bootId
 
 /** A start, a stop or a destroy touches no Node, and a stopped cluster has no API to read one from. */
-const isBlind = ({ observed, holder }: RunFacts): boolean =>
-  !observed.machinesKnown || (!observed.nodesKnown && !WITHOUT_NODES.has(holder.type))
+function isBlind(facts: RunFacts): boolean {
+  const { machinesKnown, nodesKnown } = facts.observed
+  return (!machinesKnown && !isProviderLost(facts)) || (!nodesKnown && !WITHOUT_NODES.has(facts.holder.type))
+}
 
 const WITHOUT_NODES: ReadonlySet<OperationType> = new Set(['Start', 'Stop', 'Destroy'])
 
 export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   const { reason, message } = outcome
   if (isBlind(facts)) {
-    const waits = 'the nodes or the machines could not be read: the end waits for them'
+    const waits = `waiting to clean up: ${missingData(facts.observed)?.message}`
     return {
       notes: [note(NodeReason.NoData, waits, 'Warning')],
       reason: NodeReason.NoData,
@@ -76,8 +82,38 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
     phase: outcome.phase,
     notes: [note(reason as NodeReason, message, level)],
     reason: reason as NodeReason,
-    message: lastError(facts, outcome) ?? message,
+    message: finalMessage(facts, outcome),
+    nodes: unfinishedNodes(facts),
   }
+}
+
+function finalMessage(facts: RunFacts, outcome: Outcome): string {
+  const restartId = restartIdOf(facts)
+  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && (facts.holder.done ?? 0) > 0
+  return [
+    outcome.phase === 'Failed' ? undefined : outcome.message,
+    lastError(facts, outcome),
+    ...list('Deleted during the rollout', facts.holder.gone ?? []),
+    isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
+  ]
+    .filter((part) => part !== undefined)
+    .join('. ')
+}
+
+/** An ended operation lists only nodes that failed or were skipped, never a step in progress. */
+function unfinishedNodes({ holder, batch, byName }: RunFacts): NonNullable<Step['nodes']> {
+  const row = (name: string, step: NodeStep, message = '') => ({
+    name,
+    group: byName.get(name)?.group ?? 'unknown',
+    step,
+    message,
+  })
+  return [
+    ...(batch?.nodes ?? []).map(({ name, failed, skipped }) =>
+      row(name, failed ? 'Failed' : 'Skipped', failed?.message ?? skipped),
+    ),
+    ...(holder.skipped ?? []).map(({ name, message }) => row(name, 'Skipped', message)),
+  ]
 }
 
 /** The last write of a run: the cluster is let go. One that was destroyed goes itself. */
@@ -97,7 +133,7 @@ function letGo(facts: RunFacts, outcome: Outcome): NodeAction {
     ...status,
     state: endOf(facts, facts.holder, outcome),
     rotation: 'Freeze',
-    capacity: capacityOf(members),
+    capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
     lastOperation: {
       name: facts.holder.name,
       uid: facts.holder.uid,

@@ -12,6 +12,7 @@ import type {
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
 import { outOfDate } from '../settings/out-of-date.ts'
+import { restartReason } from './restart.ts'
 
 export interface RunFacts {
   readonly observed: NodesObserved
@@ -65,6 +66,9 @@ export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wan
 export const differs = (facts: RunFacts, member: Member): boolean =>
   outOfDate(member.machine, wantedOf(facts, member)).length > 0
 
+export const needsRestart = (facts: RunFacts, member: Member): boolean =>
+  differs(facts, member) || restartReason(facts, member) !== undefined
+
 export const hasMachine = ({ machine }: Member): boolean => machine !== undefined
 
 export const isRunning = ({ machine }: Member): boolean => machine?.state === 'Running'
@@ -84,7 +88,7 @@ export function isSelected({ operation }: NodesObserved, member: Member): boolea
   return selector === undefined || fits(selector, member)
 }
 
-export function fits({ names, zones, matchLabels }: NodeSelector, member: Member): boolean {
+export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<Member, 'group'>): boolean {
   if (names !== undefined && !names.includes(member.name) && !names.includes(member.machine?.name ?? '')) return false
   if (zones !== undefined && !zones.includes(member.zone ?? '')) return false
   return Object.entries(matchLabels ?? {}).every(([label, value]) => member.node?.labels?.[label] === value)
@@ -93,7 +97,7 @@ export function fits({ names, zones, matchLabels }: NodeSelector, member: Member
 /** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
 export function isWork(facts: RunFacts, member: Member): boolean {
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
-  return isStopped(member) || differs(facts, member)
+  return isStopped(member) || needsRestart(facts, member)
 }
 
 const NODE_TIMEOUT_MS = 1_800_000
@@ -106,3 +110,10 @@ export const momentOf = (text: string | undefined, otherwise: number): number =>
 
 export const batchDeadline = (facts: RunFacts): number =>
   momentOf(facts.batch?.startedAt, facts.now) + nodeTimeoutMs(facts)
+
+/** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */
+export const PROVIDER_PATIENCE_MS = 120_000
+
+/** The provider has been down for so long that the Nodes alone show which machines are up. */
+export const isProviderLost = ({ observed }: RunFacts): boolean =>
+  (observed.providerDownMs ?? 0) >= PROVIDER_PATIENCE_MS

@@ -108,6 +108,14 @@ interface Question {
 
 /** What is wrong with the settings of one group, in words. */
 const RULES: readonly ((question: Question) => string[])[] = [
+  function namesAreNotBlank({ group: { settings } }) {
+    return (['offering', 'image', 'affinityGroups'] as const).flatMap((field) =>
+      [settings[field] ?? []]
+        .flat()
+        .filter((name) => name === '' || name !== name.trim())
+        .map((name) => `${field} ${JSON.stringify(name)} is blank, or starts or ends with whitespace`),
+    )
+  },
   function providerAgrees({ request, group, members }) {
     const problems = request.problems.get(group.name) ?? []
     return problems

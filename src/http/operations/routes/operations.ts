@@ -62,6 +62,7 @@ const CREATE_SCHEMA = {
       'invalid_request',
       'idempotency_mismatch',
       'settings_refused',
+      'selector_refused',
       'operation_unsupported',
       'rate_limited',
       'internal',

@@ -1,0 +1,24 @@
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { KubeClient, ListOptions, ListResult } from '../../kube/client.ts'
+
+const PAGE_SIZE = 500
+
+/** Lists a whole kind. Only what `keep` returns outlives a page, so a large cluster is never in memory in full. */
+export async function listInPages<T extends KubeObject, R>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  keep: (object: T) => R,
+): Promise<R[]> {
+  const kept: R[] = []
+  let next: string | undefined
+  do {
+    const page: ListResult<T> = await client.list(
+      type,
+      omitUndefined<ListOptions>({ limit: PAGE_SIZE, continue: next }),
+    )
+    for (const item of page.items) kept.push(keep(item))
+    next = page.continue
+  } while (next !== undefined)
+  return kept
+}

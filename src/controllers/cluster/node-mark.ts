@@ -1,0 +1,48 @@
+/** The mark that an operation puts on a Node before it cordons it, and the annotation that names the mark's owner. */
+import type { Node } from '../../api/core-resources.ts'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import { momentOf, nodeTimeoutMs } from '../../core/nodes/run/run-facts.ts'
+import { objectKey } from '../../kube/object-key.ts'
+
+export interface MarkOwner {
+  /** `namespace/name` of the ManagedCluster. */
+  readonly cluster: string
+  /** UID of the ManagedCluster. */
+  readonly uid: string
+  readonly operation: string
+  /** Deadline of the batch. After it the owner has given up, and any rollout may take the node over. */
+  readonly until: string
+}
+
+/** CloudStack has its own name for the mark. */
+export function markAnnotation({ spec }: ManagedCluster): string {
+  return spec.provider.type === 'cloudstack' ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
+}
+
+export function renderMark(cluster: ManagedCluster, operation: string, bootId: string): Record<string, string> {
+  const until = formatTimestamp(momentOf(holderOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))
+  const owner: MarkOwner = { cluster: objectKey(cluster), uid: cluster.metadata.uid, operation, until }
+  return { [markAnnotation(cluster)]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
+}
+
+/** Undefined for no mark, and for one without a readable owner: that counts as ours. */
+export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
+  const text = metadata.annotations?.[Annotation.rolloutOwner]
+  if (text === undefined) return undefined
+  try {
+    const { cluster, uid, operation, until } = JSON.parse(text)
+    const owner = { cluster, uid, operation, until }
+    return Object.values(owner).every((value) => typeof value === 'string') ? owner : undefined
+  } catch {
+    return undefined
+  }
+}
+
+/** The owner, if another ManagedCluster still holds the node. */
+export function foreignOwnerOf(node: Node, cluster: ManagedCluster, now: number): MarkOwner | undefined {
+  const owner = markOwnerOf(node)
+  return owner?.uid !== cluster.metadata.uid && now < momentOf(owner?.until, 0) ? owner : undefined
+}

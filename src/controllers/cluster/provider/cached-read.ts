@@ -1,0 +1,104 @@
+/**
+ * One provider read, cached. Providers cannot be watched, so it is polled: rarely while the value is stable, and at growing
+ * intervals while a change is expected or the read fails.
+ */
+import { ProviderError } from '../../../providers/provider.ts'
+import type { CallResult } from './provider-calls.ts'
+import { BRIEF_WAIT_MS, noAnswer, type ProviderCalls, retryDelayMs } from './provider-calls.ts'
+
+export interface ReadPolicy {
+  readonly name: string
+  readonly stableMs: number
+  /** Longest interval while a change is expected or the read fails. */
+  readonly changingMs: number
+}
+
+export interface ReadRequest<T> {
+  readonly load: () => Promise<T>
+  readonly isStable: (value: T) => boolean
+  /** If set, only a read that starts from now on counts, and it is awaited for this long. */
+  readonly freshWithinMs: number | undefined
+}
+
+const MIN_INTERVAL_MS = 250
+
+/** All times are monotonic. */
+export class CachedRead<T> {
+  readonly #calls: ProviderCalls
+  readonly #policy: ReadPolicy
+  #last: { readonly result: CallResult<T>; readonly startedAt: number; readonly finishedAt: number } | undefined
+  #inFlight: Promise<CallResult<T>> | undefined
+  #isOutdated = true
+  #changingSince: number | undefined
+  #failing: { readonly since: number; readonly attempts: number } | undefined
+
+  constructor(calls: ProviderCalls, policy: ReadPolicy) {
+    this.#calls = calls
+    this.#policy = policy
+  }
+
+  /** When the cached result was requested. */
+  get readAt(): number {
+    return this.#last?.startedAt ?? Number.NEGATIVE_INFINITY
+  }
+
+  get failingSince(): number | undefined {
+    return this.#failing?.since
+  }
+
+  /** When the next read is due; undefined while one is in flight. */
+  get dueAt(): number | undefined {
+    if (this.#inFlight !== undefined) return undefined
+    return Math.max((this.#last?.finishedAt ?? 0) + this.#intervalMs(), this.#calls.throttledUntil)
+  }
+
+  /** Something happened that makes the cached result, or failure, out of date. */
+  invalidate(): void {
+    this.#isOutdated = true
+    this.#changingSince = undefined
+    this.#failing = undefined
+  }
+
+  async get({ load, isStable, freshWithinMs }: ReadRequest<T>): Promise<CallResult<T>> {
+    const result = await this.#read(load, freshWithinMs)
+    if (result.error === undefined && isStable(result.value)) this.#changingSince = undefined
+    else this.#changingSince ??= this.#calls.clock.monotonic()
+    return result
+  }
+
+  async #read(load: () => Promise<T>, freshWithinMs: number | undefined): Promise<CallResult<T>> {
+    const calls = this.#calls
+    if (freshWithinMs !== undefined && this.#failing === undefined) {
+      const fresh = Promise.resolve(this.#inFlight).then(() => this.#inFlight ?? this.#start(load))
+      return (await calls.within(freshWithinMs, fresh)) ?? { error: noAnswer(freshWithinMs) }
+    }
+    // A provider that is failing is tried again for a fresh read, but not waited for.
+    const { dueAt } = this
+    const isDue = dueAt !== undefined && (freshWithinMs !== undefined || calls.clock.monotonic() >= dueAt)
+    const awaited = isDue ? this.#start(load) : this.#last === undefined ? this.#inFlight : undefined
+    if (awaited !== undefined) await calls.within(BRIEF_WAIT_MS, awaited)
+    return this.#last?.result ?? { error: new ProviderError('Transient', 'the provider has not answered yet') }
+  }
+
+  #start(load: () => Promise<T>): Promise<CallResult<T>> {
+    const { clock } = this.#calls
+    const startedAt = clock.monotonic()
+    this.#isOutdated = false
+    this.#inFlight = this.#calls.run(this.#policy.name, load).then((result) => {
+      const { since = startedAt, attempts = 0 } = this.#failing ?? {}
+      this.#failing = result.error === undefined ? undefined : { since, attempts: attempts + 1 }
+      this.#last = { result, startedAt, finishedAt: clock.monotonic() }
+      this.#inFlight = undefined
+      return result
+    })
+    return this.#inFlight
+  }
+
+  #intervalMs(): number {
+    const { stableMs, changingMs } = this.#policy
+    if (this.#isOutdated) return 0
+    if (this.#failing !== undefined) return retryDelayMs(this.#failing.attempts, changingMs)
+    if (this.#changingSince === undefined) return stableMs
+    return Math.min(Math.max((this.readAt - this.#changingSince) / 2, MIN_INTERVAL_MS), changingMs)
+  }
+}

@@ -1,0 +1,118 @@
+/** The watch caches of one managed cluster, and which of their events are worth a reconcile. */
+import { NODES, type Node } from '../../api/core-resources.ts'
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { DisruptionBudget } from '../../core/drain/model.ts'
+import type { RoomPod } from '../../core/drain/room.ts'
+import { sameStatus } from '../../core/status-equality.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/informer.ts'
+import type { Log } from '../../kube/log.ts'
+import type { OwnWrites } from '../../kube/own-writes.ts'
+import { createOwnWrites } from '../../kube/own-writes.ts'
+import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../node-operation/drain/kinds.ts'
+import type { FollowedClient } from './followed-client.ts'
+import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
+import { DEPLOYMENTS, STATEFUL_SETS, type StatefulSet, type Workload } from './workload-kinds.ts'
+
+/** Index of pods by the name of their node. */
+export const BY_NODE = 'node'
+
+export interface WorkloadCaches {
+  readonly deployments: Informer<Workload>
+  readonly statefulSets: Informer<StatefulSet>
+}
+
+export interface SessionCaches {
+  readonly nodes: Informer<Node>
+  /** Our writes to nodes, which the watch may not have delivered yet. */
+  readonly ownNodes: OwnWrites<Node>
+  /** Indexed by `BY_NODE`. */
+  readonly pods: Informer<RoomPod>
+  readonly budgets: Informer<DisruptionBudget>
+  readonly daemonSets: Informer<KubeObject>
+  /** Watched from the first call on; undefined while those caches are not in sync. */
+  workloads(): WorkloadCaches | undefined
+  /** The caches are filled and their watches are open. */
+  isCurrent(): boolean
+  /** The last list or watch error of a cache that is not in sync. */
+  lastError(): string | undefined
+}
+
+interface CachesOptions {
+  readonly followed: FollowedClient
+  /** Plurals of the kinds that are cached whole. */
+  readonly untrimmed: readonly string[]
+  readonly notify: () => void
+  readonly clock: Clock
+  readonly log: Log
+}
+
+export function startSessionCaches({
+  followed,
+  untrimmed,
+  notify,
+  clock,
+  log,
+}: CachesOptions): SessionCaches & { stop(): Promise<void> } {
+  const stopping = new AbortController()
+  const started: { informer: Informer<KubeObject>; filled: Promise<void> }[] = []
+  const errors = new Map<string, string>()
+  const cache = <T extends KubeObject>(
+    type: ResourceType<T>,
+    trim?: (object: T) => T,
+    indexes: InformerOptions<T>['indexes'] = {},
+  ) => {
+    const client =
+      trim === undefined || untrimmed.includes(type.plural) ? followed.client : trimmingClient(followed.client, trim)
+    const hooks = { failed: (error: unknown) => isKubeError(error) && errors.set(type.plural, error.message) }
+    const informer = createInformer(client, type, { clock, log, indexes, hooks })
+    started.push({ informer, filled: informer.start(stopping.signal) })
+    return informer
+  }
+  const inSync = (informer: Informer<KubeObject>): boolean =>
+    informer.hasSynced() && followed.isFollowing(informer.type)
+  const watched = {
+    nodes: cache(NODES, trimNode),
+    pods: cache(DRAIN_PODS, createPodTrimmer(), { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) }),
+    budgets: cache(DISRUPTION_BUDGETS),
+    daemonSets: cache(DAEMON_SETS),
+  }
+  const required: readonly Informer<KubeObject>[] = Object.values(watched)
+  const ownNodes = createOwnWrites<Node>()
+  subscribe({ ...watched, ownNodes }, notify)
+  let workloads: WorkloadCaches | undefined
+  return {
+    ...watched,
+    ownNodes,
+    isCurrent: () => required.every(inSync),
+    lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
+    workloads() {
+      workloads ??= { deployments: cache(DEPLOYMENTS), statefulSets: cache(STATEFUL_SETS) }
+      return inSync(workloads.deployments) && inSync(workloads.statefulSets) ? workloads : undefined
+    },
+    async stop() {
+      stopping.abort()
+      await Promise.all(started.flatMap(({ informer, filled }) => [filled, informer.stopped()]))
+    },
+  }
+}
+
+/** A large cluster never stops changing. Heartbeats, and pods on nodes that are not being drained, trigger no reconcile. */
+function subscribe(
+  { nodes, pods, ownNodes }: Pick<SessionCaches, 'nodes' | 'pods' | 'ownNodes'>,
+  notify: () => void,
+): void {
+  nodes.on((change) => {
+    if (change.type === 'DELETED') ownNodes.forget(change.object.metadata)
+    if (!isHeartbeat(change)) notify()
+  })
+  pods.on(({ object: { spec } }) => {
+    if (spec?.nodeName !== undefined && nodes.get(undefined, spec.nodeName)?.spec?.unschedulable) notify()
+  })
+}
+
+function isHeartbeat({ type, object, old }: Change<Node>): boolean {
+  const essence = (node: Node) => trimNode({ ...node, metadata: { ...node.metadata, resourceVersion: '' } })
+  return type === 'MODIFIED' && old !== undefined && sameStatus(essence(old), essence(object))
+}

@@ -1,0 +1,49 @@
+/** Which claims are attached to the nodes of a batch. One read serves the whole batch. */
+
+import type { KubeClient } from '../../../kube/client.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { listInPages } from '../../cluster/list-in-pages.ts'
+import type { PersistentVolume } from './kinds.ts'
+import { PERSISTENT_VOLUMES, VOLUME_ATTACHMENTS } from './kinds.ts'
+
+export class AttachedVolumes {
+  #claimsByNode = new Map<string, Set<string>>()
+  /** By the name of the PersistentVolume. Listed again only when an unknown volume is attached. */
+  readonly #claims = new Map<string, string | undefined>()
+
+  /** `namespace/claim`, as of the last refresh. */
+  claimsOn(node: string): ReadonlySet<string> {
+    return this.#claimsByNode.get(node) ?? new Set()
+  }
+
+  /** @throws KubeError */
+  async refresh(client: KubeClient, nodes: ReadonlySet<string>): Promise<void> {
+    const specs = await ifServed(listInPages(client, VOLUME_ATTACHMENTS, ({ spec }) => spec))
+    const attached = specs.flatMap(({ nodeName: node, source } = {}) => {
+      const volume = source?.persistentVolumeName
+      return node !== undefined && volume !== undefined && nodes.has(node) ? { node, volume } : []
+    })
+    const unknown = attached.filter(({ volume }) => !this.#claims.has(volume))
+    if (unknown.length > 0) {
+      const claims = new Map(await ifServed(listInPages(client, PERSISTENT_VOLUMES, claimOf)))
+      for (const { volume } of unknown) this.#claims.set(volume, claims.get(volume))
+    }
+    const byNode = [...Map.groupBy(attached, ({ node }) => node)]
+    this.#claimsByNode = new Map(
+      byNode.map(([node, own]) => [node, new Set(own.flatMap(({ volume }) => this.#claims.get(volume) ?? []))]),
+    )
+  }
+}
+
+const claimOf = ({ metadata, spec }: PersistentVolume) =>
+  [metadata.name, spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`] as const
+
+/** A cluster that does not serve the kind has no such objects. */
+async function ifServed<T>(listing: Promise<T[]>): Promise<T[]> {
+  try {
+    return await listing
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return []
+    throw error
+  }
+}

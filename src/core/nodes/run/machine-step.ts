@@ -1,0 +1,95 @@
+/**
+ * The steps of a node that go through its provider, and what follows when the provider says no:
+ *
+ *   stop or reboot refused                   -> the node fails; it never went down
+ *   change or start refused, or no capacity  -> the previous settings are restored and the machine is started, once
+ *   throttled, no answer, any other error    -> retried; the status quotes the provider
+ */
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { sameStatus } from '../../status-equality.ts'
+import type { MachineFacts, MachineFailure, MachineRequestKind } from '../model.ts'
+import { changesOf, hasSettings } from '../settings/out-of-date.ts'
+import type { MachineAction } from './action.ts'
+import type { RunFacts } from './run-facts.ts'
+import { batchDeadline, nodeTimeoutMs, wantedOf } from './run-facts.ts'
+import type { MemberWithMachine, NextStep } from './step-view.ts'
+import { failStep, truncate } from './step-view.ts'
+
+const VERBS: Readonly<Record<MachineRequestKind, string>> = {
+  StopMachine: 'stop',
+  RebootMachine: 'restart',
+  ApplySettings: 'change',
+  StartMachine: 'start',
+  TerminateMachine: 'terminate',
+}
+
+export const describeFailure = ({ request = 'StartMachine', code, message }: MachineFailure): string =>
+  `the provider could not ${VERBS[request]} the machine (${code}): ${message}`
+
+const isPermanent = ({ code }: MachineFailure): boolean => code === 'Refused' || code === 'InsufficientCapacity'
+
+function request(step: NodeStep, { failure, awaitingAnswer }: MachineFacts, action: MachineAction): NextStep {
+  if (failure?.request === action.kind) return { step, action, waits: `retrying: ${describeFailure(failure)}` }
+  return awaitingAnswer ? { step, action, waits: 'the provider has not answered yet' } : { step, action }
+}
+
+const targetOf = ({ member, machine }: MemberWithMachine) => ({ node: member.name, machineId: machine.id })
+
+export const restartsInPlace = ({ observed: { capabilities } }: RunFacts): boolean =>
+  capabilities.reboot === true && !capabilities.restart
+
+export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: MemberWithMachine): NextStep {
+  const { failure } = on.machine
+  const inPlace = restartsInPlace(facts)
+  if (failure !== undefined && (isPermanent(failure) || (inPlace && failure.afterAccepting)))
+    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  if (!inPlace)
+    return { ...request('Stopping', on.machine, { kind: 'StopMachine', ...targetOf(on) }), beforeStop: true }
+  if (bootId === undefined)
+    return failStep(NodeReason.Unsupported, 'it reports no boot ID, so a restart could not be verified')
+  return { ...request('Restarting', on.machine, { kind: 'RebootMachine', ...targetOf(on), bootId }), beforeStop: true }
+}
+
+/** For a stopped machine. */
+export function bringUp(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+  if (entry.restoring) return restore(entry, on)
+  const { member, machine } = on
+  const { failure } = machine
+  if (failure !== undefined && shouldFallBack(facts, failure)) return fallBack(entry, machine, failure)
+  const settings = changesOf(machine, wantedOf(facts, member))
+  if (Object.keys(settings).length > 0)
+    return request('Changing', machine, { kind: 'ApplySettings', ...targetOf(on), settings })
+  return request('Starting', machine, { kind: 'StartMachine', ...targetOf(on) })
+}
+
+const MIN_ATTEMPTS = 3
+
+/** A change that keeps failing is abandoned at half time: at the deadline the machine would be left powered off. */
+function shouldFallBack(facts: RunFacts, failure: MachineFailure): boolean {
+  if (failure.request === 'StopMachine') return false
+  if (isPermanent(failure)) return true
+  const isLate = facts.now >= batchDeadline(facts) - nodeTimeoutMs(facts) / 2
+  return failure.request === 'ApplySettings' && isLate && (failure.attempts ?? 0) >= MIN_ATTEMPTS
+}
+
+function fallBack({ before = {} }: BatchNode, machine: MachineFacts, failure: MachineFailure): NextStep {
+  const canRestore = failure.request === 'ApplySettings' || !hasSettings(machine, before)
+  if (!canRestore) return failStep(NodeReason.StartFailed, describeFailure(failure))
+  return { step: 'Restoring', change: { restoring: true, restoreCause: truncate(describeFailure(failure)) } }
+}
+
+function restore({ before = {}, restoreCause }: BatchNode, on: MemberWithMachine): NextStep {
+  const { machine } = on
+  const { failure } = machine
+  const isRestored = hasSettings(machine, before)
+  // Until the next request, `failure` is still the one that caused the restore.
+  const failedAgain = isRestored ? failure?.request !== 'ApplySettings' : sameStatus(failure?.settings, before)
+  if (failure !== undefined && isPermanent(failure) && failedAgain) {
+    const first = restoreCause === undefined ? '' : `; with the new ones, ${restoreCause}`
+    return failStep(NodeReason.StartFailed, `with the previous settings, ${describeFailure(failure)}${first}`)
+  }
+  if (isRestored) return request('Restoring', machine, { kind: 'StartMachine', ...targetOf(on) })
+  return request('Restoring', machine, { kind: 'ApplySettings', ...targetOf(on), settings: before })
+}

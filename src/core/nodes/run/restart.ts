@@ -1,0 +1,64 @@
+/**
+ * Which nodes a rolling restart still has to restart. Progress is recorded on each Node, so the status stays small at any cluster
+ * size, and a node whose request for a restart never clears is restarted only once.
+ */
+
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
+import type { Member, NodesObserved } from '../model.ts'
+
+/** The conventional condition type for a pending restart. */
+const REBOOT_REQUIRED = 'RebootRequired'
+
+interface Run {
+  readonly observed: NodesObserved
+  readonly holder: OperationHolder
+}
+
+/** Undefined unless the operation is a rolling restart. */
+export function restartIdOf({ observed: { operation } }: Run): string | undefined {
+  const { restart } = operation.spec
+  return restart === undefined ? undefined : (restart.id ?? operation.metadata.uid)
+}
+
+export const isRestart = (run: Run): boolean => restartIdOf(run) !== undefined
+
+export function completedRestart(run: Run, { name, node }: Member): boolean {
+  if (node === undefined) return run.holder.restarted?.includes(name) ?? false
+  return isRestart(run) && node.annotations?.[Annotation.restartId] === restartIdOf(run)
+}
+
+/** Why the operation has to restart this node; undefined if it does not. */
+export function restartReason(run: Run, member: Member): string | undefined {
+  const { restart } = run.observed.operation.spec
+  if (restart === undefined || member.machine === undefined || completedRestart(run, member)) return undefined
+  if (restart.when === 'Required') return requestedRestart(member, restart)
+  // Under an autoscaler, restarting nodes that joined after the start would never end.
+  const joinedLater = (parseTimestamp(member.node?.createdAt) ?? 0) > (parseTimestamp(run.holder.startedAt) ?? 0)
+  return joinedLater ? undefined : 'restart requested'
+}
+
+/** How the node or its machine requests a restart; undefined if neither does. */
+export function requestedRestart(
+  { machine, node }: Member,
+  { conditions = [], annotations = [] }: RestartRequest = {},
+): string | undefined {
+  if (machine?.restartRequired !== undefined) return machine.restartRequired
+  const condition = node?.conditions?.find(
+    ({ type, status }) => status === 'True' && (type === REBOOT_REQUIRED || conditions.includes(type)),
+  )
+  if (condition !== undefined) return `condition ${condition.type} is True`
+  const present = node?.annotations ?? {}
+  const key = [Annotation.restartRequired, ...annotations].find(
+    (one) => Object.hasOwn(present, one) && present[one] !== 'false',
+  )
+  return key === undefined ? undefined : `annotation ${key} is set`
+}
+
+/** Why it cannot be decided whether the node needs a restart; undefined if it can. */
+export function restartUndecided(run: Run, member: Member): string | undefined {
+  if (run.observed.operation.spec.restart?.when !== 'Required' || completedRestart(run, member)) return undefined
+  return restartReason(run, member) === undefined ? member.machine?.restartUnknown : undefined
+}

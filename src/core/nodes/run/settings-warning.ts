@@ -1,0 +1,36 @@
+/** A rollout keeps the settings it started with. If the spec changes meanwhile, it says so and says what to do. */
+
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { sameStatus } from '../../status-equality.ts'
+import { named } from '../limits/preflight.ts'
+import type { Settings } from '../model.ts'
+import type { RunFacts } from './run-facts.ts'
+import type { Step } from './step.ts'
+import { note } from './step.ts'
+
+export function withSettingsWarning(facts: RunFacts, step: Step): Step {
+  const changed = facts.spec.nodeGroups.filter(({ name, settings }) => {
+    const wanted = facts.wanted.get(name)
+    return wanted !== undefined && !sameStatus(comparable(wanted), comparable(settings))
+  })
+  if (changed.length === 0) return step
+  const cluster = facts.observed.cluster.metadata.name
+  const rollout = `\`kobe node rollout ${cluster}\``
+  const advice =
+    facts.holder.outcome === undefined
+      ? `it still applies the earlier ones. To switch, run \`kobe node cancel ${cluster} --wait\`, then ${rollout}`
+      : `it applied the earlier ones. Run ${rollout} to apply the current ones`
+  const warning = `The settings of group ${named(changed)} changed after this rollout started; ${advice}`
+  return {
+    ...step,
+    message: `${step.message}. ${warning}`,
+    notes: [...(step.notes ?? []), note(NodeReason.SettingsChanged, warning, 'Warning')],
+  }
+}
+
+/** A restart never changes the image, and the order of affinity groups means nothing. */
+const comparable = ({ offering, rootDiskSizeGB, affinityGroups }: Settings) => ({
+  offering,
+  rootDiskSizeGB,
+  affinityGroups: affinityGroups?.toSorted(),
+})

@@ -1,0 +1,43 @@
+/** The next step of one node of a batch. */
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
+import type { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { MachineFacts, Member } from '../model.ts'
+import type { NodeAction } from './action.ts'
+
+export interface NextStep {
+  readonly step: NodeStep
+  readonly action?: NodeAction
+  /** What the step is waiting for. */
+  readonly waits?: string
+  /** Must be stored in the batch before anything else is done. */
+  readonly change?: Pick<BatchNode, 'stopped' | 'failed' | 'skipped' | 'restoring' | 'restoreCause'>
+  readonly done?: true
+  /** Both its Node and its machine were deleted. */
+  readonly gone?: true
+  /** It failed or was skipped, and needs no more cleanup. */
+  readonly settled?: true
+  /** It is still up: the next step requires the rest of the cluster to be healthy. */
+  readonly beforeStop?: true
+}
+
+export interface StepView extends NextStep {
+  readonly entry: BatchNode
+  readonly member: Member | undefined
+}
+
+export interface MemberWithMachine {
+  readonly member: Member
+  readonly machine: MachineFacts
+}
+
+const MAX_MESSAGE = 500
+
+/** Fits a message into the per-node fields of a status. */
+export const truncate = (message: string): string =>
+  message.length > MAX_MESSAGE ? `${message.slice(0, MAX_MESSAGE)}...` : message
+
+export const failStep = (reason: NodeReason, message: string): NextStep => ({
+  step: 'Failed',
+  change: { failed: { reason, message: truncate(message) } },
+})
