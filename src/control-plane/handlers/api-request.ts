@@ -80,8 +80,9 @@ export function isDryRunList(values: readonly unknown[], options: OptionsKind): 
   return values.length > 0
 }
 
+/** A boolean query parameter. Python clients send `True`. */
 export function isTrue(value: string | null): boolean {
-  return value === 'true' || value === '1'
+  return value !== null && value !== '0' && value.toLowerCase() !== 'false'
 }
 
 /** @throws ApiError 400 */

@@ -21,6 +21,8 @@ describe('attributesOf', () => {
   it.each([
     ['GET', '/api/v1/pods', ['list', 'pods', undefined, undefined]],
     ['GET', '/api/v1/namespaces/a/pods?watch=true', ['watch', 'pods', 'a', undefined]],
+    ['GET', '/api/v1/namespaces/a/pods?watch=True', ['watch', 'pods', 'a', undefined]],
+    ['GET', '/api/v1/namespaces/a/pods?watch=False', ['list', 'pods', 'a', undefined]],
     ['GET', '/api/v1/watch/namespaces/a/pods', ['watch', 'pods', 'a', undefined]],
     ['HEAD', '/api/v1/namespaces/a/pods/x', ['get', 'pods', 'a', 'x']],
     ['POST', '/api/v1/namespaces/a/pods', ['create', 'pods', 'a', undefined]],

@@ -1,7 +1,9 @@
 /** What a request asks permission for `[k8s requestinfo]`. */
+
 import type { Attributes, ResourceAttributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'
 import { methodNotAllowed } from '../errors.ts'
+import { isTrue } from '../handlers/api-request.ts'
 import type { ResourcePath } from './request-path.ts'
 
 /** @throws ApiError 405: no verb goes with the method */
@@ -12,7 +14,7 @@ export function verbOf(method: string, { name, watch }: ResourcePath, query: URL
       if (watch) return 'watch'
       // One object is watched as a list with a field selector; `watch` at its own path means nothing.
       if (name !== undefined) return 'get'
-      return ['true', '1'].includes(query.get('watch') ?? '') ? 'watch' : 'list'
+      return isTrue(query.get('watch')) ? 'watch' : 'list'
     case 'POST':
       return 'create'
     case 'PUT':
