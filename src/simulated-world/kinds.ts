@@ -117,6 +117,7 @@ export interface JobStatus {
   readonly succeeded?: number
   readonly failed?: number
   readonly startTime?: string
+  readonly completedIndexes?: string
   readonly completionTime?: string
   readonly uncountedTerminatedPods?: object
   readonly conditions?: readonly Condition[]
@@ -126,6 +127,7 @@ export interface Job extends KubeObject {
   spec: {
     readonly parallelism?: number
     readonly completions?: number
+    readonly completionMode?: string
     readonly backoffLimit?: number
     readonly activeDeadlineSeconds?: number
     readonly ttlSecondsAfterFinished?: number
@@ -133,6 +135,20 @@ export interface Job extends KubeObject {
     readonly template: PodTemplate
   }
   status?: JobStatus
+}
+
+export interface CronJob extends KubeObject {
+  spec: {
+    readonly schedule: string
+    readonly timeZone?: string
+    readonly suspend?: boolean
+    readonly concurrencyPolicy?: string
+    readonly startingDeadlineSeconds?: number
+    readonly successfulJobsHistoryLimit?: number
+    readonly failedJobsHistoryLimit?: number
+    readonly jobTemplate: { readonly metadata?: PodTemplate['metadata']; readonly spec: Job['spec'] }
+  }
+  status?: { readonly lastScheduleTime?: string; readonly lastSuccessfulTime?: string }
 }
 
 export interface DisruptionBudgetStatus {
@@ -169,7 +185,9 @@ export interface Service extends KubeObject {
     readonly selector?: Readonly<Record<string, string>>
     readonly ports?: readonly ServicePort[]
     readonly publishNotReadyAddresses?: boolean
+    readonly loadBalancerClass?: string
   }
+  status?: { readonly loadBalancer?: { readonly ingress?: readonly object[] } }
 }
 
 export interface Endpoint {
@@ -193,8 +211,25 @@ export interface EndpointSlice extends KubeObject {
   ports: readonly EndpointPort[]
 }
 
+interface StorageSpec {
+  readonly accessModes?: readonly string[]
+  readonly storageClassName?: string
+  readonly volumeMode?: string
+}
+
 export interface PersistentVolumeClaim extends KubeObject {
-  spec?: object
+  spec?: StorageSpec & { readonly volumeName?: string; readonly resources?: { readonly requests?: object } }
+  status?: { readonly phase?: string }
+}
+
+export interface PersistentVolume extends KubeObject {
+  spec: StorageSpec & {
+    readonly capacity?: object
+    readonly claimRef?: { readonly namespace: string; readonly name: string; readonly uid?: string }
+    readonly persistentVolumeReclaimPolicy?: string
+    readonly csi?: object
+  }
+  status?: { readonly phase?: string }
 }
 
 const type =
@@ -213,12 +248,14 @@ export const PODS = core<Pod>('Pod', 'pods')
 export const NODES = core<Node>('Node', 'nodes', false)
 export const SERVICES = core<Service>('Service', 'services')
 export const CLAIMS = core<PersistentVolumeClaim>('PersistentVolumeClaim', 'persistentvolumeclaims')
+export const VOLUMES = core<PersistentVolume>('PersistentVolume', 'persistentvolumes', false)
 export const DEPLOYMENTS = apps<Deployment>('Deployment', 'deployments')
 export const REPLICA_SETS = apps<ReplicaSet>('ReplicaSet', 'replicasets')
 export const STATEFUL_SETS = apps<StatefulSet>('StatefulSet', 'statefulsets')
 export const DAEMON_SETS = apps<DaemonSet>('DaemonSet', 'daemonsets')
 export const CONTROLLER_REVISIONS = apps<ControllerRevision>('ControllerRevision', 'controllerrevisions')
 export const JOBS = type('batch', 'v1')<Job>('Job', 'jobs')
+export const CRON_JOBS = type('batch', 'v1')<CronJob>('CronJob', 'cronjobs')
 export const DISRUPTION_BUDGETS = type('policy', 'v1')<PodDisruptionBudget>(
   'PodDisruptionBudget',
   'poddisruptionbudgets',

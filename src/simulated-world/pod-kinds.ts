@@ -81,6 +81,7 @@ export interface PodSpec {
   readonly schedulingGates?: ReadonlyArray<{ readonly name: string }>
   readonly containers: readonly Container[]
   readonly initContainers?: readonly Container[]
+  readonly ephemeralContainers?: readonly Container[]
   readonly nodeSelector?: Readonly<Record<string, string>>
   readonly affinity?: Affinity
   readonly tolerations?: readonly Toleration[]
@@ -139,6 +140,7 @@ export interface PodStatus {
   readonly conditions?: readonly Condition[]
   readonly containerStatuses?: readonly ContainerStatus[]
   readonly initContainerStatuses?: readonly ContainerStatus[]
+  readonly ephemeralContainerStatuses?: readonly ContainerStatus[]
 }
 
 export interface Pod extends KubeObject {

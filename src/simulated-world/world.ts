@@ -3,6 +3,7 @@
  * so that workloads run. Pods are only objects that change as if something ran: there are no containers and no logs.
  * Knows nothing but a client, so it also runs, as scheduler and kubelet alone, beside real controllers.
  */
+
 import { randomUUID } from 'node:crypto'
 import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client.ts'
@@ -10,6 +11,7 @@ import { type Clock, systemClock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { createEventRecorder, type EventRecorder } from '../kube/event-recorder.ts'
 import { type Log, silentLog } from '../kube/log.ts'
+import { createCronJobController } from './cron-job/controller.ts'
 import { createDaemonSetController } from './daemon-set/controller.ts'
 import { createDeploymentController } from './deployment/controller.ts'
 import { createDisruptionBudgetController } from './disruption-budget/controller.ts'
@@ -22,11 +24,13 @@ import { resolveTimings, type Timings } from './engine/timings.ts'
 import { createJobController } from './job/controller.ts'
 import { NODES } from './kinds.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
+import { createLoadBalancerController } from './load-balancer/controller.ts'
 import { createNodeLifecycleController, createPodCollector } from './node-lifecycle/controller.ts'
 import { type NodeSpec, nodeSpecs, renderNode } from './node-spec.ts'
 import { createReplicaSetController } from './replica-set/controller.ts'
 import { createScheduler } from './scheduler/controller.ts'
 import { createStatefulSetController } from './stateful-set/controller.ts'
+import { createClaimController, createVolumeController } from './volumes/controllers.ts'
 
 export type { Timings } from './engine/timings.ts'
 export type { NodeSpec } from './node-spec.ts'
@@ -37,6 +41,7 @@ const CONTROLLERS = {
   statefulset: createStatefulSetController,
   daemonset: createDaemonSetController,
   job: createJobController,
+  cronjob: createCronJobController,
   disruptionbudget: createDisruptionBudgetController,
   endpointslice: createEndpointSliceController,
   nodelifecycle: createNodeLifecycleController,
@@ -44,11 +49,19 @@ const CONTROLLERS = {
   scheduler: createScheduler,
   machine: createMachineController,
   kubelet: createKubelet,
+  claim: createClaimController,
+  volume: createVolumeController,
+  loadbalancer: createLoadBalancerController,
 } as const satisfies Readonly<Record<string, (deps: KubeletDeps) => WorldController>>
 
 export type WorldControllerName = keyof typeof CONTROLLERS
 
-export const WORLD_CONTROLLERS = Object.keys(CONTROLLERS) as WorldControllerName[]
+/** What a cloud would provide. Off by default: on a host, people set up claims and volumes by hand to try drains. */
+export const CLOUD_CONTROLLERS: readonly WorldControllerName[] = ['claim', 'volume', 'loadbalancer']
+
+export const WORLD_CONTROLLERS = (Object.keys(CONTROLLERS) as WorldControllerName[]).filter(
+  (name) => !CLOUD_CONTROLLERS.includes(name),
+)
 
 /** What a real API server with a real kube-controller-manager lacks. */
 export const NODES_ONLY: readonly WorldControllerName[] = ['scheduler', 'machine', 'kubelet']
@@ -63,9 +76,11 @@ export interface SimulatedWorldOptions {
   readonly log?: Log
   /** Ends it, like `stop`. */
   readonly signal?: AbortSignal
-  /** Default: all. */
+  /** Default: `WORLD_CONTROLLERS`. */
   readonly controllers?: readonly WorldControllerName[]
   readonly timings?: Partial<Timings>
+  /** Controllers create no more pods once there are this many. Default: no limit. */
+  readonly maxPods?: number
 }
 
 export interface SimulatedWorld {
@@ -109,7 +124,7 @@ function worldDeps(options: SimulatedWorldOptions, recorder: KubeletDeps['record
   const { client, clock = systemClock, random = Math.random, log = silentLog } = options
   const caches = createCaches({ client, clock, log })
   const timings = resolveTimings(options.timings)
-  return { client, caches, clock, random, log, recorder, timings, uuid: randomUUID }
+  return { client, caches, clock, random, log, recorder, timings, maxPods: options.maxPods, uuid: randomUUID }
 }
 
 async function addNode(client: KubeClient, spec: NodeSpec): Promise<void> {

@@ -7,17 +7,31 @@ import { isObject } from '../schema/json.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
 
-/** @throws ApiError 404 (no such pod or node), 400 (on no node), 500 (nothing answers there) */
+/** @throws ApiError 404 (no such pod or node), 400 (on no node, or a simulated one), 500 (nothing answers there) */
 export async function askKubelet(request: ApiRequest): Promise<Answer> {
   const { core, definition, name = '', subresource = '' } = request
   const { spec } = currentEntry(request).object
   const node = isObject(spec) ? spec['nodeName'] : undefined
   if (typeof node !== 'string' || node === '') return withoutNode(name, subresource)
+  const entry = core.store.get('nodes', node)
   // The real server names the resource that was asked for.
-  if (core.store.get('nodes', node) === undefined) throw notFound(definition, node)
+  if (entry === undefined) throw notFound(definition, node)
+  if (hasSimulatedRuntime(entry.object['status'])) return simulated(name, node, subresource)
   throw internalError(
     `no kubelet answers on node ${node}, so there is nothing to ask for the ${subresource} of pod ${name}`,
   )
+}
+
+function hasSimulatedRuntime(status: unknown): boolean {
+  const info = isObject(status) ? status['nodeInfo'] : undefined
+  return isObject(info) && String(info['containerRuntimeVersion']).startsWith('simulated://')
+}
+
+/** Logs succeed, so that tools which collect them go on; a command must not seem to have run. @throws ApiError 400 */
+function simulated(name: string, node: string, subresource: string): Answer {
+  const fact = `pod ${name} is simulated: no container runs on node ${node}`
+  if (subresource === 'log') return { status: 200, contentType: 'text/plain', body: `${fact}, so there are no logs\n` }
+  throw badRequest(`${fact}, so ${subresource} is not possible; use a cluster with real nodes`)
 }
 
 /** A pod that never ran has logged nothing. @throws ApiError 400 */

@@ -141,7 +141,7 @@ function markCurrent(deployment: Deployment, current: ReplicaSet, revision: stri
 function markDeployment(deployment: Deployment, revision: string | undefined): Action[] {
   if (revision === undefined) return []
   const annotations = { ...deployment.metadata.annotations, [REVISION]: revision }
-  return [{ kind: 'Patch', type: DEPLOYMENTS, object: deployment, metadata: { annotations } }]
+  return [{ kind: 'Patch', type: DEPLOYMENTS, object: deployment, metadata: { annotations }, subresource: 'status' }]
 }
 
 function cleanUp({ spec }: Deployment, old: readonly ReplicaSet[], isComplete: boolean): Action[] {

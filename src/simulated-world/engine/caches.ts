@@ -17,10 +17,12 @@ export interface Caches {
   readonly daemonSets: Cache<kinds.DaemonSet>
   readonly revisions: Cache<kinds.ControllerRevision>
   readonly jobs: Cache<kinds.Job>
+  readonly cronJobs: Cache<kinds.CronJob>
   readonly budgets: Cache<kinds.PodDisruptionBudget>
   readonly services: Cache<kinds.Service>
   readonly slices: Cache<kinds.EndpointSlice>
   readonly claims: Cache<kinds.PersistentVolumeClaim>
+  readonly volumes: Cache<kinds.PersistentVolume>
 }
 
 export interface CachesOptions {
@@ -42,10 +44,12 @@ export function createCaches({ client, clock, log }: CachesOptions): Caches {
     daemonSets: createCache(client, kinds.DAEMON_SETS, common),
     revisions: createCache(client, kinds.CONTROLLER_REVISIONS, common),
     jobs: createCache(client, kinds.JOBS, common),
+    cronJobs: createCache(client, kinds.CRON_JOBS, common),
     budgets: createCache(client, kinds.DISRUPTION_BUDGETS, common),
     services: createCache(client, kinds.SERVICES, common),
     slices: createCache(client, kinds.ENDPOINT_SLICES, common),
     claims: createCache(client, kinds.CLAIMS, common),
+    volumes: createCache(client, kinds.VOLUMES, common),
   }
 }
 

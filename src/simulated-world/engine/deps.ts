@@ -18,4 +18,5 @@ export interface WorldDeps {
   /** Events in the name of the component that would report them in a cluster. */
   readonly recorder: (component: string) => EventRecorder
   readonly timings: Timings
+  readonly maxPods: number | undefined
 }

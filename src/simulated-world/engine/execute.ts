@@ -96,7 +96,7 @@ async function deleteOne({ deps, expectations, key }: Execution, action: DeleteO
 
 async function patchOne(execution: Execution, action: PatchObject): Promise<void> {
   const { deps, fieldManager } = execution
-  const { type, object, metadata, spec } = action
+  const { type, object, metadata, spec, subresource } = action
   const patch = fencedPatch<KubeObject & { spec?: object }>(
     latestOf(execution, object),
     omitUndefined({
@@ -106,7 +106,11 @@ async function patchOne(execution: Execution, action: PatchObject): Promise<void
   )
   if (patch === undefined) return
   await ignoringGone(async () => {
-    record(execution, type, await deps.client.patch(type, refOf(object), patch, { fieldManager }))
+    record(
+      execution,
+      type,
+      await deps.client.patch(type, refOf(object), patch, omitUndefined({ fieldManager, subresource })),
+    )
   })
 }
 

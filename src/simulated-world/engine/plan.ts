@@ -25,6 +25,8 @@ export interface PatchObject {
   readonly object: KubeObject
   readonly metadata?: DesiredMetadata
   readonly spec?: object
+  /** Annotations of a Deployment that are written this way do not raise its generation. */
+  readonly subresource?: 'status'
 }
 
 export interface PatchStatus {

@@ -2,11 +2,13 @@
  * Runs one planner over the objects of one kind: observe from the caches, plan, execute, then say what was done.
  * A pass waits until the caches show what the pass before has created and deleted.
  */
+
 import type { KubeObject } from '../../api/resource.ts'
 import { earliest } from '../../base/earliest.ts'
 import { type Controller, createController, type ReconcileResult } from '../../controllers/engine/controller.ts'
 import { enqueueOnChange, type KeysOf } from '../../controllers/engine/sources.ts'
 import { withSources } from '../../controllers/engine/with-sources.ts'
+import { isKubeError } from '../../kube/errors.ts'
 import type { EventRecorder } from '../../kube/event-recorder.ts'
 import { createExpectations, type ExpectationCache, type Expectations } from '../../kube/expectations.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
@@ -14,6 +16,7 @@ import type { Cache } from './cache.ts'
 import type { WorldDeps } from './deps.ts'
 import { executeActions } from './execute.ts'
 import type { Plan } from './plan.ts'
+import { withinPodLimit } from './pod-limit.ts'
 
 /** Subscribes a controller to whatever wakes it; answers how to end that. */
 export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) => () => void
@@ -90,12 +93,19 @@ async function pass<T extends KubeObject, Observed>(
   if (wait !== undefined) return { requeueAfterMs: wait }
   const observed = options.observe(subject)
   if (observed === undefined) return {}
-  const plan = options.plan(observed, deps.clock.now())
+  const plan = withinPodLimit(options.plan(observed, deps.clock.now()), deps)
   const { type } = options.subjects
   const execution = { deps, expectations, key, fieldManager: options.component, written: new Map() }
   const { status } = plan
   const statusPatch = status === undefined ? [] : [{ kind: 'PatchStatus', type, object: subject, status } as const]
-  await executeActions(execution, [...plan.actions, ...statusPatch])
+  await executeActions(execution, [...plan.actions, ...statusPatch]).catch((error: unknown) => {
+    // Otherwise a workload whose pods the server rejects would stand still without a word.
+    if (isKubeError(error, 'Invalid', 'Forbidden')) {
+      const reason = plan.actions.some(({ kind }) => kind === 'Create') ? 'FailedCreate' : 'FailedUpdate'
+      recorder.record(subject, { type: 'Warning', reason, message: error.message })
+    }
+    throw error
+  })
   for (const { about = subject, ...content } of plan.notes) recorder.record(about, content)
   options.done?.(observed, plan)
   return { requeueAfterMs: earliest(plan.requeueAfterMs, expectations.waitMs(key)) }

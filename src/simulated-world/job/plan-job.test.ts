@@ -90,3 +90,29 @@ describe('a Job', () => {
     expect(summary(plan(job({ ttlSecondsAfterFinished: 10 }, { conditions }), []))).toEqual(['delete Job work'])
   })
 })
+
+describe('an Indexed Job', () => {
+  const withIndex = (subject: Pod, index: number): Pod => ({
+    ...subject,
+    metadata: { ...subject.metadata, annotations: { 'batch.kubernetes.io/job-completion-index': `${index}` } },
+  })
+
+  it('runs each index once, also when finished pods are gone', () => {
+    const subject = job({ completionMode: 'Indexed', completions: 7, parallelism: 3 }, { completedIndexes: '0-1,4' })
+    const planned = plan(subject, [withIndex(done('a'), 2), withIndex(pod('b'), 5)])
+    expect(summary(planned)).toEqual(['create Pod work-3-*', 'create Pod work-6-*'])
+    expect(planned.status).toMatchObject({ completedIndexes: '0-2,4', succeeded: 4 })
+  })
+})
+
+it('a Job with restartPolicy OnFailure fails when its restarts reach the backoff limit', () => {
+  const subject = job({ backoffLimit: 2, template: { spec: { ...template().spec, restartPolicy: 'OnFailure' } } })
+  const restarted = (restartCount: number) =>
+    pod('a', { status: { containerStatuses: [{ name: 'main', ready: false, restartCount, image: '', imageID: '' }] } })
+  expect(plan(subject, [restarted(1)]).notes).toEqual([])
+  expect(plan(subject, [restarted(2)]).notes).toMatchObject([{ reason: 'BackoffLimitExceeded' }])
+})
+
+it('a Job of any size creates a bounded number of pods in one pass', () => {
+  expect(plan(job({ parallelism: 2e9, completions: 2e9 })).actions).toHaveLength(100)
+})

@@ -9,11 +9,14 @@
  *
  * Counts come from the pods that exist and never fall below what the status says, so a finished pod may be deleted.
  */
+
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
+import { CREATE_BURST } from '../engine/pod-limit.ts'
 import { type Condition, JOBS, type Job, PODS, type Pod } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { conditionOf, isActive, isReady, isTerminating, ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
+import { COMPLETION_INDEX, completedRanges, countIndexes, formatRanges, openIndexes } from './indexes.ts'
 
 export interface ObservedJob {
   readonly job: Job
@@ -41,7 +44,9 @@ export function planJob({ job, pods }: ObservedJob, now: number): Plan {
     pods,
     now,
     active: pods.filter(isActive),
-    succeeded: Math.max(job.status?.succeeded ?? 0, count('Succeeded')),
+    succeeded: isIndexed(job)
+      ? countIndexes(completedRanges(job, pods))
+      : Math.max(job.status?.succeeded ?? 0, count('Succeeded')),
     failed: Math.max(job.status?.failed ?? 0, count('Failed')),
   }
   const failure = failureOf(situation)
@@ -51,7 +56,9 @@ export function planJob({ job, pods }: ObservedJob, now: number): Plan {
   return runJob(situation)
 }
 
-function endedCondition({ status }: Job): Condition | undefined {
+const isIndexed = ({ spec }: Job): boolean => spec.completionMode === 'Indexed'
+
+export function endedCondition({ status }: Job): Condition | undefined {
   return status?.conditions?.find(({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True')
 }
 
@@ -64,8 +71,13 @@ function afterEnd(job: Job, { lastTransitionTime = '' }: Condition, now: number)
   return { actions: [{ kind: 'Delete', type: JOBS, object: job }], notes: [] }
 }
 
-function failureOf({ job, failed, now }: Situation): { reason: string; message: string } | undefined {
-  if (failed > (job.spec.backoffLimit ?? 6)) {
+function failureOf({ job, active, failed, now }: Situation): { reason: string; message: string } | undefined {
+  const { backoffLimit = 6, template } = job.spec
+  // With OnFailure the pod never fails: its restarts count instead.
+  const containers =
+    template.spec.restartPolicy === 'OnFailure' ? active.flatMap(({ status }) => status?.containerStatuses ?? []) : []
+  const restarts = containers.reduce((sum, { restartCount }) => sum + restartCount, 0)
+  if (failed > backoffLimit || restarts >= Math.max(1, backoffLimit)) {
     return { reason: 'BackoffLimitExceeded', message: 'Job has reached the specified backoff limit' }
   }
   const left = deadlineInMs(job, now)
@@ -139,7 +151,7 @@ function runJob(situation: Situation): Plan {
   const wanted = wantedActive(situation)
   const surplus = active.slice(wanted)
   const waitMs = wanted > active.length ? retryInMs(situation) : 0
-  const missing = waitMs > 0 ? 0 : Math.max(0, wanted - active.length)
+  const missing = waitMs > 0 ? 0 : Math.min(CREATE_BURST, Math.max(0, wanted - active.length))
   const resumed = conditionOf(job.status?.conditions, 'Suspended')?.status === 'True'
   const conditions = resumed
     ? withCondition(
@@ -150,7 +162,7 @@ function runJob(situation: Situation): Plan {
     : (job.status?.conditions ?? [])
   const waits = [waitMs > 0 ? waitMs : undefined, deadlineInMs(job, now)].filter((wait) => wait !== undefined)
   return {
-    actions: [...surplus.map(deletePod), ...Array.from({ length: missing }, () => createPod(job))],
+    actions: [...surplus.map(deletePod), ...createPods(situation, missing)],
     notes: createdNotes(missing),
     status: { ...countsOf(situation), conditions },
     requeueAfterMs: waits.length === 0 ? undefined : Math.min(...waits),
@@ -179,26 +191,30 @@ function endOf({ status, metadata }: Pod): number {
   return Math.max(...times)
 }
 
-function countsOf({ job, active, succeeded, failed, now }: Situation): Record<string, unknown> {
+function countsOf({ job, pods, active, succeeded, failed, now }: Situation): Record<string, unknown> {
   return {
     ...job.status,
     active: active.length,
     ready: active.filter(isReady).length,
     succeeded,
     failed,
+    completedIndexes: (isIndexed(job) && formatRanges(completedRanges(job, pods))) || undefined,
     startTime: job.status?.startTime ?? formatTimestamp(now),
     uncountedTerminatedPods: job.status?.uncountedTerminatedPods ?? {},
   }
 }
 
-function createPod(job: Job): Action {
+function createPods({ job, pods, active }: Situation, count: number): Action[] {
   const { name, namespace } = job.metadata
-  const owner = ownerReferenceTo(JOBS, job)
-  return {
-    kind: 'Create',
-    type: PODS,
-    object: podFromTemplate({ template: job.spec.template, owner, namespace, generateName: `${name}-` }),
+  const plain = { template: job.spec.template, owner: ownerReferenceTo(JOBS, job), namespace, generateName: `${name}-` }
+  const indexed = (index: number) => {
+    const labels = { [COMPLETION_INDEX]: String(index) }
+    return { ...plain, generateName: `${name}-${index}-`, labels, annotations: labels }
   }
+  const inputs = isIndexed(job)
+    ? openIndexes(completedRanges(job, pods), active, count).map(indexed)
+    : Array.from({ length: count }, () => plain)
+  return inputs.map((input) => ({ kind: 'Create', type: PODS, object: podFromTemplate(input) }))
 }
 
 function deletePod(object: Pod): Action {

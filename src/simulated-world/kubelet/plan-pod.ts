@@ -128,8 +128,13 @@ function keepRunning(situation: Situation, stage: Running): Plan {
   // Also when somebody else, such as the node controller, has said otherwise in the meantime.
   const differs = (shouldBeReady || script.neverReady) && isReady(pod) !== shouldBeReady
   const state = pod.status?.containerStatuses?.[0]?.state ?? {}
-  const actions = differs ? [write(situation, { phase: 'Running', state, ready: shouldBeReady })] : []
+  const actions =
+    differs || hasNewDebugContainer(pod) ? [write(situation, { phase: 'Running', state, ready: shouldBeReady })] : []
   return { actions, notes: [], requeueAfterMs }
+}
+
+function hasNewDebugContainer({ spec, status }: Pod): boolean {
+  return (spec.ephemeralContainers?.length ?? 0) > (status?.ephemeralContainerStatuses?.length ?? 0)
 }
 
 function endByItself(situation: Situation, { startedAt }: Running): Plan {

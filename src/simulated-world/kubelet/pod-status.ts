@@ -36,6 +36,7 @@ export function changedStatus(pod: Pod, change: Change, now: number): PodStatus 
     ...(hasAddress ? { podIP: ip, podIPs: [{ ip }] } : {}),
     conditions: podConditions(pod, { phase, ready, initialized: isInitialized(pod, initContainerStatuses) }, now),
     containerStatuses: pod.spec.containers.map((container) => containerStatus(pod, container, change)),
+    ...ephemeralStatuses(pod, now),
     ...(initContainerStatuses === undefined ? {} : { initContainerStatuses }),
   }
 }
@@ -55,6 +56,24 @@ function containerStatus(pod: Pod, container: Container, change: Change): Contai
     state,
     lastState,
   })
+}
+
+/** Debug containers end at once: `kubectl debug -it` then prints their log, which says that nothing runs. */
+function ephemeralStatuses({ spec, status }: Pod, now: number): Pick<PodStatus, 'ephemeralContainerStatuses'> {
+  const time = formatTimestamp(now)
+  const state = { terminated: { exitCode: 0, reason: 'Completed', startedAt: time, finishedAt: time } }
+  const ephemeralContainerStatuses = (spec.ephemeralContainers ?? []).map(
+    ({ name, image = '' }) =>
+      status?.ephemeralContainerStatuses?.find((old) => old.name === name) ?? {
+        name,
+        image,
+        imageID: '',
+        ready: false,
+        restartCount: 0,
+        state,
+      },
+  )
+  return ephemeralContainerStatuses.length === 0 ? {} : { ephemeralContainerStatuses }
 }
 
 function isInitialized({ spec }: Pod, statuses: readonly ContainerStatus[] = []): boolean {
@@ -83,6 +102,7 @@ function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: numb
       ready ? { type, status: 'True' } : { type, status: 'False', ...why },
     ),
     { type: 'PodScheduled', status: 'True' },
+    { type: 'Simulated', status: 'True', reason: 'SimulatedNode', message: 'no image is pulled and no container runs' },
   ]
   return wanted.reduce<readonly Condition[]>(
     (conditions, next) => withCondition(conditions, next, now),

@@ -1,5 +1,7 @@
 /** What a ReplicaSet needs: so many active pods, no more and no less [k8s replica set controller]. */
+
 import type { Action, Note, Plan } from '../engine/plan.ts'
+import { CREATE_BURST } from '../engine/pod-limit.ts'
 import { PODS, type Pod, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { isActive, isTerminating, ownerReferenceTo, podFromTemplate, readinessOf } from '../objects/pods.ts'
 import { labelsMatch } from '../objects/selector.ts'
@@ -11,16 +13,13 @@ export interface ObservedReplicaSet {
   readonly pods: readonly Pod[]
 }
 
-/** Pods that one pass makes at most. */
-const BURST = 100
-
 export function planReplicaSet({ replicaSet, pods }: ObservedReplicaSet, now: number): Plan {
   const active = pods.filter(isActive)
   const missing = (replicaSet.spec.replicas ?? 1) - active.length
   const { actions, notes } = isTerminating(replicaSet)
     ? { actions: [], notes: [] }
     : missing >= 0
-      ? addPods(replicaSet, Math.min(missing, BURST))
+      ? addPods(replicaSet, Math.min(missing, CREATE_BURST))
       : removePods(active, -missing)
   const readiness = readinessOf(active, replicaSet.spec.minReadySeconds ?? 0, now)
   return {

@@ -6,7 +6,9 @@
  *   3. pods beyond the wanted number go, highest first
  *   4. pods of another template go from the highest ordinal down to the partition, one at a time, while all others are Ready
  */
+
 import type { Action, Note, Plan } from '../engine/plan.ts'
+import { CREATE_BURST } from '../engine/pod-limit.ts'
 import {
   CLAIMS,
   type ControllerRevision,
@@ -99,7 +101,7 @@ function wantedSteps(situation: Situation, parallel: boolean): Steps {
     const pod = situation.byOrdinal.get(ordinal)
     actions.push(...stepFor(situation, ordinal, pod))
     if (pod === undefined || !isHealthy(pod)) blocked = true
-    if (blocked && !parallel) break
+    if ((blocked && !parallel) || actions.length >= CREATE_BURST) break
   }
   return { actions, blocked }
 }

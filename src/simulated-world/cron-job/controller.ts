@@ -1,0 +1,20 @@
+/** The CronJob controller. */
+import { ownerKeys } from '../../controllers/engine/sources.ts'
+import { BY_CONTROLLER } from '../engine/cache.ts'
+import type { WorldDeps } from '../engine/deps.ts'
+import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
+import type { CronJob } from '../kinds.ts'
+import { type ObservedCronJob, planCronJob } from './plan-cron-job.ts'
+
+export function createCronJobController(deps: WorldDeps): WorldController {
+  const { cronJobs, jobs } = deps.caches
+  return createPlannedController<CronJob, ObservedCronJob>(deps, {
+    name: 'cronjob',
+    component: 'cronjob-controller',
+    subjects: cronJobs,
+    observe: (cronJob) => ({ cronJob, jobs: jobs.byIndex(BY_CONTROLLER, cronJob.metadata.uid) }),
+    plan: planCronJob,
+    dependents: [jobs],
+    sources: [onChange(jobs, ownerKeys('CronJob'))],
+  })
+}

@@ -1,0 +1,62 @@
+import { expect, it } from 'vitest'
+import { meta, summary, template } from '../../../test/support/objects/workloads.ts'
+import type { CronJob, Job } from '../kinds.ts'
+import { planCronJob } from './plan-cron-job.ts'
+import { runsOf } from './schedule.ts'
+
+const stamp = (time: string) => `2026-03-02T${time}Z`
+const at = (time: string) => Date.parse(stamp(time))
+const NAME = `tick-${at('10:05:00') / 60_000}`
+const jobSpec = { template: template() }
+
+function plan(spec: Partial<CronJob['spec']>, jobs: Job[] = []) {
+  const metadata = { ...meta('tick'), creationTimestamp: stamp('10:00:30') }
+  const cronJob = { metadata, spec: { schedule: '* * * * *', jobTemplate: { spec: jobSpec }, ...spec } }
+  return planCronJob({ cronJob, jobs }, at('10:05:20'))
+}
+
+const job = (name: string, type = 'Suspended', created = '10:01:00'): Job => ({
+  metadata: { ...meta(name), creationTimestamp: stamp(created) },
+  spec: jobSpec,
+  status: { conditions: [{ type, status: 'True' }] },
+})
+
+it.each([
+  ['* * * * *', '10:05:00', '10:05:00', '10:06:00'],
+  ['* * * * *', '10:04:59.999', '10:04:00', '10:05:00'],
+  ['5/10 * ? MAR mon', '10:20:00', '10:15:00', '10:25:00'],
+  ['0 * 15 * 1', '11:20:00', '11:00:00', '12:00:00'],
+  ['@hourly', '10:59:00', undefined, '11:00:00'],
+  ['@every 90s', '10:04:00', '10:03:00', '10:04:30'],
+  ['0 0 30 2 *', '10:04:00', undefined, undefined],
+])('schedule %s, last run at 10:00, at %s', (schedule, now, due, next) => {
+  expect(runsOf({ schedule }, at('10:00:00'), at(now))).toEqual({ due: due && at(due), next: next && at(next) })
+})
+
+it.each<[string, Partial<CronJob['spec']>, Job[], string[]]>([
+  ['starts only the latest missed run', {}, [job('busy')], [`create Job ${NAME}`]],
+  ['goes by its time zone', { schedule: '5 19 * * *', timeZone: 'Asia/Tokyo' }, [], [`create Job ${NAME}`]],
+  ['does not start a run twice', { concurrencyPolicy: 'Replace' }, [job(NAME)], []],
+  ['rests while suspended', { suspend: true }, [], []],
+  ['skips a run past its deadline', { startingDeadlineSeconds: 10 }, [], []],
+  ['waits under Forbid', { concurrencyPolicy: 'Forbid' }, [job('busy')], []],
+  [
+    'replaces under Replace',
+    { concurrencyPolicy: 'Replace' },
+    [job('busy')],
+    ['delete Job busy', `create Job ${NAME}`],
+  ],
+  [
+    'trims its history',
+    { suspend: true },
+    [job('old', 'Failed'), job('new', 'Failed', '10:02:00')],
+    ['delete Job old'],
+  ],
+])('a CronJob %s', (_rule, spec, jobs, actions) => {
+  expect(summary(plan(spec, jobs))).toEqual(actions)
+})
+
+it('a CronJob records its run and wakes for the next, or says why it cannot', () => {
+  expect(plan({})).toMatchObject({ status: { lastScheduleTime: stamp('10:05:00') }, requeueAfterMs: 40_000 })
+  expect(plan({ timeZone: 'Mars/Olympus' }).notes).toMatchObject([{ reason: 'UnparseableSchedule' }])
+})

@@ -1,0 +1,22 @@
+/** Gives a LoadBalancer Service the address that installers wait for: a name under `.invalid`, which never resolves. */
+import type { WorldDeps } from '../engine/deps.ts'
+import { NOTHING, type Plan } from '../engine/plan.ts'
+import { createPlannedController, type WorldController } from '../engine/planned-controller.ts'
+import type { Service } from '../kinds.ts'
+
+export function createLoadBalancerController(deps: WorldDeps): WorldController {
+  return createPlannedController<Service, Service>(deps, {
+    name: 'loadbalancer',
+    component: 'service-controller',
+    subjects: deps.caches.services,
+    observe: (service) => service,
+    plan: planLoadBalancer,
+  })
+}
+
+/** A class or an address that is already there belongs to somebody's own controller. */
+function planLoadBalancer({ metadata, spec, status }: Service): Plan {
+  if (spec?.type !== 'LoadBalancer' || spec.loadBalancerClass || status?.loadBalancer?.ingress?.length) return NOTHING
+  const ingress = [{ hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid` }]
+  return { ...NOTHING, status: { ...status, loadBalancer: { ingress } } }
+}
