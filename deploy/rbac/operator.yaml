@@ -47,6 +47,13 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch, create, patch]
+  # Jobs of bootstraps, and their pods to tell why one failed.
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [get, create]
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list]
   # One of several replicas leads.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

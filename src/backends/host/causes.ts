@@ -1,6 +1,8 @@
 /** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. Pure. */
+
 import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { lastLogLine } from '../../core/instance/last-log-line.ts'
 import type { MemberProblem } from '../backend.ts'
 import type { VolumeClaim } from './kinds.ts'
 
@@ -15,7 +17,6 @@ const START_FAILURES = new Set(['CreateContainerConfigError', 'CreateContainerEr
 const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
 /** Every dynamically provisioned claim is pending for a while. */
 const PROVISIONING_GRACE_MS = 60_000
-const MAX_LOG_LINE = 240
 
 export const isReady = ({ metadata, status }: Pod): boolean =>
   metadata.deletionTimestamp === undefined &&
@@ -79,18 +80,6 @@ interface ContainerSpec {
 
 const specOf = ({ spec }: Pod, { name }: ContainerStatus): ContainerSpec | undefined =>
   (spec?.['containers'] as ContainerSpec[] | undefined)?.find((container) => container.name === name)
-
-/** Anybody who may lease sees this line, so passwords are masked. A fatal line wins over the noise of a shutdown. */
-function lastLogLine(log: string | undefined): string | undefined {
-  const lines = log?.split('\n').filter((line) => line.trim() !== '') ?? []
-  const line = lines.findLast((each) => /level=fatal|^panic: /.test(each)) ?? lines.at(-1)
-  return line
-    ?.replace(/^time="[^"]*" /, '')
-    .replace(/(:\/\/[^:/\s]*:)\S*@/g, '$1***@')
-    .replace(/\b[0-9a-f]{64}\b/g, '***')
-    .trim()
-    .slice(0, MAX_LOG_LINE)
-}
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {

@@ -10,6 +10,7 @@ export async function checkGates(pass: InstancePass, { target, backend }: Served
   return setup.check({
     uid: target.uid,
     name: target.name,
+    namespace: target.namespace,
     kubeconfig: await backend.kubeconfig(target),
     addons: spec.addons,
     readinessGates: requiredGates(observed),

@@ -1,4 +1,5 @@
 /** The instance controller: when an instance is looked at, and what it remembers of one. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
@@ -13,6 +14,7 @@ import { executeInstance, type PassResult } from './execute.ts'
 import { createInstanceMemories, type InstanceMemories } from './instance-memory.ts'
 import { createInstanceMetrics, type InstanceMetrics } from './instance-metrics.ts'
 import { observeInstance } from './observe.ts'
+import { runHostJob } from './setup/bootstraps/host-job.ts'
 import { createMemberSetup, type MemberSetup } from './setup/member-setup.ts'
 
 /** A member goes through fewer stages than this without waiting for anything outside. */
@@ -23,7 +25,7 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     deps,
     memories: createInstanceMemories(deps.clock),
     notes: createNotePublisher(deps.recorder, deps.log),
-    setup: createMemberSetup({ clock: deps.clock, log: deps.log }),
+    setup: createMemberSetup({ clock: deps.clock, log: deps.log, runJob: (run) => runHostJob(deps.client, run) }),
     metrics: createInstanceMetrics(deps),
   }
   const controller = createController({

@@ -28,6 +28,9 @@ const OPERATOR = 'kobe-operator'
 /** What this run has no occasion for, or not each time. */
 const NOT_ALWAYS_ASKED: Readonly<Record<string, string>> = {
   'delete batch/jobs': 'a Job of a health check that has ended, which may come later',
+  'get batch/jobs': 'a bootstrap with a job',
+  'create batch/jobs': 'a bootstrap with a job',
+  'list pods': 'a bootstrap job that has not succeeded',
   'delete pods': 'onTimeout Force of a drain',
   'get pods': 'an eviction without a clear answer',
   'list persistentvolumes': 'a volume that has not let go',

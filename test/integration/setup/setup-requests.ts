@@ -9,6 +9,7 @@ export function setupRequest(kubeconfig: string, more: Partial<SetupRequest> = {
   return {
     uid: 'uid-1',
     name: 'pool-ci-1',
+    namespace: 'kobe-system',
     kubeconfig,
     addons: [],
     readinessGates: [],

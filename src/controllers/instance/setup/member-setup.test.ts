@@ -318,7 +318,7 @@ describe('bootstraps', () => {
   const bootstraps = (config: ReturnType<typeof bootstrapConfig> | undefined, params: Record<string, string> = {}) =>
     setupRequest(guest.kubeconfig, { bootstraps: [{ name: 'seed', params, config }] })
 
-  test('apply their YAML files in order of name, with parameters, after addons and gates', async () => {
+  test('apply their YAML files in order of name, with parameters, after addons', async () => {
     const files = { 'b.yml': configMap('{{who}}-b'), 'a.yaml': configMap('{{who}}-a'), 'run.sh': 'echo {{who}}' }
     const request = {
       ...bootstraps(bootstrapConfig('seed', files), { who: 'team' }),
@@ -326,6 +326,21 @@ describe('bootstraps', () => {
     }
     expect((await setup.check(request)).passed).toBe(true)
     expect(guest.writes()).toEqual(['addon', 'team-a', 'team-b'].map((name) => `PATCH ${CONFIG_MAPS}/${name}`))
+  })
+
+  test('apply the files up to the first job before the gates, which may wait for them', async () => {
+    const listed = ['first', 'second'].map((name) => ({
+      name,
+      params: {},
+      config: bootstrapConfig(name, { 'a.yaml': configMap(name) }, job),
+    }))
+    const request = setupRequest(guest.kubeconfig, {
+      bootstraps: listed,
+      readinessGates: [{ type: 'CRDExists', name: 'a.example.org' }],
+    })
+    setup = createSetup({ runJob: async () => DONE })
+    expect((await setup.check(request)).message).toContain('gate CRDExists')
+    expect(guest.writes()).toEqual([`PATCH ${CONFIG_MAPS}/first`])
   })
 
   test('that are not there yet are waited for by name', async () => {
@@ -384,6 +399,7 @@ describe('bootstraps', () => {
     expect(runs).toEqual([
       {
         uid: 'uid-1',
+        namespace: 'kobe-system',
         instance: 'pool-ci-1',
         bootstrap: 'seed',
         jobName: 'pool-ci-1-bootstrap-seed',

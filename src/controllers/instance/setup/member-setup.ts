@@ -1,5 +1,5 @@
 /**
- * What is done inside a running member before it is Ready: addons, then readiness gates, then bootstraps.
+ * What is done inside a running member before it is Ready: addons, bootstrap files, readiness gates, bootstrap jobs.
  *
  * Each `check` does what can be done now and says what is still open; it is called again until everything has passed. What was
  * done is remembered by UID during the life of the process. After a restart it is done again, which changes nothing: objects
@@ -12,7 +12,7 @@ import type { Clock } from '../../../kube/clock.ts'
 import { KubeconfigError } from '../../../kube/connection.ts'
 import type { Log } from '../../../kube/log.ts'
 import { applyAddons } from './addons.ts'
-import { runBootstraps, unsupportedJob } from './bootstraps/bootstraps.ts'
+import { applyLeadingFiles, runBootstraps, unsupportedJob } from './bootstraps/bootstraps.ts'
 import type { RunBootstrapJob } from './bootstraps/run-job.ts'
 import { createPublicFetch, type PublicFetch } from './fetch/fetch-public.ts'
 import { checkGates, impossibleGate } from './gates/check-gates.ts'
@@ -119,7 +119,7 @@ async function runSetup(
     throw error
   }
   const context = contextOf(request, session)
-  for (const stage of [applyAddons, checkGates, runBootstraps]) {
+  for (const stage of [applyAddons, applyLeadingFiles, checkGates, runBootstraps]) {
     const result = await stage(context)
     if (result.state !== 'done') return result
   }

@@ -16,6 +16,7 @@ export interface SetupRequest {
   readonly uid: string
   /** Name of the ClusterInstance. */
   readonly name: string
+  readonly namespace: string
   /** Admin kubeconfig of the member, YAML. */
   readonly kubeconfig: string
   readonly addons: readonly Addon[]

@@ -15,6 +15,16 @@ export type BootstrapsResult =
       readonly bootstrap: string
     })
 
+/** The files that no job precedes. They go in before the gates, which may wait for what these files install. */
+export async function applyLeadingFiles(context: SetupContext): Promise<BootstrapsResult> {
+  for (const bootstrap of context.request.bootstraps) {
+    const result = await applyFiles(context, bootstrap)
+    if (result.state !== 'done') return { ...result, bootstrap: bootstrap.name }
+    if (bootstrap.config?.spec.job !== undefined) break
+  }
+  return { state: 'done' }
+}
+
 export async function runBootstraps(context: SetupContext): Promise<BootstrapsResult> {
   for (const bootstrap of context.request.bootstraps) {
     const result = await runBootstrap(context, bootstrap)
@@ -24,9 +34,8 @@ export async function runBootstraps(context: SetupContext): Promise<BootstrapsRe
 }
 
 async function runBootstrap(context: SetupContext, bootstrap: BootstrapRequest): Promise<StepResult> {
-  if (bootstrap.config === undefined) return waiting(`bootstrap ${bootstrap.name}: waiting for its BootstrapConfig`)
   const { done } = context.guest
-  const key = `bootstrap/${bootstrap.name}/${contentHash(JSON.stringify([bootstrap.config.spec, bootstrap.params]))}`
+  const key = `bootstrap/${bootstrap.name}/${contentHash(JSON.stringify([bootstrap.config?.spec, bootstrap.params]))}`
   if (done.has(key)) return DONE
   const applied = await applyFiles(context, bootstrap)
   if (applied.state !== 'done') return applied
@@ -40,7 +49,8 @@ async function runBootstrap(context: SetupContext, bootstrap: BootstrapRequest):
 const MANIFEST_FILE = /\.ya?ml$/
 
 async function applyFiles(context: SetupContext, { name, config, params }: BootstrapRequest): Promise<StepResult> {
-  const files = Object.entries(config?.spec.files ?? {}).filter(([file]) => MANIFEST_FILE.test(file))
+  if (config === undefined) return waiting(`bootstrap ${name}: waiting for its BootstrapConfig`)
+  const files = Object.entries(config.spec.files).filter(([file]) => MANIFEST_FILE.test(file))
   files.sort(([left], [right]) => (left < right ? -1 : 1))
   for (const [file, text] of files) {
     const result = await applyManifest(context, `bootstrap ${name}, file ${file}`, substitute(text, params))
@@ -54,9 +64,10 @@ async function runJob(context: SetupContext, { name, config, params }: Bootstrap
   if (job === undefined) return DONE
   const { runJob: start } = context
   if (start === undefined) return failed(noJobRunner(name))
-  const { uid, name: instance } = context.request
+  const { uid, namespace, name: instance } = context.request
   const run: BootstrapJobRun = {
     uid,
+    namespace,
     instance,
     bootstrap: name,
     jobName: bootstrapJobName(instance, name),

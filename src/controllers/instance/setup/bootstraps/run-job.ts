@@ -6,6 +6,7 @@ import type { StepResult } from '../step-result.ts'
 export interface BootstrapJobRun {
   /** UID of the ClusterInstance: owner of the Job. */
   readonly uid: string
+  readonly namespace: string
   readonly instance: string
   readonly bootstrap: string
   /** Name of the Job, the same at every call. */
@@ -24,9 +25,13 @@ export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
 const LONGEST_NAME = 63
 const HASH_LENGTH = 8
 
-/** `<instance>-bootstrap-<bootstrap>`; a longer one is cut and told apart by a hash. [C] */
+/** `<instance>-bootstrap-<bootstrap>` [C] */
 export function bootstrapJobName(instance: string, bootstrap: string): string {
-  const name = `${instance}-bootstrap-${bootstrap}`
+  return fitLabel(`${instance}-bootstrap-${bootstrap}`)
+}
+
+/** A name that is too long for a label value is cut, and told apart by a hash. */
+export function fitLabel(name: string): string {
   if (name.length <= LONGEST_NAME) return name
   const head = name.slice(0, LONGEST_NAME - HASH_LENGTH - 1).replace(/[-.]+$/, '')
   return `${head}-${contentHash(name).slice(0, HASH_LENGTH)}`

@@ -1,6 +1,9 @@
+import { DEPLOYMENTS } from '../../../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../../../api/resource.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
+import { getIfPresent } from '../../../../kube/get-if-present.ts'
 import { DONE, waiting } from '../step-result.ts'
+import { because, workloadTrouble } from '../workload-trouble.ts'
 import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
 
 interface Endpoints extends KubeObject {
@@ -23,7 +26,10 @@ export const dnsHealthy: Gate = async ({ client }, { namespace = DEFAULT_NAMESPA
   try {
     const { subsets } = await client.get(ENDPOINTS, { name: DNS_SERVICE, namespace })
     const ready = (subsets ?? []).reduce((sum, { addresses }) => sum + (addresses?.length ?? 0), 0)
-    return ready > 0 ? DONE : waiting(`Endpoints ${namespace}/${DNS_SERVICE} has 0 ready addresses, 1 is wanted`)
+    if (ready > 0) return DONE
+    const server = await getIfPresent(client, DEPLOYMENTS, { name: 'coredns', namespace })
+    const cause = server && (await workloadTrouble(client, server))
+    return waiting(because(`Endpoints ${namespace}/${DNS_SERVICE} has 0 ready addresses, 1 is wanted`, cause))
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
     return waiting(`Endpoints ${namespace}/${DNS_SERVICE} does not exist`)

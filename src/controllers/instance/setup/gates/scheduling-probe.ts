@@ -2,6 +2,7 @@ import { PODS, type Pod } from '../../../../api/core-resources.ts'
 import type { KubeClient, ObjectRef } from '../../../../kube/client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'
+import { because, podTrouble } from '../workload-trouble.ts'
 import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
 
 const IMAGE = 'registry.k8s.io/pause:3.10'
@@ -16,7 +17,7 @@ export const schedulingProbe: Gate = async ({ client, instance }, { namespace = 
   if (pod === undefined) return start(client, ref)
   const phase = pod.status?.phase ?? 'Pending'
   if (pod.metadata.deletionTimestamp !== undefined) return waiting(`${label(ref)} of an earlier try is going away`)
-  if (phase === 'Pending') return waiting(`${label(ref)} is Pending${whyPending(pod)}`)
+  if (phase === 'Pending') return waiting(because(`${label(ref)} is Pending`, podTrouble(pod)))
   await remove(client, ref)
   return phase === 'Running' ? DONE : waiting(`${label(ref)} ended as ${phase}; it is made again`)
 }
@@ -58,9 +59,4 @@ const PROBE_SPEC = {
       securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
     },
   ],
-}
-
-function whyPending({ status }: Pod): string {
-  const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled')
-  return scheduled?.status === 'False' && scheduled.message ? `: ${scheduled.message}` : ''
 }
