@@ -29,6 +29,7 @@ module.exports = {
       to: { dependencyTypes: ['core', 'npm'] },
     },
     only('kube-sees-api', 'kube/ is the only code that talks to a Kubernetes API; it decides nothing.', '^src/kube/', [
+      '^src/net/',
       '^src/api/',
     ]),
     only(
@@ -50,6 +51,7 @@ module.exports = {
       ['^src/api/', '^src/kube/', '^src/controllers/engine/'],
     ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
+      '^src/net/',
       '^src/api/',
       '^src/core/',
       '^src/kube/',
@@ -58,20 +60,21 @@ module.exports = {
       'simulated-provider',
       'the cloud of the simulated provider moves simulated nodes, with the controller engine.',
       '^src/providers/',
-      ['^src/api/', '^src/core/', '^src/kube/', '^src/simulated-world/', '^src/controllers/engine/'],
+      ['^src/net/', '^src/api/', '^src/core/', '^src/kube/', '^src/simulated-world/', '^src/controllers/engine/'],
     ),
     only('backends', 'a backend sees api, core and kube; only embedded/ may see the control plane.', '^src/backends/', [
       '^src/api/',
       '^src/core/',
       '^src/kube/',
       '^src/control-plane/',
+      '^src/simulated-world/',
     ]),
     {
       name: 'only-embedded-sees-control-plane',
       severity: 'error',
       comment: 'k3s/credentials.ts borrows its certificates and kubeconfigs, nothing else.',
       from: { path: '^src/backends/(?!embedded/|k3s/credentials\\.ts$)', pathNot: '\\.test\\.ts$' },
-      to: { path: '^src/control-plane/' },
+      to: { path: '^src/(control-plane|simulated-world)/' },
     },
     {
       name: 'one-door-to-control-plane',
@@ -86,6 +89,7 @@ module.exports = {
       '^src/kube/',
     ]),
     only('client', 'the client knows only the HTTP API, and the grammar of durations on its wire.', '^src/client/', [
+      '^src/net/',
       '^src/api/duration\\.ts$',
       '^src/config\\.ts$',
     ]),

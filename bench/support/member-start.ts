@@ -49,7 +49,7 @@ export async function startMember(
   spec: Omit<LauncherModule.LaunchSpec, 'uid' | 'version'>,
 ): Promise<Started> {
   const began = performance.now()
-  await untilRunning(launcher, { ...spec, uid: UID, version: 'v1.36.0' })
+  await untilRunning(launcher, { ...spec, uid: UID, version: 'v1.36.0', simulatedNodes: 1 })
   const ensureMs = performance.now() - began
   const at = (file: string) => join(stateDir, spec.name, file)
   const ready = JSON.parse(await readFile(at('ready.json'), 'utf8')) as ReadyRecord

@@ -287,11 +287,27 @@ spec:
                             - memory
                           description: "`sqlite`: a file that survives restarts. `memory`: nothing is written; state ends with the process."
                           default: sqlite
+                        workloads:
+                          type: string
+                          enum:
+                            - none
+                            - simulated
+                          description: "`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`."
+                        nodes:
+                          description: Number of simulated nodes; 1 when left out.
+                          format: int32
+                          minimum: 1
+                          maximum: 100
+                          type: integer
                   x-kubernetes-validations:
                     - rule: self.type != 'capi' || has(self.capi)
                       message: "backend.capi is required when type is capi: it names the infrastructure object to create"
                       reason: FieldValueRequired
                       fieldPath: .capi
+                    - rule: "!has(self.embedded) || !has(self.embedded.nodes) || !has(self.embedded.workloads) || self.embedded.workloads != 'none'"
+                      message: "backend.embedded.nodes has no effect with workloads: none"
+                      reason: FieldValueForbidden
+                      fieldPath: .embedded.nodes
                   default:
                     type: k3s
                 cluster:

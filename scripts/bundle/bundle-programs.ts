@@ -40,6 +40,7 @@ export async function bundlePrograms(root: string, folder: string): Promise<void
     files: {
       'member-process': bundles.get('member-process')?.file ?? '',
       'shared-process': bundles.get('shared-process')?.file ?? '',
+      workloads: bundles.get('workloads')?.file ?? '',
     },
     sources: Object.fromEntries([...sources, ...made].map((path) => [path, before.get(path) ?? stateOf(path)])),
   }
@@ -68,7 +69,8 @@ async function bundle(root: string, folder: string, program: Program): Promise<B
   const [chunk, ...others] = output.filter((part) => part.type === 'chunk')
   if (chunk === undefined || others.length > 0) throw new Error(`${program} did not become one file`)
   const early = chunk.imports.filter((name) => !name.startsWith('node:'))
-  if (early.length > 0) throw new Error(`every start of ${program} would load ${early.join(', ')}: put it into INSIDE`)
+  if (early.length > 0 && program !== 'workloads')
+    throw new Error(`every start of ${program} would load ${early.join(', ')}: put it into INSIDE`)
   return { file: writeChunk(folder, program, chunk), sources: chunk.moduleIds.filter((id) => isAbsolute(id)) }
 }
 

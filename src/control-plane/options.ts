@@ -54,6 +54,11 @@ export interface ControlPlane {
    * error, not missing, until they are created again or deleted.
    */
   readonly damaged: readonly DamagedObject[]
+  /**
+   * Calls `listener` once, as soon as an object of one of the resources (`pods`, `deployments.apps`) is stored; at once if there
+   * already is one. For controllers that should start only when they have work.
+   */
+  onFirstObject(resources: readonly string[], listener: () => void): void
   /** Ends watches, closes connections and the store. */
   close(): Promise<void>
 }

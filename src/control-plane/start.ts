@@ -72,6 +72,7 @@ async function run(
     port: server.port,
     url: `https://${host.includes(':') ? `[${host}]` : host}:${server.port}`,
     damaged: core.store.damaged.list(),
+    onFirstObject: (resources, listener) => onFirstObject(core.store, resources, listener),
     close: async () => {
       stopBackground()
       crds.stop()
@@ -81,6 +82,18 @@ async function run(
       core.store.close()
     },
   }
+}
+
+function onFirstObject(store: Store, resources: readonly string[], listener: () => void): void {
+  if ([...store.resources()].some((resource) => resources.includes(resource) && store.collection(resource).size > 0)) {
+    listener()
+    return
+  }
+  const stop = store.onEvent(({ resource }) => {
+    if (!resources.includes(resource)) return
+    stop()
+    listener()
+  })
 }
 
 function createCore(

@@ -30,6 +30,8 @@ export interface BackendContext extends ProviderContext {
   readonly compileCacheDir: string
   /** The operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
+  /** For pools that leave out `spec.backend.embedded.workloads`. */
+  readonly simulateWorkloads: boolean
 }
 
 interface BackendEntry {
@@ -57,7 +59,8 @@ export const BACKENDS: Readonly<Record<BackendType, BackendEntry>> = {
     create: createK3sBackend,
   },
   embedded: {
-    summary: 'An API server beside the operator. It runs no containers.',
+    summary:
+      'An API server beside the operator. It runs no containers, but can [simulate workloads](../guides/workloads.md).',
     needsRealHost: false,
     create: createEmbeddedBackend,
   },

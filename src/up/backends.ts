@@ -18,14 +18,18 @@ export interface OpenBackends {
   close(): Promise<void>
 }
 
-interface OpenBackendsOptions extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster'> {
+interface OpenBackendsOptions
+  extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster' | 'simulateWorkloads'> {
   readonly client: ClosableKubeClient
+  /** Default: on an embedded host, where a second operator has to agree with `kobe up`. */
+  readonly simulateWorkloads?: boolean
 }
 
 export async function openBackends(options: OpenBackendsOptions): Promise<OpenBackends> {
   const inCluster = options.client.server === IN_CLUSTER_SERVER
   const context = { ...options, inCluster, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
-  const all = await createBackends(await readHostFeatures(options.client), context)
+  const host = await readHostFeatures(options.client)
+  const all = await createBackends(host, { simulateWorkloads: !host.real, ...context })
   const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')
   return {
     all,

@@ -86,7 +86,13 @@ async function runOnHost(up: Up, on: OnHost): Promise<void> {
   const client = createKubeClient({ kubeconfig: on.host.kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
   let backends: OpenBackends | undefined
   try {
-    backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log: on.operatorLog.log })
+    backends = await openBackends({
+      client,
+      namespace: options.namespace,
+      stateDir: dir.path,
+      log: on.operatorLog.log,
+      simulateWorkloads: true,
+    })
     await ensureNamespace(client, options.namespace)
     const operator = await startOperatorFor(up, on, { client, backends })
     try {

@@ -19,6 +19,7 @@ const DOCUMENTS = [
   'README.md',
   'docs/guides/getting-started.md',
   'docs/guides/pools.md',
+  ...(isLong ? ['docs/guides/workloads.md'] : []),
   ROLLING_GUIDE,
   'docs/guides/runbook-rollout-stopped.md',
 ]

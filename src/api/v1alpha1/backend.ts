@@ -76,6 +76,13 @@ export const EmbeddedSchema = object(
       ),
       'sqlite',
     ),
+    workloads: optional(
+      choice(
+        ['none', 'simulated'],
+        '`simulated`: workloads come up on simulated nodes, and no container runs. `none`: nothing acts on them. When left out: `simulated` under `kobe up` or when `nodes` is set, otherwise `none`.',
+      ),
+    ),
+    nodes: optional(count('Number of simulated nodes; 1 when left out.', { minimum: 1, maximum: 100 })),
   },
 )
 
@@ -98,6 +105,12 @@ export const BackendSchema = withRules(
       message: 'backend.capi is required when type is capi: it names the infrastructure object to create',
       reason: 'FieldValueRequired',
       fieldPath: '.capi',
+    },
+    {
+      rule: "!has(self.embedded) || !has(self.embedded.nodes) || !has(self.embedded.workloads) || self.embedded.workloads != 'none'",
+      message: 'backend.embedded.nodes has no effect with workloads: none',
+      reason: 'FieldValueForbidden',
+      fieldPath: '.embedded.nodes',
     },
   ],
 )

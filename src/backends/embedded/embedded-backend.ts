@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import {
@@ -37,6 +38,8 @@ export interface EmbeddedBackendOptions {
   readonly nodePath?: string
   /** Where members keep compiled code. Default `<stateDir>/compile-cache`. */
   readonly compileCacheDir?: string
+  /** For pools that leave out `spec.backend.embedded.workloads`. Default false. */
+  readonly simulateWorkloads?: boolean
   readonly clock: Clock
   readonly log: Log
 }
@@ -65,10 +68,10 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
   const probe = createHealthProbe()
   return {
     type: 'embedded',
-    capabilities,
-    fingerprint: (spec, cluster) => fingerprint(spec, cluster, options.buildVersion),
+    capabilities: (spec) => capabilities(spec, options),
+    fingerprint: (spec, cluster) => fingerprint(spec, cluster, options),
     defaultGates: () => [],
-    ensure: (target) => ensure(launcher, target, options.host),
+    ensure: (target) => ensure(launcher, target, options),
     probe: (target) => check(launcher, probe, target),
     kubeconfig: (target) => kubeconfig(launcher, target),
     destroy: ({ name, uid }) => launcher.destroy(name, uid),
@@ -87,29 +90,51 @@ function settings(spec: BackendSpec): { readonly isolation: Isolation; readonly 
   return { isolation: spec.embedded?.isolation ?? 'process', storage: spec.embedded?.storage ?? 'sqlite' }
 }
 
-function capabilities(spec: BackendSpec): BackendCapabilities {
+function simulatedNodesOf({ embedded }: BackendSpec, { simulateWorkloads }: EmbeddedBackendOptions): number {
+  if (embedded?.workloads === 'none') return 0
+  return embedded?.nodes ?? (embedded?.workloads === 'simulated' || simulateWorkloads ? 1 : 0)
+}
+
+function capabilities(spec: BackendSpec, options: EmbeddedBackendOptions): BackendCapabilities {
   const shared = settings(spec).isolation === 'shared'
   return {
     supportsVerifiedDestroy: false,
-    gates: gatesFor('api'),
+    gates: gatesFor(simulatedNodesOf(spec, options) > 0 ? 'workloads' : 'api'),
     runsBootstrapJobs: false,
     maxConcurrentCreates: shared ? maxConcurrentSharedCreates : startsPerCore * availableParallelism(),
   }
 }
 
-function fingerprint(spec: BackendSpec, cluster: ClusterTemplate, buildVersion: string | undefined): unknown {
+function fingerprint(spec: BackendSpec, cluster: ClusterTemplate, options: EmbeddedBackendOptions): unknown {
   const version = gitVersion(cluster.version) ?? cluster.version
-  return { type: 'embedded', ...settings(spec), version, ...(buildVersion === undefined ? {} : { buildVersion }) }
+  const nodes = simulatedNodesOf(spec, options)
+  // The default is left out: pools that were stored without the setting keep their hash, and so their members.
+  const simulatedNodes = nodes === simulatedNodesOf({ type: 'embedded' }, options) ? undefined : nodes
+  return omitUndefined({
+    type: 'embedded',
+    ...settings(spec),
+    version,
+    buildVersion: options.buildVersion,
+    simulatedNodes,
+  })
 }
 
-async function ensure(launcher: Launcher, target: MemberTarget, host: string | undefined): Promise<MemberState> {
+async function ensure(launcher: Launcher, target: MemberTarget, options: EmbeddedBackendOptions): Promise<MemberState> {
   const version = gitVersion(target.cluster.version)
   if (version === undefined) {
     const message = `cluster.version ${JSON.stringify(target.cluster.version)} is not a Kubernetes version such as v1.36.0`
     return { state: 'Failed', message }
   }
   const { name, uid } = target
-  const spec: LaunchSpec = { name, uid, version, ...settings(target.backend), ...(host === undefined ? {} : { host }) }
+  const simulatedNodes = simulatedNodesOf(target.backend, options)
+  const spec: LaunchSpec = omitUndefined({
+    name,
+    uid,
+    version,
+    ...settings(target.backend),
+    host: options.host,
+    simulatedNodes,
+  })
   return memberState(await launcher.ensure(spec))
 }
 

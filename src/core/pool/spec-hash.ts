@@ -81,7 +81,8 @@ function backendInput(backend: PoolSpec['backend']): unknown {
     capi,
     vkobe,
     vcluster: vcluster ?? {},
-    embedded: { isolation: 'process', storage: 'sqlite', ...embedded },
+    // `workloads` and `nodes` count through the backend's fingerprint, which knows their default.
+    embedded: { isolation: embedded?.isolation ?? 'process', storage: embedded?.storage ?? 'sqlite' },
   }
   return { type, datastore, block: blocks[type] }
 }

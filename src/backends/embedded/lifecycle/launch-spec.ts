@@ -17,6 +17,8 @@ export interface LaunchSpec {
   /** Default 0: the system picks one, and the member keeps it. */
   readonly port?: number
   readonly tokens?: readonly TokenRecord[]
+  /** See `MemberRecord`. */
+  readonly simulatedNodes?: number
   /** Further names and addresses in the serving certificate, beside `host`, 127.0.0.1, ::1 and localhost. */
   readonly extraSans?: readonly string[]
 }

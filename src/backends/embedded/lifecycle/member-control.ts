@@ -58,7 +58,7 @@ export async function ensureMember(control: MemberControl, spec: LaunchSpec): Pr
     if (found !== undefined && found.uid !== spec.uid) return heldByAnother(found)
     const record = found === undefined ? await createMember(control, folder, spec) : wishRunning(found, spec)
     if (record === undefined) return noRoom(control)
-    return await stepMember(control, folder, record, found)
+    return await stepMember(control, folder, withWorkloads(record, spec), found)
   } catch (error) {
     return describeLaunchError(expected(error), folder.path, control.nodePath)
   }
@@ -111,6 +111,13 @@ function wishRunning(record: MemberRecord, spec: LaunchSpec): MemberRecord {
     crashes: 0,
     nextStartAt: 0,
   }
+}
+
+/** Takes effect at its next start; that is how a member from before this setting gets it without being replaced. */
+function withWorkloads(record: MemberRecord, { simulatedNodes }: LaunchSpec): MemberRecord {
+  return simulatedNodes === undefined || simulatedNodes === record.simulatedNodes
+    ? record
+    : { ...record, simulatedNodes }
 }
 
 function heldByAnother(record: MemberRecord): LaunchState {

@@ -1,6 +1,6 @@
 /**
  * The programs of members, each as one file made of its sources at set-up (`scripts/bundle/`): it starts in half the time,
- * and has in memory all it will ever load, so that a member that runs is not touched by what becomes of the sources.
+ * and has in memory all that its API server will ever load, so that a member that runs is not touched by what becomes of the sources.
  *
  * A bundle is used only while all of its sources are as they were when it was made; otherwise the sources are run.
  */
@@ -8,7 +8,8 @@ import { createHash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-export const PROGRAMS = ['member-process', 'shared-process'] as const
+/** `workloads` is no process: a member loads it with its first workload. */
+export const PROGRAMS = ['member-process', 'shared-process', 'workloads'] as const
 /** Name of the entry of a program beside this file, without ending. */
 export type Program = (typeof PROGRAMS)[number]
 

@@ -2,11 +2,12 @@
  * One member inside its process: reads its folder, starts the control plane, says so in `ready.json`.
  * Loaded by every member: only what a running member needs may be imported here.
  */
+
 import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { ControlPlane, ControlPlaneOptions, DamagedObject } from '../../../control-plane/index.ts'
-import { startControlPlane } from '../../../control-plane/index.ts'
+import { renderKubeconfig, startControlPlane } from '../../../control-plane/index.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import {
   type MemberRecord,
@@ -16,6 +17,7 @@ import {
   type ReadyRecord,
 } from '../records/member-record.ts'
 import { describeStartFailure } from './start-failure.ts'
+import { runWorkloadsOnDemand } from './workloads-on-demand.ts'
 
 export interface MemberServer {
   readonly port: number
@@ -53,7 +55,7 @@ export async function startMemberServer(options: MemberServerOptions): Promise<M
       damaged: damaged.length === 0 ? undefined : damaged,
     })
     writeWhole(join(folder, memberFile.ready), ready)
-    return memberServer(options, controlPlane)
+    return memberServer(options, record, controlPlane)
   } catch (error) {
     writeFailure(options, record, error)
     throw error
@@ -64,19 +66,40 @@ function describeDamaged({ resource, key, reason, keptIn }: DamagedObject): stri
   return `${resource} ${key} (${reason}; what can be read of it is in ${keptIn})`
 }
 
-function memberServer({ folder, launchId }: MemberServerOptions, controlPlane: ControlPlane): MemberServer {
+function memberServer(
+  { folder, launchId, onError }: MemberServerOptions,
+  { simulatedNodes, version }: MemberRecord,
+  controlPlane: ControlPlane,
+): MemberServer {
+  const pki = pkiReader(folder)
+  const kubeconfig = () =>
+    renderKubeconfig({
+      name: 'self',
+      server: controlPlane.url,
+      caCert: pki('caCert'),
+      clientCert: pki('adminCert'),
+      clientKey: pki('adminKey'),
+    })
+  const workloads =
+    simulatedNodes === undefined
+      ? undefined
+      : runWorkloadsOnDemand(controlPlane, { kubeconfig, simulatedNodes, version, onError })
   return {
     port: controlPlane.port,
     isCurrent: () => readCurrentRecord(folder, launchId) !== undefined,
     async close() {
+      await workloads?.stop()
       await controlPlane.close()
       rmSync(join(folder, memberFile.ready), { force: true })
     },
   }
 }
 
+const pkiReader = (folder: string) => (name: keyof typeof pkiFile) =>
+  readFileSync(join(folder, memberFile.pki, pkiFile[name]), 'utf8')
+
 function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions): ControlPlaneOptions {
-  const pki = (name: keyof typeof pkiFile) => readFileSync(join(options.folder, memberFile.pki, pkiFile[name]), 'utf8')
+  const pki = pkiReader(options.folder)
   const path = join(options.folder, memberFile.data)
   // Somebody may hold its kubeconfig: an empty cluster in place of the one that was used would be a loss without a word.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const

@@ -39,6 +39,8 @@ export interface MemberRecord {
   /** 0 until the member answered once; from then on it keeps its port, because kubeconfigs name it. */
   readonly port: number
   readonly tokens: readonly TokenRecord[]
+  /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
+  readonly simulatedNodes?: number
   readonly desired: 'Running' | 'Stopped' | 'Destroyed'
   readonly launch?: Launch
   /** It answered once, so somebody may hold its kubeconfig and its data. */

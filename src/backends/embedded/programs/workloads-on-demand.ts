@@ -1,0 +1,53 @@
+/** Loads `workloads.ts` when a member gets its first workload, so that an idle member pays nothing for it. */
+import { extname, resolve } from 'node:path'
+import { setTimeout as delay } from 'node:timers/promises'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import type { ControlPlane } from '../../../control-plane/index.ts'
+import { bundleFolder, currentBundle } from '../processes/program-bundle.ts'
+import type { runWorkloads, WorkloadsOptions } from './workloads.ts'
+
+const TRIGGERS = [
+  'pods',
+  'persistentvolumeclaims',
+  'deployments.apps',
+  'replicasets.apps',
+  'statefulsets.apps',
+  'daemonsets.apps',
+  'jobs.batch',
+  'cronjobs.batch',
+]
+const RETRY_MS = 5_000
+
+export function runWorkloadsOnDemand(controlPlane: ControlPlane, options: WorkloadsOptions): { stop(): Promise<void> } {
+  const stopping = new AbortController()
+  let running: Promise<void> | undefined
+  controlPlane.onFirstObject(TRIGGERS, () => {
+    running = keepRunning(options, stopping.signal)
+  })
+  return {
+    async stop() {
+      stopping.abort()
+      await running
+    },
+  }
+}
+
+/** Never rejects: the API server goes on serving whatever happens to the simulation. */
+async function keepRunning(options: WorkloadsOptions, signal: AbortSignal): Promise<void> {
+  while (!signal.aborted) {
+    try {
+      const loaded: { runWorkloads: typeof runWorkloads } = await import(moduleUrl())
+      await loaded.runWorkloads(options, signal)
+    } catch (error) {
+      options.onError(error, 'running workloads')
+      await Promise.allSettled([delay(RETRY_MS, undefined, { signal })])
+    }
+  }
+}
+
+/** Computed, which keeps the module out of the member's own bundle. */
+function moduleUrl(): string {
+  const here = fileURLToPath(import.meta.url)
+  const bundle = currentBundle(bundleFolder(resolve(here, '../../../../..')), 'workloads')
+  return pathToFileURL(bundle ?? resolve(here, `../workloads${extname(here)}`)).href
+}

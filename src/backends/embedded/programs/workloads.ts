@@ -1,0 +1,99 @@
+/** What acts on the workloads of a member, as a client of its API: the simulated world, or an Event that says why nothing does. */
+import { once } from 'node:events'
+import type { ResourceType } from '../../../api/resource.ts'
+import type { KubeClient } from '../../../kube/client.ts'
+import { systemClock } from '../../../kube/clock.ts'
+import { createEventRecorder } from '../../../kube/event-recorder.ts'
+import { createInformer } from '../../../kube/informer.ts'
+import { createKubeClient } from '../../../kube/kube-client.ts'
+import { type Log, silentLog } from '../../../kube/log.ts'
+import {
+  CRON_JOBS,
+  DAEMON_SETS,
+  DEPLOYMENTS,
+  JOBS,
+  PODS,
+  REPLICA_SETS,
+  STATEFUL_SETS,
+} from '../../../simulated-world/kinds.ts'
+import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../simulated-world/world.ts'
+
+export interface WorkloadsOptions {
+  /** Of the member's administrator. */
+  kubeconfig(): string
+  readonly simulatedNodes: number
+  readonly version: string | undefined
+  readonly onError: (error: unknown, context: string) => void
+}
+
+const COMPONENT = 'kobe-workloads'
+const MAX_PODS = 1000
+/** Large, so that a chart with production-sized requests is scheduled. */
+const CAPACITY = { cpu: '256', memory: '1Ti', 'ephemeral-storage': '10Ti', pods: String(MAX_PODS) }
+const WORKLOAD_KINDS: readonly ResourceType[] = [
+  PODS,
+  DEPLOYMENTS,
+  REPLICA_SETS,
+  STATEFUL_SETS,
+  DAEMON_SETS,
+  JOBS,
+  CRON_JOBS,
+]
+const DISABLED = {
+  type: 'Warning',
+  reason: 'WorkloadsDisabled',
+  message:
+    'nothing acts on this object: the cluster is an API server without controllers or nodes. Set spec.backend.embedded.workloads of its pool to simulated, or use backend k3s for real containers',
+} as const
+
+interface Run {
+  readonly client: KubeClient
+  readonly log: Log
+  readonly signal: AbortSignal
+}
+
+/** Resolves after the signal has aborted and everything has stopped. */
+export async function runWorkloads(options: WorkloadsOptions, signal: AbortSignal): Promise<void> {
+  const client = createKubeClient({ kubeconfig: options.kubeconfig(), userAgent: COMPONENT })
+  const report = (fields: object, message: string) =>
+    options.onError('err' in fields ? fields.err : JSON.stringify(fields), message)
+  const log: Log = { ...silentLog, warn: report, error: report, child: () => log }
+  const run = { client, log, signal }
+  try {
+    await (options.simulatedNodes > 0 ? simulate(run, options) : explainInaction(run))
+  } finally {
+    client.close()
+  }
+}
+
+async function simulate(run: Run, { simulatedNodes, version }: WorkloadsOptions): Promise<void> {
+  const node = { capacity: CAPACITY, ...(version === undefined ? {} : { kubeletVersion: version }) }
+  const world = await startSimulatedWorld({
+    ...run,
+    // A zone each, so that a spread over zones can be satisfied.
+    nodes: Array.from({ length: simulatedNodes }, (_, at) => ({
+      ...node,
+      name: `simulated-${at + 1}`,
+      zone: `zone-${at + 1}`,
+    })),
+    controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS],
+    timings: { nodeReadyDelayMs: 0 },
+    maxPods: MAX_PODS,
+  })
+  if (!run.signal.aborted) await once(run.signal, 'abort')
+  await world.stop()
+}
+
+async function explainInaction({ client, log, signal }: Run): Promise<void> {
+  const common = { clock: systemClock, log }
+  const recorder = createEventRecorder({ ...common, client, component: COMPONENT, instance: COMPONENT })
+  const watching = WORKLOAD_KINDS.map(async (kind) => {
+    const informer = createInformer(client, kind, common)
+    informer.on(({ type, object }) => {
+      if (type === 'ADDED') recorder.record(object, DISABLED)
+    })
+    await informer.start(signal)
+    await informer.stopped()
+  })
+  await Promise.all(watching).finally(() => recorder.close())
+}
