@@ -2,9 +2,11 @@
  * `npm run e2e [-- [--host real] [name ...]]`: the end-to-end tests, telling what they do.
  * Names pick test files (`first-lease`, `upgrade`, `restart`, ...). `--host real`: a real kube-apiserver and etcd are the host.
  */
+
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { buildJudges } from './assets/judges.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
 import { ensureShells } from './assets/shells.ts'
@@ -32,6 +34,7 @@ function main(host: string, names: readonly string[]): number {
   if ('skipped' in tools) console.log(`Tests that need the real kubectl are skipped: ${tools.skipped}`)
   const shells = ensureShells()
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
+  if (names.includes('judges') && buildJudges() !== 0) return 1
   const files = names.map((name) => `test/e2e/${name}`)
   const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...files], {
     cwd: ROOT,

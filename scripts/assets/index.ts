@@ -2,8 +2,10 @@
  * `npm run assets`: gets the programs for tests that are not on every machine. Without a word: the real Kubernetes, and what its nodes
  * need to run containers. Each word is something that fewer tests need.
  */
+
 import { join } from 'node:path'
 import { ensureContainers } from './containers.ts'
+import { buildJudges } from './judges.ts'
 import { buildKobectl } from './kobectl.ts'
 import { assetsDir, ensureKubernetes } from './kubernetes.ts'
 import { buildKubernetes } from './kubernetes-from-source.ts'
@@ -13,6 +15,7 @@ const GETTERS: Readonly<Record<string, () => number>> = {
   kubernetes: getKubernetes,
   source: () => buildKubernetes(join(import.meta.dirname, '..', '..')),
   kobectl: buildKobectl,
+  judges: buildJudges,
   shells: getShells,
 }
 
@@ -22,7 +25,7 @@ function main([what = 'kubernetes', ...rest]: readonly string[]): number {
   const get = GETTERS[what]
   if (rest.length === 0 && get !== undefined) return get()
   console.error(
-    `npm run assets -- ${[what, ...rest].join(' ')}: say source, kobectl or shells, or nothing for the real Kubernetes`,
+    `npm run assets -- ${[what, ...rest].join(' ')}: say source, kobectl, judges or shells, or nothing for the real Kubernetes`,
   )
   return 2
 }

@@ -10,7 +10,7 @@ import { type ClosableKubeClient, createKubeClient } from '../../src/kube/kube-c
 import { untilTrue } from '../contract/until.ts'
 import { createTestKobe, type TestKobe } from './kobe.ts'
 import { createPoolHistory } from './pool-history.ts'
-import { type RealCluster, startRealCluster, whyNoRealCluster } from './real-cluster.ts'
+import { type RealCluster, type RealClusterOptions, startRealCluster, whyNoRealCluster } from './real-cluster.ts'
 import { hasKubectl, kubectl, type Running, type RunOptions } from './run.ts'
 
 export const NAMESPACE = 'kobe-system'
@@ -60,8 +60,8 @@ export interface K3sLease {
   kubectl(args: readonly string[], options?: RunOptions): Promise<string>
 }
 
-export async function startK3sWorld({ nodes = 1 } = {}): Promise<K3sWorld> {
-  const world = new K3sWorld(await startRealCluster({ nodes, images: [k3sImage().archive] }))
+export async function startK3sWorld({ nodes = 1, images = [] }: RealClusterOptions = {}): Promise<K3sWorld> {
+  const world = new K3sWorld(await startRealCluster({ nodes, images: [k3sImage().archive, ...images] }))
   try {
     await world.startOperator()
   } catch (error) {
