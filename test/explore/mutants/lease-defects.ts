@@ -204,7 +204,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'admitted requests whose lease is not there yet do not count',
     breaks: 'I11',
-    file: `${HTTP}/admission-decision.ts`,
+    file: `${CORE}/admission/decide.ts`,
     find: 'leases.filter(isActive).length + pending.length',
     replace: 'leases.filter(isActive).length + pending.length * 0',
     worlds: ['lease-cap'],
@@ -212,7 +212,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the record of admissions is replaced whoever wrote it last',
     breaks: 'I11',
-    file: `${HTTP}/admission-record.ts`,
+    file: `${HTTP}/admission/admission-record.ts`,
     find: 'await client.replace(CONFIG_MAPS, { ...record.object, data })',
     replace:
       'await client.replace(CONFIG_MAPS, { metadata: { ...record.object.metadata, resourceVersion: undefined }, data })',
@@ -221,7 +221,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the leases are listed before the record is read',
     breaks: 'I11',
-    file: `${HTTP}/admission.ts`,
+    file: `${HTTP}/admission/admission.ts`,
     find: 'const found = await records.read(key)\n  const list = await leasesOf(deps, key, batch)',
     replace: 'const list = (line.seen ??= await leasesOf(deps, key, batch))\n  const found = await records.read(key)',
     worlds: ['lease-cap-again'],
@@ -230,7 +230,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'an entry of the record is void at once',
     breaks: 'I11',
-    file: `${HTTP}/admission-line.ts`,
+    file: `${HTTP}/admission/admission-line.ts`,
     find: '&& now - at < ENTRY_TTL_MS',
     replace: '&& now - at < 0',
     worlds: ['lease-cap'],
@@ -238,7 +238,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the same key makes a lease of its own each time',
     breaks: 'I10',
-    file: `${HTTP}/admission-decision.ts`,
+    file: `${CORE}/admission/decide.ts`,
     find: '(request.idempotency?.keyHash ?? nameHex)',
     replace: '(nameHex)',
     worlds: ['lease-key'],
@@ -254,7 +254,7 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'leases that wait do not count against the cap',
     breaks: 'I11',
-    file: `${HTTP}/lease-state.ts`,
+    file: `${CORE}/lease-state.ts`,
     find: "(phase === 'Pending' || phase === 'Bound')",
     replace: "(phase === 'Bound')",
     worlds: ['lease-cap'],
