@@ -212,6 +212,8 @@ async function serve(
     },
     supportsVerifiedDestroy: ({ spec }) =>
       backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
+    crdProblem: () => deps.crdGuard.recheck(),
+    onStatusPruned: (error) => deps.crdGuard.report(error),
     notReady: () => unsyncedCaches({ ...caches, ...nodes.caches }),
     ...field('diagnostics', diagnostics),
     ...field('limits', options.limits),
