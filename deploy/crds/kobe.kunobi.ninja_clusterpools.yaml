@@ -43,6 +43,12 @@ spec:
                   maximum: 2147483647
                   type: integer
                   default: 3
+                maxClusters:
+                  description: Most members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.
+                  format: int32
+                  minimum: 0
+                  maximum: 2147483647
+                  type: integer
                 ttl:
                   description: How long a lease lives when its requester does not say.
                   pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
@@ -1185,6 +1191,18 @@ spec:
                       - reason
                       - message
                       - lastTransitionTime
+              default:
+                conditions:
+                  - type: Ready
+                    status: Unknown
+                    reason: NotObserved
+                    message: no operator has picked up this pool yet; Kobe only watches its own namespace (kobe-system by default)
+                    lastTransitionTime: "1970-01-01T00:00:00Z"
+                  - type: Notice
+                    status: Unknown
+                    reason: NotObserved
+                    message: no operator has picked up this pool yet; Kobe only watches its own namespace (kobe-system by default)
+                    lastTransitionTime: "1970-01-01T00:00:00Z"
           x-kubernetes-validations:
             - rule: self.metadata.name.size() <= 50 && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
               message: "the name of a pool is part of the names of its members: at most 50 lower case letters, digits and dashes, beginning and ending with a letter or digit"
@@ -1241,5 +1259,13 @@ spec:
           type: date
           jsonPath: .metadata.creationTimestamp
           description: Time since the object was created.
+        - name: Reason
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Notice")].reason
+          description: Why the pool waits or fails, if it does.
+        - name: Message
+          type: string
+          jsonPath: .status.conditions[?(@.type=="Notice")].message
+          description: The cause, and what to do.
       selectableFields:
         - jsonPath: .status.phase

@@ -18,6 +18,8 @@ export interface MemberTarget {
   readonly uid: string
   readonly backend: BackendSpec
   readonly cluster: ClusterTemplate
+  /** For `ensure`: the member has run before, with this admin kubeconfig. If it is gone it must not be recreated empty. */
+  readonly provisioned?: { readonly kubeconfig: string | undefined } | undefined
   readonly resources?: Resources | undefined
   /** What `ensure` reported when the member first ran. By it a backend tells a lost member from a new one. */
   readonly creationManifest?: readonly ManifestEntry[] | undefined
@@ -79,6 +81,8 @@ export interface Backend extends BackendRenderer {
   capabilities(spec: BackendSpec): BackendCapabilities
   /** Settings that no member can be made from. They stall a pool before anything is created. */
   unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]
+  /** One sentence for each setting that is accepted but has no effect with this backend. */
+  ignoredSettings?(template: Pick<MemberTarget, 'cluster' | 'resources'>): readonly string[]
   ensure(target: MemberTarget): Promise<MemberState>
   /** One health check. A refused connection, a timeout, a TLS failure and a 5xx are all unhealthy; never throws for them. */
   probe(target: MemberTarget): Promise<ProbeResult>

@@ -9,6 +9,14 @@ export function printPools(output: Output, format: OutputFormat, pools: readonly
   const wide = format === 'wide'
   const rows = pools.map((pool) => [...poolRow(pool), ...(wide ? wideCells(pool) : [])])
   output.table(wide ? WIDE_HEADER : HEADER, rows)
+  for (const pool of pools) printNotice(output, pool)
+}
+
+function printNotice(output: Output, { name, stalled, notice, outdated }: PoolView): void {
+  if (stalled !== undefined) output.note(`pool ${name} is stalled (${stalled.reason}): ${stalled.message}`)
+  else if (notice !== undefined) output.note(`pool ${name} (${notice.reason}): ${notice.message}`)
+  if (outdated)
+    output.note(`pool ${name} has ${outdated} outdated member(s): \`kobe explain pool ${name}\` shows what changed`)
 }
 
 function poolRow(pool: PoolView): readonly string[] {
@@ -20,7 +28,7 @@ function wideCells({ policy }: PoolView): readonly string[] {
   return [
     policy.mode,
     String(policy.warmTarget),
-    String(policy.maxClusters ?? policy.warmTarget),
+    String(policy.ceiling ?? policy.maxClusters ?? policy.warmTarget),
     policy.ttl,
     policy.queueTimeout ?? 'none',
   ]

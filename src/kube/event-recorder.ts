@@ -117,7 +117,8 @@ class Recorder implements EventRecorder {
     if (this.#closed.signal.aborted) return
     const { uid, namespace, name } = about.metadata
     const subject = uid ?? `${about.kind}/${namespace}/${name}`
-    if (!this.#allows(subject)) this.#dropped('burst')
+    // A budget for each type, so that routine events cannot crowd out a warning.
+    if (!this.#allows(`${subject}/${content.type}`)) this.#dropped('burst')
     else this.#enqueue(JSON.stringify([subject, content.type, content.reason, content.message]), about, content)
   }
 

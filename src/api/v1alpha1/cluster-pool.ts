@@ -32,6 +32,11 @@ export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from
 
 export const PoolSpecSchema = object('The pool as it is wanted.', {
   size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
+  maxClusters: optional(
+    count(
+      'Most members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
+    ),
+  ),
   ttl: defaulted(duration('How long a lease lives when its requester does not say.'), '2h'),
   // Spelled out: the rules of the block are run over this default before anything is filled in.
   backend: defaulted(BackendSchema, { type: 'k3s' }),

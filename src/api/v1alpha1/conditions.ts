@@ -31,6 +31,8 @@ export const ConditionType = {
   Reconciling: 'Reconciling',
   /** Cannot progress without a change by a person; present only while true. */
   Stalled: 'Stalled',
+  /** Pool, instance: the most important cause of waiting or failing, or a setting without effect; absent when there is none. */
+  Notice: 'Notice',
   /** Pool: at least one lease could be bound now. */
   Available: 'Available',
   /** Pool: members are being replaced because the template changed. */

@@ -35,7 +35,7 @@ describe('customResourceDefinitions', () => {
       crd.spec.versions[0]?.additionalPrinterColumns?.filter((column) => !column.priority).map((column) => column.name),
     )
     expect(columns.slice(0, 3)).toEqual([
-      ['Phase', 'Ready', 'Leased', 'Creating', 'Failures', 'Age'],
+      ['Phase', 'Ready', 'Leased', 'Creating', 'Failures', 'Age', 'Reason', 'Message'],
       ['Phase', 'Pool', 'Lease', 'Age'],
       ['Pool', 'Phase', 'Cluster', 'Expires', 'Age'],
     ])

@@ -1,7 +1,10 @@
 /** The CustomResourceDefinitions of this group: installed by the operator at start, and written to `deploy/crds`. */
+
 import type { CustomResourceDefinition } from '../core-resources.ts'
 import type { Draft } from '../resource.ts'
+import { ConditionType } from './conditions.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'
+import { Reason } from './reasons.ts'
 
 /** Fresh objects: the caller may change them. */
 export function customResourceDefinitions(): Draft<CustomResourceDefinition>[] {
@@ -42,9 +45,29 @@ function definition(kind: Kind): Draft<CustomResourceDefinition> {
 
 /** The root of a CRD may say nothing of `metadata` but that it is there. */
 function rootSchema(kind: Kind): Record<string, unknown> {
-  const properties = { ...kind.schema.properties, metadata: { type: 'object' } }
+  const properties = { ...kind.schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }
   const required = kind.schema.required?.filter((field) => field !== 'metadata') ?? []
   return { ...kind.schema, properties, required }
+}
+
+/**
+ * Shown until an operator writes the status. It is the only way to tell the author of a pool in a namespace that no operator
+ * watches, or may even read, why nothing happens.
+ */
+function statusDefault({ resource, schema }: Kind) {
+  if (resource.kind !== 'ClusterPool') return {}
+  const notice = {
+    status: 'Unknown',
+    reason: Reason.NotObserved,
+    message: 'no operator has picked up this pool yet; Kobe only watches its own namespace (kobe-system by default)',
+    lastTransitionTime: '1970-01-01T00:00:00Z',
+  }
+  return {
+    status: {
+      ...schema.properties?.['status'],
+      default: { conditions: [ConditionType.Ready, ConditionType.Notice].map((type) => ({ type, ...notice })) },
+    },
+  }
 }
 
 function subresources(kind: Kind) {

@@ -92,6 +92,9 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
       wide(number('Quarantined', '.status.quarantined', 'Members whose cleanup is not proven.')),
       wide(text('Version', '.spec.cluster.version', 'Version of the members.')),
       AGE,
+      // Last, so that scripts find the other columns where they were.
+      text('Reason', '.status.conditions[?(@.type=="Notice")].reason', 'Why the pool waits or fails, if it does.'),
+      text('Message', '.status.conditions[?(@.type=="Notice")].message', 'The cause, and what to do.'),
     ],
   },
   ClusterInstance: {

@@ -98,6 +98,7 @@ function printPool(context: CommandContext, pool: PoolExplanation): void {
   output.line(`Pool       ${pool.name}`)
   output.line(`Spec hash  ${pool.specHash ?? 'not computed yet'}`)
   if (pool.stalled !== undefined) output.line(`Stalled    ${pool.stalled.reason}: ${pool.stalled.message}`)
+  else if (pool.notice !== undefined) output.line(`Notice     ${pool.notice.reason}: ${pool.notice.message}`)
   output.line()
   output.table(
     ['SOURCE', 'DIGEST', 'MEANING'],

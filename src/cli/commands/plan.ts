@@ -71,7 +71,10 @@ function printPool(context: CommandContext, plan: PoolPlan): void {
     ['Upgrade', upgrade === undefined ? undefined : upgradeText(upgrade)],
   ])
   output.line()
-  if (actions.length === 0) output.line('Nothing to do.')
+  if (actions.length === 0)
+    output.line(
+      notes.some(({ level }) => level !== 'Debug') ? 'No action right now; see the notes below.' : 'Nothing to do.',
+    )
   else {
     output.table(
       ['STEP', 'MEMBER', 'REASON', 'BECAUSE'],

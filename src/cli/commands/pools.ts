@@ -22,9 +22,6 @@ export const poolsCommand = defineCommand({
     const pools = [found].flat()
     if (pools.length === 0) output.note('No pools. Apply a ClusterPool: examples/pool.yaml is one to start from.')
     else printPools(output, format, pools)
-    for (const { name: pool, stalled } of pools) {
-      if (stalled !== undefined) output.note(`pool ${pool} is stalled (${stalled.reason}): ${stalled.message}`)
-    }
     return 0
   },
 })

@@ -970,6 +970,23 @@ export interface Operations {
        */
       queueDepth: number
       /**
+       * Members made from an earlier template; absent when there are none.
+       */
+      outdated?: number
+      /**
+       * Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.
+       */
+      notice?: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * The cause, and what to do.
+         */
+        message: string
+      }
+      /**
        * Why the pool cannot progress by itself; absent while it can.
        */
       stalled?: {
@@ -998,6 +1015,10 @@ export interface Operations {
          * Members kept Ready.
          */
         warmTarget: number
+        /**
+         * Most members in any state, for both modes.
+         */
+        ceiling?: number
         /**
          * Most members; autoscaled pools.
          */
@@ -1068,6 +1089,23 @@ export interface Operations {
        */
       queueDepth: number
       /**
+       * Members made from an earlier template; absent when there are none.
+       */
+      outdated?: number
+      /**
+       * Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.
+       */
+      notice?: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * The cause, and what to do.
+         */
+        message: string
+      }
+      /**
        * Why the pool cannot progress by itself; absent while it can.
        */
       stalled?: {
@@ -1096,6 +1134,10 @@ export interface Operations {
          * Members kept Ready.
          */
         warmTarget: number
+        /**
+         * Most members in any state, for both modes.
+         */
+        ceiling?: number
         /**
          * Most members; autoscaled pools.
          */
@@ -1161,6 +1203,19 @@ export interface Operations {
          * Digest of what the backend would make now.
          */
         workload: string
+      }
+      /**
+       * Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.
+       */
+      notice?: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * The cause, and what to do.
+         */
+        message: string
       }
       /**
        * Why the pool cannot progress by itself; absent while it can.

@@ -2,10 +2,12 @@
  * Carries out an instance plan: side effects first, what they answer becomes evidence; then one fenced status write.
  * Answers whether there is something new to plan from.
  */
+
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
-import type { Backend, MemberTarget } from '../../backends/backend.ts'
+import type { Backend, MemberState, MemberTarget } from '../../backends/backend.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import type { InstanceAction } from '../../core/instance/action.ts'
 import { instanceStatusChanged } from '../../core/instance/instance-status.ts'
@@ -20,7 +22,7 @@ import { checkGates } from './check-gates.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import type { InstancePass } from './instance-pass.ts'
 import { memberOf, type ServedMember } from './member-target.ts'
-import { publishKubeconfig } from './publish-kubeconfig.ts'
+import { publishedKubeconfig, publishKubeconfig } from './publish-kubeconfig.ts'
 
 /** `gone`: the object was deleted. `again`: plan at once, there is new evidence. `done`: wait for an event or the requeue. */
 export type PassResult = 'gone' | 'again' | 'done'
@@ -114,10 +116,27 @@ async function ensureMember(pass: InstancePass): Promise<void> {
   const at = pass.deps.clock.now()
   if ('missing' in member) return note(pass, { member: { state: 'Failed', message: member.missing, at } })
   const before = pass.memory.changes
-  const state = await member.backend.ensure(member.target)
+  const state = await tryEnsure(pass, member)
   // Told of a change while asking: the answer may be from before it, and nobody would tell again.
   if (pass.memory.changes !== before) return
   note(pass, { member: { ...state, at: pass.deps.clock.now() } })
+}
+
+/** A failure becomes evidence, so that it is shown on the instance and its pool instead of only in the log. */
+async function tryEnsure(
+  { deps, observed: { instance } }: InstancePass,
+  { backend, target }: ServedMember,
+): Promise<MemberState> {
+  const provisioned = instance.status?.provisioned
+    ? { kubeconfig: publishedKubeconfig(deps.caches.secrets, target) }
+    : undefined
+  try {
+    return await backend.ensure({ ...target, provisioned })
+  } catch (error) {
+    deps.log.error({ instance: target.name, err: error }, 'the backend failed; retrying')
+    const message = `backend ${backend.type} failed: ${error instanceof Error ? error.message : String(error)}`
+    return { state: 'Provisioning', reason: Reason.BackendError, message }
+  }
 }
 
 async function publish(pass: InstancePass): Promise<void> {

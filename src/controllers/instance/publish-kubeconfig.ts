@@ -1,4 +1,5 @@
 /** The Secret with the admin kubeconfig of a member. It never leaves the host: leases get a token of their own. */
+
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
@@ -6,8 +7,9 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { Informer } from '../../kube/informer.ts'
 
 export async function publishKubeconfig(
   client: KubeClient,
@@ -50,4 +52,9 @@ function renderSecret(instance: ClusterInstance, kubeconfig: string): Draft<Secr
     type: 'Opaque',
     data: { [KUBECONFIG_KEY]: Buffer.from(kubeconfig).toString('base64') },
   }
+}
+
+export function publishedKubeconfig(secrets: Informer<Secret>, { namespace, name }: ObjectRef): string | undefined {
+  const data = secrets.get(namespace, kubeconfigSecretName(name))?.data?.[KUBECONFIG_KEY]
+  return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
 }

@@ -23,7 +23,8 @@ function whyLeasesWait({ status }: ClusterPool): string {
   }
   const { phase, creating = 0, currentSpecHash, nextAttemptAt } = status ?? {}
   const conditions = [ConditionType.CapacityBlocked, ConditionType.Stalled].map(finding)
-  return JSON.stringify([phase, creating > 0, currentSpecHash, nextAttemptAt, conditions])
+  const notice = findCondition(status?.conditions, ConditionType.Notice)?.message
+  return JSON.stringify([phase, notice, creating > 0, currentSpecHash, nextAttemptAt, conditions])
 }
 
 /** Whether both wait in the same way: what a waiting lease is told changes nothing for the others. */

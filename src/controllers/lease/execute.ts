@@ -17,7 +17,6 @@ import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { ControllerDeps } from '../deps.ts'
-import { memberOf } from '../instance/member-target.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { waitsAsBefore } from './changes.ts'
 import { createConnectToken, deleteConnectToken } from './connect-token.ts'
@@ -25,6 +24,7 @@ import type { Captures } from './diagnostics/captures.ts'
 import type { Holders } from './holders.ts'
 import { policyOf } from './policy.ts'
 import type { PoolQueues } from './pool-queues.ts'
+import { probeCandidates } from './probe-candidates.ts'
 import type { WaitingNews } from './waiting-news.ts'
 
 export interface LeasePass {
@@ -127,14 +127,7 @@ type Action<K extends LeaseAction['kind']> = Extract<LeaseAction, { kind: K }>
 
 async function probe({ deps, queues, observed }: LeasePass, { uid }: Action<'ProbeCandidate'>): Promise<boolean> {
   const instance = chosenMember(observed, ({ metadata }) => metadata.uid === uid)
-  const member = instance === undefined ? undefined : memberOf(deps, instance)
-  const result =
-    member?.backend === undefined
-      ? { healthy: false, message: 'its backend is not known here' }
-      : await member.backend.probe(member.target)
-  const before = deps.probes.get(uid)
-  deps.probes.set(uid, { healthy: result.healthy, at: deps.clock.now() })
-  if (before?.healthy === false || !result.healthy) queues.outdated(observed.lease.spec.poolRef)
+  if (instance !== undefined) await probeCandidates({ deps, queues, observed }, instance)
   return true
 }
 

@@ -53,6 +53,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
       nextPass.delete(key)
       notes.forget(key)
       deps.specInputs.forget(key)
+      deps.createRefusals.delete(key)
       await deps.metrics.forgetPool(name)
       return {}
     }

@@ -91,8 +91,12 @@ async function createInstance(pass: PoolPass, action: Create): Promise<void> {
     if (isKubeError(error, 'AlreadyExists')) return
     // Any answer but these says that nothing was made; after these the same create is sent again, which settles it.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
+    // Without the member's name, which differs with every attempt.
+    if (isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'ServerError'))
+      deps.createRefusals.set(owner, error.message.replaceAll(action.name, '...'))
     throw error
   }
+  deps.createRefusals.delete(owner)
   expectations.settled(owner, CLUSTER_INSTANCES.kind, created)
   await ignoreLostRace(() => stamp(pass, created, action))
 }

@@ -35,6 +35,8 @@ export function observePool(
     },
     crdProblem: deps.crdGuard.problem(),
     backends: deps.backends,
+    ignoredSettings: backend?.ignoredSettings?.(pool.spec),
+    createRefusal: deps.createRefusals.get(objectKey(pool)),
     expectationsMet: expectations.satisfied(objectKey(pool)),
   }
 }

@@ -66,7 +66,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
   for (const { name } of pool.spec.bootstraps) {
     const config = deps.caches.bootstraps.get(pool.metadata.namespace, name)
     if (config === undefined) {
-      const message = `BootstrapConfig ${name} does not exist: drift is not judged until it does`
+      const message = `BootstrapConfig ${name} does not exist in namespace ${pool.metadata.namespace}, so no member is created or upgraded; create it or remove it from spec.bootstraps`
       return { state: 'unreadable', reason: Reason.BootstrapUnreadable, message }
     }
     found.push(config)

@@ -32,7 +32,7 @@ function nextStage(observed: InstanceObserved, now: number): Step {
   const { member } = evidence
   if (member === undefined) return { actions: [{ kind: 'EnsureMember' }] }
   if (member.state === 'Failed')
-    return failed(observed, { reason: Reason.ProvisioningFailed, message: member.message }, now)
+    return failed(observed, { reason: member.reason ?? Reason.ProvisioningFailed, message: member.message }, now)
   if (member.state !== 'Running') return onItsWay(observed, member, now)
   return running(observed, member, now)
 }
@@ -56,14 +56,18 @@ function onItsWay(observed: InstanceObserved, member: MemberEvidence, now: numbe
   // Time without a place on the host does not count against it.
   const stateSince = wasBlocked && !blocked ? formatTimestamp(now) : before.stateSince
   const status = { ...before, ...(stateSince === undefined ? {} : { stateSince }) }
+  const notice = problemOf(member)
   const due = member.at + ENSURE_POLL_MS
   return {
     actions: now >= due ? [{ kind: 'EnsureMember' }] : [],
-    notes: blocked ? [note({ reason, message: `no room on the host: ${member.message}` }, 'Warning')] : [],
-    status: settle(instance, status, { reason, message: member.message }, now),
+    notes: notice === undefined ? [] : [note({ reason: notice, message: member.message }, 'Warning')],
+    status: settle(instance, status, { reason, message: member.message, notice }, now),
     wakeAt: [now >= due ? now + ENSURE_POLL_MS : due],
   }
 }
+
+const problemOf = ({ state, reason }: MemberEvidence): Reason | undefined =>
+  reason ?? (state === 'Unschedulable' ? Reason.Unschedulable : undefined)
 
 function hasGates(observed: InstanceObserved): boolean {
   const { instance, pool } = observed
@@ -93,7 +97,11 @@ function waitingForGates({ instance }: InstanceObserved, gates: GateEvidence | u
   return settle(
     instance,
     status,
-    { reason: gateReason(gates), message: gates?.message ?? 'waiting for the readiness gates' },
+    {
+      reason: gateReason(gates),
+      message: gates?.message ?? 'waiting for the readiness gates',
+      notice: gates && gateReason(gates),
+    },
     now,
   )
 }

@@ -1,8 +1,9 @@
 /** Changes of an instance status: each gives the whole new status, so that one write makes one step. */
+
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance, CreatedWith, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
-import { ConditionType } from '../../api/v1alpha1/conditions.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { type Finding, withFindings } from '../findings.ts'
@@ -24,6 +25,8 @@ export const statusOf = (instance: ClusterInstance): InstanceStatus => ({ ...NEW
 export interface Cause {
   readonly reason: Reason
   readonly message: string
+  /** Set when this is more than normal progress: the reason of the `Notice` condition, which the pool passes on. */
+  readonly notice?: Reason | undefined
 }
 
 /** Whether a planned status has to be written. A missing status equals that of a new instance. */
@@ -43,6 +46,7 @@ export function settle(instance: ClusterInstance, status: InstanceStatus, cause:
         type,
         holds ? { status: 'True', reason, message: text } : { status: 'False', reason: cause.reason, message },
       ]),
+      [ConditionType.Notice, cause.notice && { status: 'True', reason: cause.notice, message }],
       [ConditionType.Stalled, stalled ? { status: 'True', reason: cause.reason, message } : undefined],
     ],
     { generation: instance.metadata.generation, now },
@@ -115,4 +119,20 @@ export function leasedStatus(
     stateSince: (before.phase === InstancePhase.Leased && before.stateSince) || formatTimestamp(now),
   }
   return settle(instance, status, { reason: Reason.Leased, message: `leased by ${binding.lease.name}` }, now)
+}
+
+/** Sets or clears only the `Notice` condition. */
+export function withNotice(instance: ClusterInstance, cause: Cause | undefined, now: number): InstanceStatus {
+  const status = statusOf(instance)
+  if (cause === undefined && findCondition(status.conditions, ConditionType.Notice) === undefined) return status
+  const finding: Finding | undefined = cause && {
+    status: 'True',
+    reason: cause.reason,
+    message: cause.message.slice(0, 4096),
+  }
+  const { generation } = instance.metadata
+  return {
+    ...status,
+    conditions: withFindings(status.conditions, [[ConditionType.Notice, finding]], { generation, now }),
+  }
 }

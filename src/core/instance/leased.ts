@@ -1,17 +1,19 @@
 /**
- * Leased: kept running until the lease ends, whatever its health, its template or a wish to delete it. When the lease is
+ * Leased: kept running until the lease ends or its data is lost, regardless of health, drift or deletion. When the lease is
  * released, expired or gone the member goes to Recycling, never back to Ready: a used member is never offered again.
  */
+
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { diagnosticsDue } from '../lease/diagnostics.ts'
+import { withNotice } from './instance-status.ts'
 import { endOfUse } from './lease-holds.ts'
 import type { InstanceObserved } from './observed.ts'
 import { arrival, keepRunning, note, type Step, toRecycling } from './step.ts'
 
 export function planLeased(observed: InstanceObserved, now: number): Step {
-  const { instance, lease, evidence } = observed
+  const { instance, lease } = observed
   if (lease.state === 'none') {
     return toRecycling(
       observed,
@@ -37,14 +39,23 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
           }),
         ]
   const leased = { reason: Reason.Leased, message: `leased by ${lease.lease.metadata.name}` }
-  const told = [...arrival(observed, leased, now), ...waiting]
+  const step = keepLeased(observed, now)
+  return { ...step, notes: [...arrival(observed, leased, now), ...waiting, ...(step.notes ?? [])] }
+}
+
+/** A broken cluster may come back and stays leased. One that has lost its data is recycled, which ends its lease. */
+function keepLeased(observed: InstanceObserved, now: number): Step {
+  const {
+    instance,
+    evidence: { member },
+  } = observed
   const kept = keepRunning(observed, now)
-  if (evidence.member?.state !== 'Failed') return { ...kept, notes: told }
-  const broken = note(
-    { reason: Reason.UnhealthyMember, message: `leased, but broken: ${evidence.member.message}` },
-    'Warning',
-  )
-  return { notes: [...told, broken] }
+  if (member === undefined) return kept
+  const { state, reason, message } = member
+  if (state === 'Failed' && reason === Reason.DataLost) return toRecycling(observed, { reason, message }, now)
+  if (state !== 'Failed' && reason === undefined) return { ...kept, status: withNotice(instance, undefined, now) }
+  const cause = { reason: reason ?? Reason.UnhealthyMember, message: `leased, but broken: ${message}` }
+  return { ...kept, status: withNotice(instance, cause, now), notes: [note(cause, 'Warning')] }
 }
 
 const poolOf = ({ pool }: InstanceObserved): ClusterPool | undefined => (pool.state === 'found' ? pool.pool : undefined)

@@ -11,11 +11,14 @@ import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
+import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { BackendSet } from './unmanaged.ts'
 
 /** What `Backend.ensure` answered. */
 export interface MemberEvidence {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
+  /** Absent during normal progress. */
+  readonly reason?: Reason
   readonly message: string
   /** What a running member consists of, by UID. */
   readonly creationManifest?: readonly ManifestEntry[]

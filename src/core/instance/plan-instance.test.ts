@@ -263,7 +263,7 @@ describe('Leased', () => {
 
   test('a broken one stays until its lease ends', () => {
     const broken = { ...bound(), evidence: { member: member('Failed') } }
-    expect(silent(broken)).toBe(true)
+    expect(planInstance(broken, T0)).toMatchObject({ actions: [], status: { phase: 'Leased' } })
     expect(planInstance(broken, T0).notes[0]).toMatchObject({ reason: 'UnhealthyMember', level: 'Warning' })
   })
 })

@@ -18,6 +18,7 @@ const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReas
   [Reason.BindingUnverified, 'lease_released'],
   [Reason.Expired, 'lease_expired'],
   [Reason.UnhealthyMember, 'unhealthy'],
+  [Reason.DataLost, 'unhealthy'],
   [Reason.HealthCheckFailed, 'unhealthy'],
   [Reason.CreatingTimeout, 'stuck_creating'],
   [Reason.BootstrapTimeout, 'stuck_creating'],

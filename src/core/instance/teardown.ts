@@ -3,10 +3,12 @@
  * IMPORTANT: a member whose lease is still live is not touched, however it came to be in Recycling; ending that lease is the
  * lease planner's business, and the pass after it goes on here.
  */
+import { parseTimestamp } from '../../api/timestamp.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { InstanceAction } from './action.ts'
 import { heldBy } from './holder.ts'
+import { withNotice } from './instance-status.ts'
 import { leaseHolds } from './lease-holds.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
 import { note, type Step } from './step.ts'
@@ -15,6 +17,8 @@ import { note, type Step } from './step.ts'
 export const DESTROY_POLL_MS = 1_000
 /** Pause after a destroy that failed. */
 export const DESTROY_RETRY_MS = 5_000
+/** After this long, what is left is shown on the instance and its pool. */
+const SLOW_DESTROY_MS = 60_000
 
 export function planTeardown(observed: InstanceObserved, now: number): Step {
   const { instance, lease, evidence } = observed
@@ -24,7 +28,7 @@ export function planTeardown(observed: InstanceObserved, now: number): Step {
   }
   const { destroy } = evidence
   if (destroy === undefined) return { actions: [{ kind: 'DestroyMember' }] }
-  return destroy.gone ? objectGoes(observed) : askAgain(destroy, now)
+  return destroy.gone ? objectGoes(observed) : retryDestroy(observed, destroy, now)
 }
 
 function objectGoes({ instance }: InstanceObserved): Step {
@@ -37,13 +41,15 @@ function objectGoes({ instance }: InstanceObserved): Step {
   return finalizers?.includes(Finalizer.instanceCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}
 }
 
-function askAgain(destroy: DestroyEvidence, now: number): Step {
+function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, now: number): Step {
   const failed = destroy.error !== undefined
   const due = destroy.at + (failed ? DESTROY_RETRY_MS : DESTROY_POLL_MS)
   const cause = failed
-    ? { reason: Reason.DestroyFailed, message: `destroy failed and is tried again: ${destroy.error}` }
-    : { reason: Reason.DestroyPending, message: `still there: ${destroy.remaining.join(', ')}` }
+    ? { reason: Reason.DestroyFailed, message: `destroy failed and will be retried: ${destroy.error}` }
+    : { reason: Reason.DestroyPending, message: `waiting for the deletion of ${destroy.remaining.join(', ')}` }
+  const isSlow = now - (parseTimestamp(instance.status?.stateSince ?? '') ?? now) > SLOW_DESTROY_MS
   return {
+    status: withNotice(instance, failed || isSlow ? cause : undefined, now),
     actions: now >= due ? [{ kind: 'DestroyMember' }] : [],
     notes: [note(cause, failed ? 'Warning' : 'Debug')],
     wakeAt: [now >= due ? now + DESTROY_POLL_MS : due],

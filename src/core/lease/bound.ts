@@ -1,9 +1,11 @@
 /** Bound: TTL, want of use, a vanished instance, deletion by hand. The first of these that applies ends the lease. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { isToBeMended } from '../instance/holder.ts'
+import type { Note } from '../plan.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
@@ -39,8 +41,14 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   if (lost !== undefined) return end(observed, 'Released', { reason: Reason.InstanceVanished, message: lost }, now)
   return {
     actions: connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }],
+    notes: memberNotes(observed),
     wakeAt: [expiry, idleAt],
   }
+}
+
+function memberNotes({ bound }: LeaseObserved): Note[] {
+  const notice = bound.state === 'found' && findCondition(bound.instance.status?.conditions, ConditionType.Notice)
+  return notice ? [{ reason: notice.reason, message: notice.message, level: 'Warning' }] : []
 }
 
 const STALE_VIEW_RETRY_MS = 1_000
@@ -56,6 +64,8 @@ function lossOf({ lease, bound }: LeaseObserved): string | undefined {
   if (bound.state !== 'found') return `instance ${name} is gone`
   if (lease.status?.binding && !instanceCarries(lease, bound.instance))
     return `instance ${name} is bound to another lease`
-  const phase = bound.instance.status?.phase
+  const { phase, conditions } = bound.instance.status ?? {}
+  const ready = findCondition(conditions, ConditionType.Ready)
+  if (ready?.reason === Reason.DataLost) return `cluster ${name} is lost: ${ready.message}`
   return phase === InstancePhase.Leased ? undefined : `instance ${name} is ${phase ?? 'in no phase'}`
 }

@@ -67,11 +67,14 @@ function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined 
   const deadline = queueDeadline(observed)
   if (deadline === undefined || now < deadline) return undefined
   const cause =
-    observed.refusal === undefined ? WAITED_TOO_LONG : { reason: Reason.NotAllowed, message: observed.refusal }
+    observed.refusal === undefined ? queueTimeout(observed) : { reason: Reason.NotAllowed, message: observed.refusal }
   return end(observed, 'Expired', cause, now)
 }
 
-const WAITED_TOO_LONG = { reason: Reason.QueueTimeout, message: 'waited in the queue for too long' }
+const queueTimeout = ({ lease }: LeaseObserved) => ({
+  reason: Reason.QueueTimeout,
+  message: ['waited in the queue for too long', lease.status?.message].filter(Boolean).join(': '),
+})
 
 /** When a lease that still waits gives up, epoch milliseconds; undefined: never. */
 export function queueDeadline(observed: LeaseObserved): number | undefined {

@@ -1,10 +1,11 @@
 /** Why a lease waits: one of NotAllowed, Warming, AllLeased, QuotaReached, Quarantined, HostFull, UpgradeFloor, Backoff, Paused. First match. */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Bucket, Member } from '../pool/member.ts'
-import { type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
+import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
@@ -20,22 +21,27 @@ const RULES: ReadonlyArray<(situation: Situation) => LeaseCause | undefined> = [
   notAllowed,
   quotaReached,
   onItsWay,
-  onlyStale,
-  backoff,
   stalled,
-  noPlace,
+  backoff,
+  onlyStale,
+  failingProbe,
+  atCeiling,
 ]
 
 /** `members` are those of the pool, asked for when the pool exists. */
 export function waitReason(observed: LeaseObserved, members: () => readonly Member[], now: number): LeaseCause {
   const { pool, lease } = observed
-  if (pool === undefined) return { reason: Reason.PoolNotFound, message: `there is no pool ${lease.spec.poolRef} yet` }
+  if (pool === undefined)
+    return {
+      reason: Reason.PoolNotFound,
+      message: `there is no pool ${lease.spec.poolRef} in namespace ${lease.metadata.namespace}`,
+    }
   const situation = { observed, pool, options: resolvePoolOptions(pool.spec, 1), members: members(), now }
   for (const rule of RULES) {
     const cause = rule(situation)
     if (cause !== undefined) return cause
   }
-  return { reason: Reason.Warming, message: 'a member is about to be created' }
+  return { reason: Reason.Warming, message: withPoolNotice('a member is about to be created', pool) }
 }
 
 /** A whole queue asks about the same members. */
@@ -54,7 +60,10 @@ function notAllowed({ observed: { refusal } }: Situation): LeaseCause | undefine
 function quotaReached({ observed }: Situation): LeaseCause | undefined {
   const { quota } = observed
   if (quota === undefined || quota.held < quota.cap) return undefined
-  return { reason: Reason.QuotaReached, message: `the requester holds as many leases as it may (${quota.cap})` }
+  return {
+    reason: Reason.QuotaReached,
+    message: `the requester has reached its limit of ${quota.cap} ${quota.cap === 1 ? 'lease' : 'leases'}`,
+  }
 }
 
 function onItsWay(situation: Situation): LeaseCause | undefined {
@@ -62,9 +71,9 @@ function onItsWay(situation: Situation): LeaseCause | undefined {
   if (creating.length === 0) return undefined
   const blocked = creating.find((member) => member.unschedulable)
   if (creating.some((member) => !member.unschedulable)) {
-    return { reason: Reason.Warming, message: 'members are being created' }
+    return { reason: Reason.Warming, message: withPoolNotice('members are being created', situation.pool) }
   }
-  return { reason: Reason.HostFull, message: `the host has no room for another member: ${blocked?.message ?? ''}` }
+  return { reason: Reason.HostFull, message: `the host cannot take another member: ${blocked?.message ?? ''}` }
 }
 
 /** Something is free, but the lease refuses members of an earlier template. */
@@ -93,25 +102,59 @@ function backoff({ pool, now }: Situation): LeaseCause | undefined {
   }
 }
 
+const CREATES_NOTHING: ReadonlySet<string> = new Set([
+  Reason.Unsupported,
+  Reason.BootstrapUnreadable,
+  Reason.CreateRefused,
+])
+
 function stalled({ pool }: Situation): LeaseCause | undefined {
-  const condition = findCondition(pool.status?.conditions, ConditionType.Stalled)
-  if (condition?.status !== 'True' || condition.reason !== Reason.Unsupported) return undefined
-  return { reason: Reason.Paused, message: `the pool creates no members: ${condition.message}` }
+  const condition = pool.status?.conditions?.find(
+    ({ status, reason }) => status === 'True' && CREATES_NOTHING.has(reason),
+  )
+  return condition && { reason: Reason.Paused, message: `the pool cannot create members: ${condition.message}` }
 }
 
-function noPlace(situation: Situation): LeaseCause | undefined {
-  const { members, options } = situation
+function atCeiling(situation: Situation): LeaseCause | undefined {
+  const { members, options, pool } = situation
   if (members.length < options.ceiling) return undefined
+  const limit = `the pool is at its limit of ${options.ceiling}`
+  const leased = inBucket(situation, 'leased').length
+  if (leased >= options.ceiling)
+    return {
+      reason: Reason.AllLeased,
+      message: `every member is in use and ${limit}; release a lease or raise ${ceilingField(pool.spec)}`,
+    }
   const quarantined = inBucket(situation, 'quarantined').length
-  if (quarantined > 0 && members.length - quarantined < options.ceiling) {
+  if (quarantined > 0)
     return {
       reason: Reason.Quarantined,
-      message: `${quarantined} quarantined member(s) hold places under the ceiling of ${options.ceiling}`,
+      message: withPoolNotice(`${limit}, with ${quarantined} quarantined member(s)`, pool),
     }
-  }
-  if (inBucket(situation, 'leased').length === 0) return undefined
+  const recycling = inBucket(situation, 'recycling').length
   return {
-    reason: Reason.AllLeased,
-    message: `every member is in use, and the pool may have no more than ${options.ceiling}`,
+    reason: Reason.Warming,
+    message: withPoolNotice(`${limit} (${leased} leased, ${recycling} being recycled)`, pool),
   }
+}
+
+function failingProbe(situation: Situation): LeaseCause | undefined {
+  const member = inBucket(situation, 'ready').find(({ uid }) => situation.observed.probes.get(uid)?.healthy === false)
+  if (member === undefined) return undefined
+  return {
+    reason: Reason.Warming,
+    message: withPoolNotice(`${member.name} is free but fails its health check`, situation.pool),
+  }
+}
+
+const NO_CAUSE_OF_WAITING: ReadonlySet<string> = new Set([
+  Reason.SpecIgnored,
+  Reason.UpgradePaused,
+  Reason.FloorNeverSatisfied,
+  Reason.AllLeased,
+])
+
+function withPoolNotice(message: string, { status }: ClusterPool): string {
+  const notice = findCondition(status?.conditions, ConditionType.Notice)
+  return notice?.status !== 'True' || NO_CAUSE_OF_WAITING.has(notice.reason) ? message : `${message}; ${notice.message}`
 }

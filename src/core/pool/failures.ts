@@ -62,7 +62,9 @@ function failureOf(member: Member, { options, specHash, now }: FailureInput): Cr
   // A member of a superseded template says nothing about the present one.
   if ((!stuck && !failed) || member.drifted) return []
   const hash = member.specHash ?? (specHash.state === 'known' ? specHash.hash : undefined)
-  const message = failed ? member.message : `still Creating after ${Math.round((now - member.since) / 1000)} s`
+  const message = failed
+    ? member.message
+    : `still Creating after ${Math.round((now - member.since) / 1000)} s${lastKnownCause(member)}`
   return [
     omitUndefined({
       uid: member.uid,
@@ -74,6 +76,8 @@ function failureOf(member: Member, { options, specHash, now }: FailureInput): Cr
     }),
   ]
 }
+
+export const lastKnownCause = ({ message }: Member): string => (message === undefined ? '' : `: ${message}`)
 
 /** A bootstrap that still runs is the likely culprit, so it is named. */
 export const timeoutReason = (member: Member): Reason =>

@@ -3,7 +3,7 @@
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
-import { instanceIndex } from '../../api/v1alpha1/labels.ts'
+import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { driftOf } from '../fleet/drift.ts'
@@ -36,6 +36,8 @@ export interface Member {
   /** The host has no room for it: held, neither stuck nor failed. */
   readonly unschedulable: boolean
   readonly failed: boolean
+  /** What holds it up, as the instance controller found. */
+  readonly notice: { readonly reason: string; readonly message: string } | undefined
   /** Why this operator leaves it alone. */
   readonly unmanaged?: string
   /** Why it is being recycled: reason of its Ready condition. */
@@ -74,6 +76,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     resourceVersion: metadata.resourceVersion ?? '',
     index: instanceIndex(instance.spec.poolRef?.name ?? '', metadata.name) ?? 0,
     bucket: bucketOf(instance),
+    notice: noticeOf(instance),
     ...stampOf(instance, specHash),
     createdAt,
     since,
@@ -96,6 +99,14 @@ export function bucketOf(instance: ClusterInstance): Bucket {
   if (metadata.deletionTimestamp !== undefined || wasUsed(instance)) return 'recycling'
   if (phase === 'Failed' || phase === 'Unhealthy') return 'unhealthy'
   return phase === 'Ready' ? 'ready' : 'creating'
+}
+
+function noticeOf({ metadata, status }: ClusterInstance): Member['notice'] {
+  const { deletionTimestamp, finalizers = [] } = metadata
+  if (deletionTimestamp === undefined || finalizers.length === 0 || finalizers.includes(Finalizer.instanceCleanup))
+    return findCondition(status?.conditions, ConditionType.Notice)
+  const message = `deletion is blocked by finalizer ${finalizers.join(', ')}; fix the controller that owns it, or remove it from the ClusterInstance`
+  return { reason: Reason.WaitingForFinalizer, message }
 }
 
 type Details = Pick<Member, 'unschedulable' | 'failed' | 'recycleCause' | 'activeBootstrap' | 'message'>

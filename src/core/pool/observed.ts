@@ -48,6 +48,10 @@ export interface PoolObserved {
   /** What the backend itself finds wrong with the template. */
   readonly unsupportedSettings?: readonly { readonly path: string; readonly what: string }[] | undefined
   readonly capabilities: PoolCapabilities
+  /** One sentence for each setting that the backend ignores. */
+  readonly ignoredSettings?: readonly string[] | undefined
+  /** Why the API server refused the last attempt to create a member. */
+  readonly createRefusal?: string | undefined
   /**
    * False while a create or delete of an earlier pass has not been seen in the caches. Then nothing is planned that counts
    * members (creates, drift recycles, scale-down); otherwise a lagging cache would make the same member twice.

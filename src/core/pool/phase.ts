@@ -1,25 +1,33 @@
 /**
  * The phase of a pool: a summary for people and for public clients, computed last and read by no rule. First match:
- * Quarantined, Failing, Backoff, Idle, ScalingDown, Healthy, ScalingUp.
+ * Quarantined, ScalingDown (being deleted), Failing, Backoff, Idle, ScalingDown, Healthy, ScalingUp.
  */
+
 import { PoolPhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Draft, PoolFacts } from './facts.ts'
+import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 
 /** So many creation failures in a row, with nothing usable, and the pool is Failing. */
 export const FAILING_AFTER = 3
 
 export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
-  const { by, members, options, queueDepth, failures } = facts
-  const usable = by.ready.length + by.leased.length
-  if (facts.observed.crdProblem !== undefined) return PoolPhase.Failing
+  const { by, members, options, queueDepth, observed } = facts
   if (by.quarantined.length > 0) return PoolPhase.Quarantined
-  if (failures.consecutive >= FAILING_AFTER && usable === 0) return PoolPhase.Failing
+  if (observed.pool.metadata.deletionTimestamp !== undefined) return PoolPhase.ScalingDown
+  if (isFailing(facts, draft, upgrading)) return PoolPhase.Failing
   if (inBackoff(facts)) return PoolPhase.Backoff
   if (members.length === 0 && options.warm === 0 && queueDepth === 0) return PoolPhase.Idle
   if (!upgrading && isScalingDown(facts, draft)) return PoolPhase.ScalingDown
   return isWhole(facts, upgrading) ? PoolPhase.Healthy : PoolPhase.ScalingUp
+}
+
+function isFailing(facts: PoolFacts, draft: Draft, upgrading: boolean): boolean {
+  const { by, failures, observed } = facts
+  if (observed.crdProblem !== undefined) return true
+  if (cannotCreate(facts, draft) !== undefined) return by.ready.length === 0 || !isWhole(facts, upgrading)
+  return failures.consecutive >= FAILING_AFTER && by.ready.length + by.leased.length === 0
 }
 
 function isWhole(facts: PoolFacts, upgrading: boolean): boolean {

@@ -21,13 +21,6 @@ export function deletionOutcome({ by, members, claimed, observed }: PoolFacts): 
   )
   return {
     actions: gone.map(({ action }) => action),
-    notes: [
-      ...gone.map(({ note }) => note),
-      {
-        reason: Reason.PoolDeleting,
-        message: `Deletion waits for ${members.length} member(s): ${by.leased.length} leased, ${by.quarantined.length} quarantined, the others are going`,
-        level: 'Info',
-      },
-    ],
+    notes: gone.map(({ note }) => note),
   }
 }

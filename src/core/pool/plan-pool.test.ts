@@ -288,7 +288,7 @@ describe('rule 5: stuck Creating', () => {
   test('a bootstrap that still runs is named', () => {
     const instances = [anInstance({ since: T0 - 11 * MINUTE, activeBootstrap: 'seed-data' })]
     expect(planPool(observedPool({ instances }), T0).actions[0]).toMatchObject({ cause: 'BootstrapTimeout' })
-    expect(messages({ instances }).join()).toContain('bootstrap seed-data still runs')
+    expect(messages({ instances }).join()).toContain('bootstrap seed-data is still running')
     expect(planPool(observedPool({ instances }), T0).notes.map(({ reason }) => reason)).toContain('BootstrapTimeout')
   })
 

@@ -24,6 +24,7 @@ import {
   type RuleOutcome,
 } from './facts.ts'
 import { floorNever } from './floor-never.ts'
+import { ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
@@ -37,7 +38,6 @@ import { scaleDownRule } from './rules/rule-7-scale-down.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { poolStatus } from './status.ts'
 import { demandEnds } from './target.ts'
-import { unsupportedMessage } from './unsupported.ts'
 
 const RULES: readonly PoolRule[] = [
   unhealthyRule,
@@ -52,19 +52,26 @@ const RULES: readonly PoolRule[] = [
 export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, PoolStatus> {
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
+  const notice = poolNotice(facts, draft)
   const requeueAfterMs = requeueAt(now, draft.wakeAt)
   return omitUndefined({
     actions: draft.actions,
-    notes: draft.notes,
-    status: poolStatus(facts, draft),
+    notes: notesOf(facts, draft, notice),
+    status: poolStatus(facts, draft, notice),
     requeueAfterMs,
   })
 }
 
+/** Ignored settings are reported even while a more urgent cause takes their place in the notice. */
+function notesOf(facts: PoolFacts, { notes }: Draft, notice: Note | undefined): readonly Note[] {
+  if (notice === undefined) return notes
+  const ignored = notice.reason === Reason.SpecIgnored ? undefined : ignoredSettings(facts)
+  return ignored === undefined ? [...notes, notice] : [...notes, notice, ignored]
+}
+
 function draftOf(facts: PoolFacts): Draft {
   const { pool, crdProblem } = facts.observed
-  if (crdProblem !== undefined)
-    return addOutcome(EMPTY_DRAFT, { notes: [{ reason: Reason.CrdOutdated, message: crdProblem, level: 'Warning' }] })
+  if (crdProblem !== undefined) return EMPTY_DRAFT
   if (pool.metadata.deletionTimestamp !== undefined) return addOutcome(EMPTY_DRAFT, deletionOutcome(facts))
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
     return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }] })
@@ -86,19 +93,13 @@ function gates(facts: PoolFacts): RuleOutcome {
   }))
   notes.push(
     ...specChangedNotes(facts.observed),
-    ...unsupportedNotes(facts),
+
     ...uselessNotes(facts),
     ...stuckRecycling(facts),
   )
   if (ownWritesUnseen(facts)) notes.push(expectationsNote)
   if (inBackoff(facts)) notes.push(backoffNote(facts))
   return { notes, actions: stamps(facts), wakeAt: [facts.failures.nextAttemptAt, ...demandEnds(facts)] }
-}
-
-function unsupportedNotes({ unsupported, observed }: PoolFacts): Note[] {
-  if (unsupported.length === 0) return []
-  const message = unsupportedMessage(observed.pool.spec.backend.type, unsupported)
-  return [{ reason: Reason.Unsupported, message, level: 'Warning' }]
 }
 
 /** What is accepted, as published manifests must work, and cannot have the effect that its author hopes for. */

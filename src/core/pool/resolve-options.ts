@@ -13,7 +13,7 @@ export interface PoolOptions {
   readonly scales: boolean
   /** Members kept Ready: `scaling.minReady`, else `size`. */
   readonly warm: number
-  /** Most members in any state: `scaling.maxClusters`, else size + 10. */
+  /** Most members in any state: `scaling.maxClusters`, else `maxClusters`, else size + 10. */
   readonly ceiling: number
   /** Total Ready that a drift recycle must leave. Default: `warm`. */
   readonly floor: number
@@ -42,7 +42,7 @@ export function resolvePoolOptions(spec: ClusterPool['spec'], maxConcurrentCreat
 }
 
 export const poolCeiling = (spec: ClusterPool['spec']): number =>
-  spec.scaling?.maxClusters ?? spec.size + FIXED_POOL_HEADROOM
+  spec.scaling?.maxClusters ?? spec.maxClusters ?? spec.size + FIXED_POOL_HEADROOM
 
 function resolveFrom(spec: ClusterPool['spec']): Omit<PoolOptions, 'maxConcurrentCreates'> {
   const { scaling, upgradePolicy } = spec
@@ -83,3 +83,7 @@ function backoffOf(spec: FailureBackoff | undefined): BackoffOptions {
 
 const durationOf = (text: string | undefined): number | undefined =>
   text === undefined ? undefined : parseDuration(text)
+
+/** The field that sets the ceiling, for messages. */
+export const ceilingField = ({ scaling }: ClusterPool['spec']): string =>
+  scaling === undefined ? 'spec.maxClusters' : 'spec.scaling.maxClusters'

@@ -1,14 +1,16 @@
 /** The status a pool should have, computed whole in each pass, so that what no longer applies is really cleared. */
+
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Note } from '../plan.ts'
 import { poolConditions } from './conditions.ts'
 import type { Draft, PoolFacts } from './facts.ts'
 import { poolPhase } from './phase.ts'
 import { type Target, targetOf } from './target.ts'
 import { driftedCount, upgradeOf } from './upgrade.ts'
 
-export function poolStatus(facts: PoolFacts, draft: Draft): PoolStatus {
+export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefined): PoolStatus {
   const { observed, by, queueDepth } = facts
   const { pool, specHash } = observed
   const before = pool.status
@@ -37,7 +39,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft): PoolStatus {
     goldenBackup: before?.goldenBackup,
     goldenTemplateDb: before?.goldenTemplateDb,
     goldenGeneration: before?.goldenGeneration,
-    conditions: poolConditions(omitUndefined({ facts, draft, phase, target, upgrade })),
+    conditions: poolConditions(omitUndefined({ facts, draft, notice, phase, target, upgrade })),
   })
 }
 

@@ -1,7 +1,9 @@
 /** Answer of `GET /v1/pools/:name/explain`. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { SPEC_SOURCES, type SpecSource } from '../../core/pool/spec-hash.ts'
 import { NoteView } from '../server/note-schema.ts'
+import { NoticeView } from './pool-schema.ts'
 
 const text = (description: string) => Type.String({ description })
 const source = (description: string) =>
@@ -53,6 +55,7 @@ export const PoolExplanation = Type.Object(
         { description: 'The sources of the spec hash.' },
       ),
     ),
+    notice: Type.Optional(NoticeView),
     stalled: Type.Optional(
       Type.Object(
         { reason: text('Stable code.'), message: text('A sentence.') },

@@ -1,11 +1,13 @@
 /** Why which members of a pool are outdated, read off the objects. */
+
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { explainMembers } from '../../core/pool/explain-members.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import type { PoolExplanation } from './pool-explanation-schema.ts'
-import { stalledView } from './pool-view.ts'
+import { conditionView, stalledView } from './pool-view.ts'
 
 export function poolExplanation(
   pool: ClusterPool,
@@ -18,6 +20,7 @@ export function poolExplanation(
     specHash: status?.currentSpecHash,
     sources: status?.specHashSources,
     stalled: stalledView(pool),
+    notice: conditionView(pool, ConditionType.Notice),
     members: explainMembers(pool, members).map(({ sources, changes, ...member }) => ({
       ...member,
       changedSources: [...sources],

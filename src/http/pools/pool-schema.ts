@@ -14,6 +14,7 @@ const PolicyView = Type.Object(
     }),
     ttl: text('TTL of a lease whose requester does not say.'),
     warmTarget: count('Members kept Ready.'),
+    ceiling: Type.Optional(count('Most members in any state, for both modes.')),
     maxClusters: Type.Optional(count('Most members; autoscaled pools.')),
     scaleUpThreshold: Type.Optional(count('Ready count at which demand is made good in advance; autoscaled pools.')),
     scaleDownAfter: Type.Optional(text('How long a surplus member stays idle; autoscaled pools.')),
@@ -25,6 +26,11 @@ const PolicyView = Type.Object(
 const StalledView = Type.Object(
   { reason: text('Stable code.'), message: text('What a person has to change, in a sentence.') },
   { description: 'Why the pool cannot progress by itself; absent while it can.' },
+)
+
+export const NoticeView = Type.Object(
+  { reason: text('Stable code.'), message: text('The cause, and what to do.') },
+  { description: 'Why the pool waits or fails, or which settings it ignores; absent when there is nothing to report.' },
 )
 
 export const PoolView = Type.Object(
@@ -44,6 +50,8 @@ export const PoolView = Type.Object(
     unhealthy: count('Members that failed.'),
     quarantined: count('Members whose cleanup could not be proven.'),
     queueDepth: count('Leases that wait.'),
+    outdated: Type.Optional(count('Members made from an earlier template; absent when there are none.')),
+    notice: Type.Optional(NoticeView),
     stalled: Type.Optional(StalledView),
     policy: PolicyView,
   },

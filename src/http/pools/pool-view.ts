@@ -1,7 +1,9 @@
 /** ClusterPool to wire. A counter that was never observed is 0, never null or absent. */
+
 import type { ClusterPool, PoolSpec } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { poolCeiling } from '../../core/pool/resolve-options.ts'
 import type { PoolView } from './pool-schema.ts'
 
 export function poolView(pool: ClusterPool): PoolView {
@@ -17,13 +19,17 @@ export function poolView(pool: ClusterPool): PoolView {
     quarantined: status?.quarantined ?? 0,
     queueDepth: status?.queueDepth ?? 0,
     stalled: stalledView(pool),
-    policy: policyView(pool.spec),
+    outdated: status?.drifted || undefined,
+    notice: conditionView(pool, ConditionType.Notice),
+    policy: { ...policyView(pool.spec), ceiling: poolCeiling(pool.spec) },
   })
 }
 
-export function stalledView({ status }: ClusterPool): PoolView['stalled'] {
-  const stalled = findCondition(status?.conditions, ConditionType.Stalled)
-  return stalled?.status === 'True' ? { reason: stalled.reason, message: stalled.message } : undefined
+export const stalledView = (pool: ClusterPool): PoolView['stalled'] => conditionView(pool, ConditionType.Stalled)
+
+export function conditionView({ status }: ClusterPool, type: ConditionType): PoolView['notice'] {
+  const condition = findCondition(status?.conditions, type)
+  return condition?.status === 'True' ? { reason: condition.reason, message: condition.message } : undefined
 }
 
 function policyView({ scaling, size, ttl, queueTimeout }: PoolSpec): PoolView['policy'] {

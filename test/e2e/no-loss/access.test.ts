@@ -93,7 +93,7 @@ describe.skipIf(!hasKubectl)('a policy that changes', () => {
     const third = waiting.find((id) => id !== second.metadata.name)!
     const said = await eventually('the other is told why not', 10_000, async () => {
       const { stdout } = await web('explain', 'lease', third)
-      return stdout.includes('as many leases as it may (2)') && stdout
+      return stdout.includes('limit of 2 leases') && stdout
     })
     say(said)
 

@@ -345,8 +345,8 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
     name: 'the object goes before the cluster',
     breaks: 'I9',
     file: 'src/core/instance/teardown.ts',
-    find: 'return destroy.gone ? objectGoes(observed) : askAgain(destroy, now)',
-    replace: 'return destroy.at > 0 ? objectGoes(observed) : askAgain(destroy, now)',
+    find: 'return destroy.gone ? objectGoes(observed) : retryDestroy(observed, destroy, now)',
+    replace: 'return destroy.at > 0 ? objectGoes(observed) : retryDestroy(observed, destroy, now)',
     worlds: ['small-roll-one'],
   },
   {

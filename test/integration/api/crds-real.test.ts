@@ -190,6 +190,8 @@ describe.skipIf(!hasRealPair || !hasKubectl)(
         'CREATING',
         'FAILURES',
         'AGE',
+        'REASON',
+        'MESSAGE',
       ])
       expect(table).toMatch(/scaled\s+Healthy\s+3\s+0\s+0\s+0/)
     })

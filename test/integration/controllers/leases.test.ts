@@ -164,7 +164,9 @@ describe('a queue', () => {
     await world.makePool('a', { size: 1, queueTimeout: '10m' })
     const made = await world.makeLease('a')
     const name = made.metadata.name!
-    await world.until('it is told that the host is full', () => world.lease(name)?.status?.message?.includes('no room'))
+    await world.until('it is told that the host is full', () =>
+      world.lease(name)?.status?.message?.includes('cannot take'),
+    )
     world.clock.skip(8 * 60_000)
     await world.quiet()
     expect(world.lease(name)!.status!.phase).toBe('Pending')
@@ -217,11 +219,13 @@ describe('a quota', () => {
     })
     await Promise.all(Array.from({ length: 6 }, () => world.makeLease('a')))
     await world.until('the others are told', () => {
-      const told = waiting(world).filter(({ status }) => status?.message?.includes('as many leases as it may'))
+      const told = waiting(world).filter(({ status }) => status?.message?.includes('reached its limit'))
       return told.length === 4 && bound(world).length === 2
     })
     const other = await world.makeLease('b', { priority: 90 })
-    await world.until('it waits too', () => world.lease(other.metadata.name!)?.status?.message?.includes('as it may'))
+    await world.until('it waits too', () =>
+      world.lease(other.metadata.name!)?.status?.message?.includes('reached its limit'),
+    )
     for (const { metadata } of waiting(world)) {
       if (metadata.name !== other.metadata.name) await world.release(metadata.name!)
     }
@@ -229,7 +233,9 @@ describe('a quota', () => {
     await world.untilBound(other.metadata.name!)
     expect(most).toBe(2)
     const last = await world.makeLease('a')
-    await world.until('it waits', () => world.lease(last.metadata.name!)?.status?.message?.includes('as it may'))
+    await world.until('it waits', () =>
+      world.lease(last.metadata.name!)?.status?.message?.includes('reached its limit'),
+    )
     await host.client.patch(
       ACCESS_POLICIES,
       { name: 'ci', namespace: world.namespace },
@@ -279,7 +285,7 @@ describe('a policy that changes', () => {
     )
     expect(hours(second)).toBe(1)
     await world.until('the third is told', () =>
-      seen().some((lease) => lease?.status?.message?.includes('as many leases as it may (2)')),
+      seen().some((lease) => lease?.status?.message?.includes('limit of 2 leases')),
     )
     await change()
     const reason = 'AccessPolicy ci has no rule for the requester'

@@ -40,7 +40,7 @@ export function poolNotFound(name: string, field = 'profile'): LeaseRefusal {
   return {
     reason: 'pool_not_found',
     error: `Profile '${name}' not found`,
-    detail: `There is no pool named '${name}'; GET /v1/pools lists those you may use`,
+    detail: `There is no pool named '${name}' in the operator's namespace; GET /v1/pools lists those you may use`,
     field,
   }
 }

@@ -2,8 +2,9 @@
  * Rule 5. A member that is Creating for longer than `creatingTimeout` goes, in backoff too. [doc] One that the host has no
  * room for is held instead: another would find no room either. [ours]
  */
+
 import { type PoolRule, recycle, remaining } from '../facts.ts'
-import { isStuckCreating, timeoutReason } from '../failures.ts'
+import { isStuckCreating, lastKnownCause, timeoutReason } from '../failures.ts'
 
 export const stuckCreatingRule: PoolRule = {
   name: 'stuck-creating',
@@ -18,7 +19,7 @@ export const stuckCreatingRule: PoolRule = {
         recycle(member, {
           reason: 'stuck_creating',
           cause: timeoutReason(member),
-          message: `Creating for longer than ${options.creatingTimeoutMs / 1000} s: recycling${member.activeBootstrap ? ` (bootstrap ${member.activeBootstrap} still runs)` : ''}`,
+          message: `Creating for longer than ${options.creatingTimeoutMs / 1000} s: recycling${member.activeBootstrap ? ` (bootstrap ${member.activeBootstrap} is still running)` : ''}${lastKnownCause(member)}`,
           level: 'Warning',
         }),
       )

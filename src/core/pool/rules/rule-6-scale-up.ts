@@ -51,7 +51,7 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
     {
       room: full ? 0 : missing,
       reason: Reason.CapacityBlocked,
-      why: 'the host has no room for another member',
+      why: 'the host cannot take another member',
       level: 'Warning',
     },
     {

@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/http-world.ts'
+import { aReady } from '../../../../test/support/objects/builders.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../../api/v1alpha1/resources.ts'
 
 let world: HttpWorld
@@ -21,7 +22,7 @@ async function upgrading(): Promise<void> {
   const finalizers = ['kobe.kunobi.ninja/pool-cleanup']
   await world.kube.patch(CLUSTER_POOLS, ref, { type: 'merge', body: { metadata: { finalizers } } })
   const { metadata } = await world.instance('ci', 1)
-  const status = { phase: 'Ready', specHash: OLD, specHashVersion: 1, readySince: '2026-01-05T12:00:00Z' }
+  const status = aReady({ specHash: OLD }).status
   await world.kube.patch(
     CLUSTER_INSTANCES,
     { name: metadata.name!, namespace: NAMESPACE },

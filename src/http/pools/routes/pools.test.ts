@@ -13,7 +13,9 @@ describe('GET /v1/pools', () => {
     await world.synced()
     const { body } = await world.call('GET', '/v1/pools')
     const counts = { ready: 0, leased: 0, creating: 0, recycling: 0, unhealthy: 0, quarantined: 0, queueDepth: 0 }
-    expect(body).toEqual([{ name: 'fresh', ...counts, policy: { mode: 'fixed', ttl: '2h', warmTarget: 2 } }])
+    expect(body).toEqual([
+      { name: 'fresh', ...counts, policy: { mode: 'fixed', ttl: '2h', warmTarget: 2, ceiling: 12 } },
+    ])
   })
 
   it('describes an autoscaled pool', async () => {
@@ -34,6 +36,7 @@ describe('GET /v1/pools', () => {
       mode: 'autoscaled',
       ttl: '2h',
       warmTarget: 1,
+      ceiling: 8,
       maxClusters: 8,
       scaleUpThreshold: 0,
       scaleDownAfter: '5m',

@@ -1,0 +1,70 @@
+/** The health check just before a member is handed out. It is hedged: a member that hangs must not delay a lease while others are free. */
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import { accepts, candidatesOf } from '../../core/lease/candidates.ts'
+import type { LeaseObserved } from '../../core/lease/observed.ts'
+import type { ControllerDeps } from '../deps.ts'
+import { memberOf } from '../instance/member-target.ts'
+import type { PoolQueues } from './pool-queues.ts'
+
+const HEDGE_AFTER_MS = 250
+/** Bounds the extra load when the probes are slow because the host is. */
+const MAX_HEDGES = 4
+
+interface ProbeContext {
+  readonly deps: ControllerDeps
+  readonly queues: PoolQueues
+  readonly observed: LeaseObserved
+}
+
+/** Resolves when one member has passed, or when the first choice has failed. The results are left in `deps.probes`. */
+export async function probeCandidates(context: ProbeContext, first: ClusterInstance): Promise<void> {
+  const { promise, resolve, reject } = Promise.withResolvers<void>()
+  const pending = new Set<ClusterInstance>()
+  const others = alternatives(context.observed, first)
+  let cancelHedge: (() => void) | undefined
+  const start = (instance: ClusterInstance | undefined): void => {
+    if (instance === undefined) return
+    pending.add(instance)
+    cancelHedge = context.deps.clock.setTimer(HEDGE_AFTER_MS, () => start(others.next().value))
+    isHealthy(context.deps, instance).then((healthy) => {
+      // Those that were overtaken are passed over until they respond.
+      if (healthy && pending.has(instance)) passOverUpTo(instance)
+      pending.delete(instance)
+      record(context, instance, healthy)
+      if (healthy || instance === first) resolve()
+    }, reject)
+  }
+  const passOverUpTo = (winner: ClusterInstance): void => {
+    for (const instance of pending) {
+      if (instance === winner) break
+      record(context, instance, false)
+    }
+    pending.clear()
+  }
+  start(first)
+  await promise.finally(() => cancelHedge?.())
+}
+
+function* alternatives(observed: LeaseObserved, first: ClusterInstance): Generator<ClusterInstance, undefined> {
+  const { pool, lease } = observed
+  if (pool === undefined) return
+  const usable = candidatesOf(pool, observed.instances, observed).filter(
+    (one) => one.uid !== first.metadata.uid && accepts(lease, one),
+  )
+  for (const { instance } of usable.slice(0, MAX_HEDGES)) yield instance
+}
+
+async function isHealthy(deps: ControllerDeps, instance: ClusterInstance): Promise<boolean> {
+  const member = memberOf(deps, instance)
+  return member?.backend !== undefined && (await member.backend.probe(member.target)).healthy
+}
+
+function record(
+  { deps, queues, observed }: ProbeContext,
+  { metadata: { uid } }: ClusterInstance,
+  healthy: boolean,
+): void {
+  const before = deps.probes.get(uid)
+  deps.probes.set(uid, { healthy, at: deps.clock.now() })
+  if (before?.healthy === false || !healthy) queues.outdated(observed.lease.spec.poolRef)
+}

@@ -1,0 +1,174 @@
+/**
+ * The one thing that a person should know first about a pool: why it waits or fails, and what to do. It becomes the `Notice`
+ * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
+ */
+import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { Note } from '../plan.ts'
+import type { Draft, PoolFacts } from './facts.ts'
+import { floorNever } from './floor-never.ts'
+import type { Member } from './member.ts'
+import { ceilingField } from './resolve-options.ts'
+import { inBackoff } from './rules/rule-2-backoff.ts'
+import { targetOf } from './target.ts'
+import { unsupportedMessage } from './unsupported.ts'
+
+type CauseFinder = (facts: PoolFacts, draft: Draft) => Note | undefined
+
+const CAUSES: readonly CauseFinder[] = [
+  outdatedCrd,
+  deleting,
+  cannotCreate,
+  backendProblem,
+  creationFailures,
+  blockedMember,
+  impossibleUpgrade,
+  pendingSetup,
+  pausedUpgrade,
+  atCeiling,
+  ignoredSettings,
+]
+
+export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
+  for (const find of CAUSES) {
+    const cause = find(facts, draft)
+    if (cause !== undefined) return cause
+  }
+  return undefined
+}
+
+/** The causes that only a change to the pool or its CRDs removes. */
+export const stalledCause = (facts: PoolFacts): Note | undefined =>
+  outdatedCrd(facts) ?? unsupported(facts) ?? impossibleUpgrade(facts)
+
+const warning = (reason: string, message: string): Note => ({ reason, message, level: 'Warning' })
+const info = (reason: string, message: string): Note => ({ reason, message, level: 'Info' })
+
+function outdatedCrd({ observed: { crdProblem } }: PoolFacts): Note | undefined {
+  return crdProblem === undefined ? undefined : warning(Reason.CrdOutdated, crdProblem)
+}
+
+function deleting(facts: PoolFacts): Note | undefined {
+  const { deletionTimestamp, finalizers = [] } = facts.observed.pool.metadata
+  if (deletionTimestamp === undefined) return undefined
+  const { members, by } = facts
+  const parts = [
+    `the pool is being deleted and has ${members.length} member(s) left`,
+    by.leased.length > 0 && `waiting for ${by.leased.length} lease(s) to be released or to expire`,
+    blockedMember(facts)?.message,
+    ...finalizers.filter((name) => name !== Finalizer.poolCleanup).map((name) => `waiting for finalizer ${name}`),
+  ]
+  return info(Reason.PoolDeleting, parts.filter(Boolean).join('; '))
+}
+
+function unsupported(facts: PoolFacts): Note | undefined {
+  if (facts.unsupported.length === 0) return undefined
+  return warning(Reason.Unsupported, unsupportedMessage(facts.observed.pool.spec.backend.type, facts.unsupported))
+}
+
+/** Why not even an attempt at a new member is possible. */
+export function cannotCreate(facts: PoolFacts, draft: Draft): Note | undefined {
+  const { specHash, createRefusal } = facts.observed
+  if (facts.unsupported.length > 0) return unsupported(facts)
+  if (specHash.state === 'unreadable' && specHash.reason === Reason.BootstrapUnreadable)
+    return warning(Reason.BootstrapUnreadable, specHash.message)
+  if (createRefusal === undefined || !needsMembers(facts, draft)) return undefined
+  return warning(Reason.CreateRefused, `the API server refuses to create ClusterInstances: ${createRefusal}`)
+}
+
+function needsMembers(facts: PoolFacts, draft: Draft): boolean {
+  const { have, total } = targetOf(facts, draft)
+  return have < total
+}
+
+const SETUP_REASONS: ReadonlySet<string> = new Set([Reason.GateNotReady, Reason.Bootstrapping])
+const isInSetup = ({ notice }: Member): boolean => SETUP_REASONS.has(notice?.reason ?? '')
+
+function backendProblem({ by }: PoolFacts): Note | undefined {
+  const member = by.creating.find((one) => one.notice !== undefined && !one.drifted && !isInSetup(one))
+  return member?.notice && warning(member.notice.reason, `${member.name}: ${member.notice.message}`)
+}
+
+function creationFailures(facts: PoolFacts, draft: Draft): Note | undefined {
+  const { consecutive, lastReason = 'no details' } = facts.failures
+  if (consecutive === 0) return undefined
+  if (!inBackoff(facts) && facts.by.creating.length === 0 && !needsMembers(facts, draft)) return undefined
+  return warning(Reason.CreateFailed, `${lastReason} (${consecutive} failure(s) in a row; retrying with backoff)`)
+}
+
+/** A member that takes up a place under the ceiling and will not go away by itself. */
+function blockedMember(facts: PoolFacts): Note | undefined {
+  const { quarantined, unhealthy, recycling, leased } = facts.by
+  for (const bucket of [quarantined, unhealthy, recycling, leased]) {
+    for (const member of bucket) {
+      const cause = blockerOf(member, facts)
+      if (cause !== undefined) return warning(cause.reason, `${member.name}: ${cause.message}`)
+    }
+  }
+  return undefined
+}
+
+function blockerOf(
+  { unmanaged, notice, bucket, since, recycleCause }: Member,
+  { now, options }: PoolFacts,
+): Member['notice'] {
+  if (unmanaged !== undefined) return { reason: Reason.UnmanagedMember, message: unmanaged }
+  if (bucket === 'quarantined') {
+    const message = `quarantined because its cleanup could not be verified; check what is left, then annotate it with ${Annotation.quarantineRelease}=<reason>`
+    return { reason: Reason.Quarantined, message }
+  }
+  const isStuck = bucket === 'recycling' && recycleCause !== undefined && now - since > options.creatingTimeoutMs
+  if (notice !== undefined || !isStuck) return notice
+  return { reason: Reason.RecyclingStuck, message: `not destroyed after ${options.creatingTimeoutMs / 1000} s` }
+}
+
+const outdatedReady = ({ by }: PoolFacts): number => by.ready.filter((member) => member.drifted).length
+
+function impossibleUpgrade(facts: PoolFacts): Note | undefined {
+  const why = floorNever(facts)
+  if (why === undefined || facts.options.maxRecycling === 0 || outdatedReady(facts) === 0) return undefined
+  return warning(Reason.FloorNeverSatisfied, `${outdatedReady(facts)} outdated member(s) can never be replaced: ${why}`)
+}
+
+/** Every new member waits for its addons and gates for a while: worth showing only while no up-to-date member is free. */
+function pendingSetup({ by }: PoolFacts): Note | undefined {
+  const member = by.creating.find((one) => !one.drifted && isInSetup(one))
+  if (member?.notice === undefined || by.ready.some((one) => !one.drifted)) return undefined
+  return info(member.notice.reason, `${member.name}: ${member.notice.message}`)
+}
+
+function pausedUpgrade(facts: PoolFacts): Note | undefined {
+  if (facts.options.maxRecycling > 0 || outdatedReady(facts) === 0) return undefined
+  const message = `the upgrade is paused with ${outdatedReady(facts)} outdated member(s); set spec.upgradePolicy.maxRecycling above 0 to resume`
+  return info(Reason.UpgradePaused, message)
+}
+
+function atCeiling(facts: PoolFacts): Note | undefined {
+  const { by, options, observed, queueDepth } = facts
+  const remedy = `release a lease or raise ${ceilingField(observed.pool.spec)}`
+  if (by.leased.length >= options.ceiling && by.leased.length + queueDepth > 0)
+    return info(
+      Reason.AllLeased,
+      `every member is leased and the pool is at its limit of ${options.ceiling}; ${remedy}`,
+    )
+  const isFull = by.leased.length > 0 && by.leased.length + by.ready.length >= options.ceiling
+  if (!isFull || by.ready.length > options.floor || outdatedReady(facts) === 0) return undefined
+  return info(Reason.AtCeiling, `the upgrade waits for room under the pool's limit of ${options.ceiling}; ${remedy}`)
+}
+
+/** Accepted, because published manifests must keep working. */
+export function ignoredSettings({ observed, options }: PoolFacts): Note | undefined {
+  const { spec } = observed.pool
+  const parts = [...(observed.ignoredSettings ?? [])]
+  if (options.warm > options.ceiling) {
+    const warm = options.scales ? 'spec.scaling.minReady' : 'spec.size'
+    parts.push(`${warm} is ${options.warm}, but ${ceilingField(spec)} limits the pool to ${options.ceiling}`)
+  }
+  const overridden = (['maxClusters', 'queueTimeout'] as const).filter(
+    (key) => options.scales && spec[key] !== undefined,
+  )
+  for (const key of overridden) parts.push(`spec.${key} has no effect: use spec.scaling.${key}`)
+  for (const { name, manifest, url } of spec.addons)
+    if ((manifest ?? url) === undefined) parts.push(`addon ${name} has no effect: give it a manifest or a url`)
+  return parts.length === 0 ? undefined : warning(Reason.SpecIgnored, parts.join('; '))
+}
