@@ -1,12 +1,12 @@
-/** Growing, jittered waits between attempts. */
+/** Exponential backoff with jitter. */
 
-/** Answers a number in [0, 1), as `Math.random` does. */
+/** Returns a number in [0, 1), like `Math.random`. */
 export type Random = () => number
 
 export interface BackoffOptions {
-  /** Longest first wait, milliseconds. */
+  /** Maximum first delay. */
   readonly baseMs: number
-  /** No wait is longer, milliseconds. */
+  /** Cap on any delay. */
   readonly maxMs: number
   readonly random: Random
 }
@@ -14,13 +14,13 @@ export interface BackoffOptions {
 export interface Backoff {
   /** The next wait, milliseconds. */
   next(): number
-  /** The next wait is short again. */
+  /** Returns to the initial delay. */
   reset(): void
 }
 
 /**
- * The wait before attempt `failures + 1`: `base * 2^failures`, at most `max`, of which a random half is taken off.
- * Without the jitter all clients of a server that comes back would return in the same instant.
+ * The delay before attempt `failures + 1`: `base * 2^failures`, capped at `max`, minus up to half as jitter so that clients
+ * do not reconnect all at once.
  */
 export function backoffMs(failures: number, options: BackoffOptions): number {
   const full = Math.min(options.maxMs, options.baseMs * 2 ** Math.min(failures, 30))

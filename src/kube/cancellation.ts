@@ -1,11 +1,11 @@
-/** One exchange under a deadline and a signal; whichever ends it first says so. */
+/** Runs one request under a deadline and an abort signal. */
 import { systemClock } from './clock.ts'
 import { KubeError } from './errors.ts'
 import { unreachable } from './response-error.ts'
 
-/** What ends an exchange from outside. An AbortSignal could do it; one for each request is a good part of its cost. */
+/** A lightweight substitute for a per-request AbortSignal, which would be a large share of the request's cost. */
 export interface Cancellation {
-  /** Replaces what was given before. Called at once when it is too late. */
+  /** Replaces any earlier callback. Runs immediately if already cancelled. */
   onCancel(destroy: (reason: Error) => void): void
   readonly isCancelled: boolean
   cancel(reason: Error): void
@@ -29,7 +29,7 @@ function createCancellation(): Cancellation {
   }
 }
 
-/** A connection that failed before an answer. On a reused one the server may simply have closed it while it was idle. */
+/** The connection failed before a response. If it was reused, the server may just have closed it while idle. */
 export class ConnectionFailure extends Error {
   readonly reusedSocket: boolean
   constructor(cause: unknown, reusedSocket: boolean) {
@@ -39,7 +39,7 @@ export class ConnectionFailure extends Error {
 }
 
 interface Limits {
-  /** Of the request, for messages. */
+  /** The request's name, for messages. */
   readonly name: string
   readonly timeoutMs: number
   readonly signal?: AbortSignal | undefined
@@ -73,8 +73,8 @@ export async function underDeadline<R>(
 }
 
 /**
- * A read may be sent again on a fresh connection; whether a write was applied is unknown, so it may not. What was
- * cancelled looks like a cut connection too: it must not go out again, or it would be sent for ever.
+ * Only reads are resent, because a write may have been applied. A cancelled request also looks like a broken connection, and
+ * resending it would loop forever.
  */
 export async function sendAgain<R>(
   send: () => Promise<R>,

@@ -1,6 +1,6 @@
 /**
- * The one door to a Kubernetes API. Controllers, HTTP and backends receive a `KubeClient`;
- * `createKubeClient` (kube-client.ts) makes the real one over HTTPS.
+ * The interface to a Kubernetes API, used by controllers, HTTP and backends. `createKubeClient` (kube-client.ts) implements
+ * it.
  */
 import type { Draft, DraftObject, KubeObject, ResourceType } from '../api/resource.ts'
 
@@ -33,7 +33,7 @@ export interface WatchOptions extends ListOptions {
   readonly timeoutSeconds?: number
   /** Watch-list: the server first sends the present objects, then a bookmark with `k8s.io/initial-events-end`. */
   readonly sendInitialEvents?: boolean
-  /** Called when the server has accepted the watch: from now on it tells every change. */
+  /** Called once the server has accepted the watch. */
   readonly opened?: () => void
 }
 
@@ -51,11 +51,11 @@ export interface KubeClient {
   replace<T extends KubeObject>(type: ResourceType<T>, object: NoInfer<Draft<T>>, options?: WriteOptions): Promise<T>
   patch<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, patch: Patch, options?: WriteOptions): Promise<T>
   /**
-   * A missing object is `NotFound`, another UID or resourceVersion `Conflict`. The answer of the server: what is left of the
-   * object while finalizers hold it, a Status otherwise; a client may keep it to itself.
+   * Throws `NotFound`, or `Conflict` if a precondition fails. May return the server's response: the object while finalizers
+   * hold it, otherwise a Status.
    */
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<unknown>
-  /** Any other path (`/version`, `/readyz`, reviews). Answers the parsed JSON, or the text when it is not JSON. */
+  /** Any other path (`/version`, `/readyz`, reviews). Returns parsed JSON, or the text if it is not JSON. */
   raw(method: string, path: string, body?: unknown, options?: { readonly signal?: AbortSignal }): Promise<unknown>
 }
 

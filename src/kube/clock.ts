@@ -1,18 +1,18 @@
-/** Time as a collaborator, so that tests move it by hand. */
+/** An injectable clock, so that tests can control time. */
 import { performance } from 'node:perf_hooks'
 
 export interface Clock {
   /** Wall time, epoch milliseconds: what is written into objects. May be stepped by the system. */
   now(): number
-  /** Milliseconds since an arbitrary moment, never stepping back: what durations are measured with. */
+  /** Monotonic milliseconds from an arbitrary origin; use it for durations. */
   monotonic(): number
-  /** Resolves after `ms`, or as soon as `signal` aborts. Never rejects: the caller looks at its signal. */
+  /** Resolves after `ms` or on abort. Never rejects; the caller checks its signal. */
   after(ms: number, signal?: AbortSignal): Promise<void>
-  /** Calls `fn` once after `ms`. The answer cancels it; cancelling twice, or after the call, does nothing. */
+  /** Calls `fn` once after `ms`. Returns an idempotent cancel function. */
   setTimer(ms: number, fn: () => void): () => void
 }
 
-/** Node fires a longer timer at once (its delay is a signed 32 bit number), so longer waits are cut into pieces. */
+/** Node fires a timer immediately if its delay overflows 32 bits, so longer waits are split. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1
 
 function setSystemTimer(ms: number, fn: () => void): () => void {
@@ -26,7 +26,7 @@ function setSystemTimer(ms: number, fn: () => void): () => void {
   return () => clearTimeout(timer)
 }
 
-/** `after` for any clock, out of its `setTimer`. */
+/** Implements `after` with a clock's `setTimer`. */
 export function afterTimer(setTimer: Clock['setTimer'], ms: number, signal?: AbortSignal): Promise<void> {
   if (signal?.aborted) return Promise.resolve()
   return new Promise((resolve) => {

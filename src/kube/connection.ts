@@ -26,7 +26,7 @@ export interface Connection {
     /** Absent means true. */
     readonly rejectUnauthorized?: boolean
   }
-  /** Asked before every request, because tokens are rotated while we run. */
+  /** Called before every request, because tokens rotate. */
   credentials(): Promise<Credentials>
 }
 
@@ -36,10 +36,10 @@ export class KubeconfigError extends Error {
   readonly code = 'InvalidKubeconfig'
 }
 
-/** kubelet replaces a projected token well before it ends; a minute of delay is what client-go allows itself too. */
+/** The kubelet rotates a projected token well before it expires; client-go also rereads it once a minute. */
 const TOKEN_FILE_MAX_AGE_MS = 60_000
 
-/** A bearer token from a file that others rewrite. */
+/** A bearer token from a file that may be rewritten. */
 export function createTokenFile(path: string, clock: Clock): () => Promise<string> {
   let held: { token: string; readAt: number } | undefined
   return async () => {

@@ -1,8 +1,8 @@
-/** How many events one object may have: a burst, then a trickle. One object in a loop must not fill the store. */
+/** Per-object rate limit for Events, so that one object in a loop cannot fill the store. */
 import type { Clock } from './clock.ts'
 
 const REFILL_MS = 300_000
-/** Objects that are remembered; the one not heard of for longest is forgotten first. */
+/** Objects to track; the least recently used is evicted. */
 const REMEMBERED = 4096
 
 interface Budget {
@@ -10,7 +10,7 @@ interface Budget {
   readonly at: number
 }
 
-/** Answers a function that takes one from the budget of an object, or says that it is used up. */
+/** Returns a function that takes one token from an object's budget and reports whether there was one. */
 export function createEventBudget(clock: Clock, burst: number): (subject: string) => boolean {
   const budgets = new Map<string, Budget>()
   return (subject) => {

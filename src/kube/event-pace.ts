@@ -1,24 +1,24 @@
 /**
- * When the next event is written. Those who record events have work to do: a report waits until nothing was recorded for a
- * moment, but not for long, and then they go one by one.
+ * Paces Event writes so that they do not compete with real work: they wait briefly for a quiet moment, then go one at a
+ * time.
  */
 import type { Clock } from './clock.ts'
 import { createTokenBucket } from './token-bucket.ts'
 
-/** So long nothing was recorded: whatever happened is over. */
+/** This long without a new Event counts as quiet. */
 const CALM_MS = 100
-/** A busy operator reports all the same. */
+/** Maximum delay when the operator is never quiet. */
 const LONGEST_HOLD_MS = 3_000
-/** The rate of kubelet [k8s], with a smaller burst: a hundred reports in a row are felt by whoever waits for a lease. */
+/** The kubelet's rate with a smaller burst, because a hundred writes in a row would slow down leases. */
 const PACE = { perSecond: 50, burst: 25 }
 
 export interface EventPace {
   recorded(): void
-  /** Resolves when it is calm, or was not for too long. */
+  /** Resolves at the next quiet moment, or after the maximum delay. */
   calm(): Promise<void>
-  /** Resolves when one more may go. */
+  /** Resolves when the rate limit allows another write. */
   turn(): Promise<void>
-  /** Ends every wait, now and until the answer is called. */
+  /** Skips all waits until the returned function is called. */
   hurry(): () => void
 }
 

@@ -1,4 +1,4 @@
-/** One request and its parsed answer; reads that the server asks to repeat are repeated. */
+/** Sends one request and parses the response. Retries reads when the server asks for it. */
 import type { IncomingMessage } from 'node:http'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { systemClock } from './clock.ts'
@@ -8,7 +8,7 @@ import { errorOfAnswer } from './response-error.ts'
 import type { Transport } from './transport.ts'
 
 const READ_ATTEMPTS = 4
-/** A longer wait is the caller's decision: it may have better things to do. */
+/** Longer waits are left to the caller. */
 const LONGEST_RETRY_AFTER_SECONDS = 10
 const SHORTEST_RETRY_MS = 50
 
@@ -20,7 +20,7 @@ function parsed(text: string): unknown {
   }
 }
 
-/** The server said how long to wait: a read waits, somewhat longer so that not all clients return at once. */
+/** Retry-After plus jitter. */
 function retryDelayMs(request: HttpRequest, error: KubeError, attempt: number): number | undefined {
   const { status, retryAfterSeconds } = error.details
   const asked = (status === 429 || status === 503) && retryAfterSeconds !== undefined
@@ -41,8 +41,8 @@ function bodyOf(request: HttpRequest, answer: HttpAnswer): unknown {
 }
 
 /**
- * @throws KubeError for every answer outside 2xx and for none. 429 and 503 with a wait of at most 10 s are retried, for
- * reads only, at most three times.
+ * @throws KubeError for a non-2xx response or none. Reads are retried up to three times on 429 and 503, if the wait is at
+ * most 10 s.
  */
 export async function exchange(transport: Transport, request: HttpRequest): Promise<unknown> {
   for (let attempt = 1; ; attempt++) {
@@ -56,7 +56,7 @@ export async function exchange(transport: Transport, request: HttpRequest): Prom
   }
 }
 
-/** An answer that must be one object: anything else is not an API server. */
+/** For responses that must be a JSON object. */
 export async function exchangeObject<R>(transport: Transport, request: HttpRequest): Promise<R> {
   const body = await exchange(transport, request)
   if (typeof body === 'object' && body !== null) return body as R

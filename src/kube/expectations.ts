@@ -1,38 +1,38 @@
 /**
- * What a controller has written and its informer has not yet shown. A pass that plans while a write of its own is
- * invisible would make the same object twice, or count one that it has just deleted.
+ * Tracks writes that a controller has made but its informer has not shown yet. Planning without them would create duplicates
+ * or count deleted objects.
  *
- *   expectCreated / expectDeleted  -> recorded BEFORE the write is sent, since the event may overtake the answer
- *   settled                        -> called with the answer: its UID and version tell the written object exactly
- *   withdraw                       -> the write surely did not happen (an answer other than success)
- *   pending / satisfied            -> compares with the cache; what is visible, or older than the timeout, is dropped
+ * - expectCreated, expectDeleted: call BEFORE the write, because the event can arrive before the response
+ * - settled: call with the response, whose UID and version identify the object
+ * - withdraw: the write definitely failed
+ * - pending, satisfied: drop what is visible in the cache or has timed out
  *
- * A write whose answer was lost (`Unreachable`, `Timeout`) stays expected: it shows up, or the timeout ends the wait.
+ * A write whose response was lost (`Unreachable`, `Timeout`) stays expected until it appears or times out.
  */
 import type { KubeObject } from '../api/resource.ts'
 import type { Clock } from './clock.ts'
 import { keyOf } from './object-key.ts'
 import { compareResourceVersions } from './resource-version.ts'
 
-/** The part of an informer that is asked. */
+/** The part of an informer that expectations use. */
 export interface ExpectationCache {
   get(namespace: string | undefined, name: string): Readonly<KubeObject> | undefined
   lastResourceVersion(): string
 }
 
 export interface ExpectedObject {
-  /** Kind of the object; it says which cache is asked. */
+  /** Selects the cache to check. */
   readonly kind: string
   readonly namespace?: string | undefined
   readonly name: string
-  /** Of a created object: as soon as the answer tells. Of a deleted one: always. */
+  /** Always set for a delete; for a create, once the response arrives. */
   readonly uid?: string | undefined
 }
 
 export interface Expectation extends ExpectedObject {
   readonly change: 'created' | 'deleted'
   readonly resourceVersion?: string
-  /** Moment at which it is given up, on the monotonic clock. */
+  /** When it times out, on the monotonic clock. */
   readonly deadline: number
 }
 
@@ -44,7 +44,7 @@ export interface Expectations {
   /** What the cache does not show yet. */
   pending(owner: string): readonly Expectation[]
   satisfied(owner: string): boolean
-  /** Milliseconds until the first pending one is given up: when to look again if no event comes. */
+  /** Time until the first pending write times out; the requeue delay if no event arrives. */
   waitMs(owner: string): number | undefined
   /** The owner is gone. */
   forget(owner: string): void
@@ -53,7 +53,7 @@ export interface Expectations {
 export interface ExpectationsOptions {
   readonly caches: Readonly<Record<string, ExpectationCache>>
   readonly clock: Clock
-  /** After so long the cache is believed again. Milliseconds, default 60 000. */
+  /** After this, the cache is trusted again. Default 60000. */
   readonly timeoutMs?: number
 }
 
@@ -66,12 +66,12 @@ const entryKey = (object: ExpectedObject): string => `${object.kind}/${keyOf(obj
 function createdIsVisible(expected: Expectation, cache: ExpectationCache): boolean {
   const seen = cache.get(expected.namespace, expected.name)
   if (seen !== undefined && (expected.uid === undefined || seen.metadata.uid === expected.uid)) return true
-  // Made and removed again before the cache caught up: its position tells that it is past both.
+  // Created and deleted before the cache caught up; its resourceVersion shows that it is past both.
   const order = compareResourceVersions(cache.lastResourceVersion(), expected.resourceVersion)
   return order !== undefined && order >= 0
 }
 
-/** A finalizer may hold the object: that its deletion has begun is all that the write did. */
+/** A finalizer may keep the object, so a deletionTimestamp is enough. */
 function deletedIsVisible(expected: Expectation, cache: ExpectationCache): boolean {
   const seen = cache.get(expected.namespace, expected.name)
   return seen?.metadata.uid !== expected.uid || seen?.metadata.deletionTimestamp !== undefined

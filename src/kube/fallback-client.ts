@@ -1,15 +1,13 @@
 /**
- * One client over several API servers of the same cluster. The one that answered last is asked first. A read that finds nobody
- * is asked of the others; a write is not repeated, as it may have been applied: it fails, and the next request goes elsewhere.
+ * One client for several API servers of a cluster, preferring the one that last responded. An unreachable read fails over to
+ * the others. A write is never repeated, because it may have been applied; it fails, and the next request fails over.
  *
- * A server that has died without a word keeps its connections open, and a watch on one of them waits for ever. So while there are
- * watches the server in use is asked from time to time whether it still serves:
+ * A server that dies silently leaves watches hanging, so the current one is probed while any are open:
+ * - serves: any response but 5xx
+ * - sick: 5xx, as during shutdown; switch if another server is healthy
+ * - silent: timeout; switch, and close open requests even if there is no other server
  *
- *   serves   any answer but 5xx: all is well
- *   sick     5xx, as while it shuts down: another one that serves is taken
- *   silent   no answer in time: another one is taken, and if there is none, what is open ends all the same
- *
- * When a server is left, its watches end and the requests that wait for it fail, all as `Unreachable`.
+ * On a switch, watches and pending requests fail as `Unreachable`.
  */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from './client.ts'
@@ -23,11 +21,11 @@ export interface ClosableKube extends KubeClient {
 }
 
 export interface FallbackOptions {
-  /** Default: that of the system. */
+  /** Default: the system clock. */
   readonly clock?: Clock
-  /** How often the server in use is asked, milliseconds; default 5 000. */
+  /** Probe interval; default 5000. */
   readonly probeEveryMs?: number
-  /** How long it may take to answer, milliseconds; default 4 000. */
+  /** Probe timeout; default 4000. */
   readonly probeTimeoutMs?: number
 }
 
@@ -38,11 +36,11 @@ type Health = 'serves' | 'sick' | 'silent'
 
 interface Server {
   readonly client: ClosableKube
-  /** What to call when it is left. */
+  /** Callbacks to run when switching away from this server. */
   readonly waiting: Set<(error: KubeError) => void>
 }
 
-/** @throws RangeError for no client at all. */
+/** @throws RangeError if the list is empty */
 export function createFallbackClient(clients: readonly ClosableKube[], options: FallbackOptions = {}): ClosableKube {
   const servers = clients.map((client): Server => ({ client, waiting: new Set() }))
   const [first] = servers
@@ -136,21 +134,21 @@ class Fallback implements ClosableKube {
     return this.#servers[(this.#servers.indexOf(server) + 1) % this.#servers.length] ?? server
   }
 
-  /** Does nothing when it was left before, and when there is no other. */
+  /** A no-op if already switched, or if there is no other server. */
   #leave(server: Server, next: Server): void {
     if (this.#current !== server || next === server) return
     this.#current = next
     this.#end(server)
   }
 
-  /** Connections that are kept for later are as dead as those in use. */
+  /** Idle pooled connections are dead too. */
   #end({ client, waiting }: Server): void {
     const error = new KubeError('Unreachable', 'the API server does not answer any more')
     for (const fail of [...waiting]) fail(error)
     client.disconnect?.()
   }
 
-  /** One round at a time; the last one finds no watch, and none follows. */
+  /** One probe at a time; stops when no watch is open. */
   #probeLater(): void {
     if (this.#cancelProbe !== undefined || this.#isClosed) return
     const { clock, probeEveryMs } = this.#options
@@ -185,10 +183,10 @@ class Fallback implements ClosableKube {
 
 function healthOf(error: unknown): Health {
   if (isNoAnswer(error)) return 'silent'
-  // Whatever else it says, such as that we may not ask for this, it says itself.
+  // Any other response, even Forbidden, proves that the server is alive.
   return isKubeError(error, 'ServerError') ? 'sick' : 'serves'
 }
 
-/** Rather than the answer of a server that something took too long. */
+/** Excludes a timeout that the server itself reports. */
 const isNoAnswer = (error: unknown): boolean =>
   isKubeError(error, 'Unreachable', 'Timeout') && error.details.status === undefined

@@ -1,7 +1,6 @@
 /**
- * Writes that land only on the very object that was observed. The patch carries its UID and resourceVersion, so the
- * server answers 409 (`Conflict`) when anybody wrote in between or the name belongs to a new object.
- * No difference, no patch: the caller then writes nothing.
+ * Patches that apply only to the observed version of an object. They carry its UID and resourceVersion, so a concurrent
+ * write or a recreated object gives 409 (`Conflict`). If nothing differs, there is no patch.
  */
 import type { KubeObject } from '../api/resource.ts'
 import type { Patch } from './client.ts'
@@ -13,7 +12,7 @@ export interface Fence {
   readonly resourceVersion: string
 }
 
-/** @throws TypeError when the object did not come from a server: a write without a fence is never meant. */
+/** @throws TypeError if the object did not come from a server; an unfenced write is always a bug. */
 export function fenceOf(observed: KubeObject): Fence {
   const { uid, resourceVersion, name } = observed.metadata
   if (uid === undefined || resourceVersion === undefined) {

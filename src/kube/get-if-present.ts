@@ -1,9 +1,9 @@
-/** One object that may not be there. */
+/** Gets an object that may not exist. */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, ObjectRef } from './client.ts'
 import { isKubeError } from './errors.ts'
 
-/** Undefined: there is none. @throws KubeError for everything else that goes wrong */
+/** Undefined if not found. @throws KubeError for any other failure */
 export async function getIfPresent<T extends KubeObject>(
   client: Pick<KubeClient, 'get'>,
   type: ResourceType<T>,

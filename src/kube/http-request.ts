@@ -1,4 +1,4 @@
-/** What goes out and what comes back, whichever connection it takes. */
+/** Request and response types shared by all transports. */
 
 import { omitUndefined } from '../base/omit-undefined.ts'
 import type { Credentials } from './connection.ts'

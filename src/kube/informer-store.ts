@@ -1,7 +1,4 @@
-/**
- * The cached objects of one kind, with indexes. Applies what the reflector sees and answers what really changed:
- * an event that is older than what is held changes nothing.
- */
+/** The indexed cache of one kind. Applies the reflector's events, ignores stale ones, and returns the actual changes. */
 import type { KubeObject } from '../api/resource.ts'
 import { objectKey } from './object-key.ts'
 import { compareResourceVersions, isNewer } from './resource-version.ts'
@@ -22,11 +19,11 @@ export interface InformerStore<T> {
   byIndex(index: string, value: string): Readonly<T>[]
   /** One event of a watch. */
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): Change<T>[]
-  /** A whole list: what is missing in it was deleted unseen. */
+  /** Applies a full list; objects missing from it were deleted. */
   replaceAll(objects: readonly T[]): Change<T>[]
 }
 
-/** Cached objects are shared by everybody: whoever writes into one gets a TypeError at once instead of a puzzle later. */
+/** Cached objects are shared, so mutating one must fail immediately. */
 function freeze<V>(value: V): V {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value)
@@ -35,7 +32,7 @@ function freeze<V>(value: V): V {
   return value
 }
 
-/** Nobody here asks who owns which field, and the answer is as large as the object itself. */
+/** Drops managedFields, which is unused here and as large as the rest of the object. */
 function slim<T extends KubeObject>(object: T): T {
   if (object.metadata.managedFields !== undefined && !Object.isFrozen(object.metadata))
     delete object.metadata.managedFields
@@ -96,7 +93,7 @@ class Store<T extends KubeObject> implements InformerStore<T> {
   apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): Change<T>[] {
     const held = this.#objects.get(objectKey(object))
     if (type === 'DELETED') return this.#applyDelete(held, object)
-    // Not newer than what is held: a repeated or late event, whatever its UID.
+    // Not newer than the cached object: a duplicate or late event, whatever its UID.
     if (held !== undefined && !isNewerOrUnordered(object, held)) return []
     return this.#put(held, object)
   }
@@ -116,7 +113,7 @@ class Store<T extends KubeObject> implements InformerStore<T> {
     return [this.#drop(held, freeze(object))]
   }
 
-  /** A name that now belongs to another UID was deleted and made again: both are told. */
+  /** A new UID under the same name is reported as a delete and an add. */
   #put(held: T | undefined, object: T): Change<T>[] {
     if (held !== undefined && held.metadata.uid !== object.metadata.uid) {
       return [this.#drop(held, held), ...this.#put(undefined, object)]

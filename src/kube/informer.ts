@@ -1,4 +1,4 @@
-/** A cache of the objects of one kind that follows the API server, and tells what changes. */
+/** A cache of one kind, kept in sync with the API server, with change notifications. */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { Random } from './backoff.ts'
 import type { KubeClient } from './client.ts'
@@ -18,7 +18,7 @@ export interface InformerOptions<T extends KubeObject> {
   readonly fieldSelector?: string
   /** Index name -> the values under which an object is found by `byIndex`. */
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
-  /** A watch without an event or bookmark for so long is opened again. Milliseconds, default 90 000. */
+  /** Reopens a watch after this long without an event or bookmark. Default 90000. */
   readonly idleTimeoutMs?: number
   /** Objects per page of a list. Default 500. */
   readonly pageSize?: number
@@ -35,22 +35,22 @@ export type InformerListener<T> = (event: Change<T>) => void
 export interface Informer<T extends KubeObject> {
   readonly type: ResourceType<T>
   /**
-   * Follows the server until the signal aborts. Resolves when the first list is in the cache, or at abort; never
-   * rejects: trouble is logged and retried. Called once.
+   * Call once. Syncs until the signal aborts, and resolves after the first list or on abort. Never rejects: errors are
+   * logged and retried.
    */
   start(signal: AbortSignal): Promise<void>
   hasSynced(): boolean
   /** `namespace` is undefined for cluster-scoped kinds. */
   get(namespace: string | undefined, name: string): Readonly<T> | undefined
-  /** In no order that means anything. */
+  /** In no particular order. */
   list(): Readonly<T>[]
   /** @throws RangeError for an index that was not declared. */
   byIndex(index: string, value: string): Readonly<T>[]
   /** Every change up to this version is in the cache. Empty before the first list. */
   lastResourceVersion(): string
   /**
-   * Tells every change, in the order of the server. A listener that comes late is first told of every present object as
-   * `ADDED`. What it throws is logged and stops nothing. The answer removes it.
+   * Reports changes in server order, starting with an `ADDED` for each cached object. Listener errors are logged and
+   * ignored. Returns the unsubscribe function.
    */
   on(listener: InformerListener<T>): () => void
   /** Resolves when the informer has ended after the abort of its signal. */

@@ -1,6 +1,6 @@
 /**
- * Short exchanges over kept connections, through undici: they are most of what an operator sends, and node:https takes more
- * than twice the processor time for each. Watches and ways through a proxy are `own-connections.ts`.
+ * Short requests over pooled undici connections. They are most of an operator's traffic, and node:https needs over twice the
+ * CPU for each. Watches and proxied requests use `own-connections.ts`.
  */
 import { Client, type Dispatcher, Pool } from 'undici'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -8,15 +8,15 @@ import { type Cancellation, ConnectionFailure } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 
-/** Shorter than the idle time of servers and of the load balancers before them, which close without a word. */
+/** Shorter than the idle timeout of servers and load balancers, which close silently. */
 const IDLE_CONNECTION_MS = 30_000
 const KEEP_ALIVE_PROBE_MS = 30_000
 const MAX_CONNECTIONS = 32
 
 export interface KeptConnections {
-  /** The whole answer. @throws ConnectionFailure when there was none. */
+  /** Returns the full response. @throws ConnectionFailure if there was none. */
   send(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<HttpAnswer>
-  /** Ends every connection and what is under way on it; the next request opens a new one. */
+  /** Closes all connections, failing requests in flight; the next request reconnects. */
   disconnect(): void
 }
 
@@ -27,7 +27,7 @@ export interface KeptConnectionsOptions {
   readonly connectTimeoutMs: number
 }
 
-/** One connection at a time, which knows whether it has carried an answer. */
+/** A single connection that tracks whether it has been reused. */
 class KeptClient extends Client {
   hasAnswered = false
 
@@ -44,7 +44,7 @@ class KeptClient extends Client {
   }
 }
 
-/** One request under way. */
+/** One request in flight. */
 class Exchange implements Dispatcher.DispatchHandler {
   client: KeptClient | undefined
   readonly #answered = Promise.withResolvers<HttpAnswer>()
@@ -53,7 +53,7 @@ class Exchange implements Dispatcher.DispatchHandler {
   #isReused = false
   #head: { readonly status: number; readonly headers: Dispatcher.ResponseData['headers'] } | undefined
 
-  /** Cancelled while it still waits for a connection it is not sent at all. */
+  /** A request cancelled while waiting for a connection is never sent. */
   constructor(cancellation: Cancellation) {
     this.#cancellation = cancellation
     cancellation.onCancel(this.#answered.reject)
@@ -72,7 +72,7 @@ class Exchange implements Dispatcher.DispatchHandler {
   }
 
   onResponseStart(_: unknown, status: number, headers: Dispatcher.ResponseData['headers']): void {
-    // 1xx only announces an answer.
+    // Ignore informational responses.
     if (status >= 200) this.#head = { status, headers }
   }
 
@@ -95,7 +95,7 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   const { connection, userAgent } = options
   const prefix = pathPrefix(connection.server)
   let current: { readonly cert: string | undefined; readonly pool: Pool } | undefined
-  /** A rotated client certificate takes new connections; the ones of the old end with what they carry. */
+  /** A rotated client certificate needs new connections; the old ones close once their requests finish. */
   const poolFor = (credentials: Credentials): Pool => {
     const { cert } = credentials
     if (current !== undefined && current.cert === cert) return current.pool
@@ -124,7 +124,7 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
   }
 }
 
-/** Ending a pool cannot fail in a way that matters: its requests have heard of it themselves. */
+/** Errors from closing a pool have already reached its requests. */
 function ended(end: Promise<void>): void {
   end.catch(() => undefined)
 }
@@ -136,7 +136,7 @@ function createPool({ connection, connectTimeoutMs }: KeptConnectionsOptions, { 
     allowH2: false,
     keepAliveTimeout: IDLE_CONNECTION_MS,
     keepAliveMaxTimeout: IDLE_CONNECTION_MS,
-    // The deadline of the exchange is kept by who sends it.
+    // The caller enforces the deadline.
     headersTimeout: 0,
     bodyTimeout: 0,
     connectTimeout: connectTimeoutMs,

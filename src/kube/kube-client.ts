@@ -25,23 +25,23 @@ import { readWatch } from './watch-stream.ts'
 export interface KubeClientOptions {
   /** Path of a kubeconfig; its current context is used. */
   readonly kubeconfigPath?: string
-  /** The text of a kubeconfig, YAML or JSON. Goes before `kubeconfigPath`. */
+  /** Kubeconfig content, YAML or JSON. Overrides `kubeconfigPath`. */
   readonly kubeconfig?: string
-  /** Use the service account of the pod. Goes before both. */
+  /** Use the pod's service account. Overrides both kubeconfig options. */
   readonly inCluster?: boolean
   /** Another API server of the same cluster, instead of the one the kubeconfig names. */
   readonly server?: string
   /** Default `kobe`. */
   readonly userAgent?: string
-  /** For one whole request, retries of reads not counted; of a watch, for its head. Milliseconds, default 30 000. */
+  /** Per attempt; for a watch, until the response headers. Default 30000. */
   readonly requestTimeoutMs?: number
 }
 
 /** A client that owns connections. */
 export interface ClosableKubeClient extends KubeClient {
-  /** Closes every connection; requests under way fail as `Unreachable`. Abort informers first. */
+  /** Closes all connections; requests in flight fail as `Unreachable`. Abort informers first. */
   close(): void
-  /** Ends every connection, as they may be dead; requests under way fail as `Unreachable`. The next one opens a new connection. */
+  /** Drops possibly dead connections; requests in flight fail as `Unreachable`, and the next one reconnects. */
   disconnect(): void
   /** URL of the API server. */
   readonly server: string
@@ -143,7 +143,7 @@ async function list<T extends KubeObject>(
     signal: options.signal,
   })
   return omitUndefined({
-    // Items of a list carry no kind, events of a watch do: both look alike from here on.
+    // List items lack the kind that watch events have; add it so that both look the same.
     items: (items ?? []).map((item) => withKind(type, item)),
     resourceVersion: metadata?.resourceVersion ?? '',
     continue: metadata?.continue ? metadata.continue : undefined,

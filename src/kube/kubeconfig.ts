@@ -52,7 +52,7 @@ function parseText(source: KubeconfigSource): Fields {
   try {
     return fieldsOf(parse(source.text))
   } catch (cause) {
-    // The parser's message quotes the line it stumbled over, which may hold a key: it stays out of ours.
+    // The parser's message quotes the offending line, which may contain a key.
     throw new KubeconfigError('kubeconfig: neither YAML nor JSON', { cause: new Error((cause as Error).name) })
   }
 }

@@ -27,11 +27,11 @@ export interface LeaderElectionOptions {
   readonly random?: Random
   readonly log?: Log
   /**
-   * Leading begins. The work must stop when the signal aborts; the promise settles when it has. A rejection ends the
-   * run with that error.
+   * Called on becoming the leader. The work must stop when the signal aborts, and settle the promise. A rejection ends the
+   * election with that error.
    */
   onStarted(leading: AbortSignal): void | Promise<void>
-  /** Leading has ended: called once, right after the signal aborted, before the work has ended. */
+  /** Called once when leadership ends: after the signal aborts, before the work has stopped. */
   onStopped?(reason: StopReason): void
   /** How long others wait after the last renewal they saw. Milliseconds, default 15 000. */
   readonly leaseDurationMs?: number
@@ -39,7 +39,7 @@ export interface LeaderElectionOptions {
   readonly renewDeadlineMs?: number
   /** Milliseconds between two attempts, default 2 000. */
   readonly retryPeriodMs?: number
-  /** How long the work may take to end. Longer, and the Lease is left to expire. Milliseconds, default 30 000. */
+  /** How long to wait for the work to stop; after that, the Lease is left to expire. Default 30000. */
   readonly drainTimeoutMs?: number
 }
 
@@ -78,7 +78,7 @@ class Election {
     }
   }
 
-  /** After an abort the answer is waited for a little longer: it may tell that there is a Lease to release. */
+  /** After an abort, waits briefly for the response, because there may be a Lease to release. */
   async #attemptWhile(signal: AbortSignal): Promise<boolean | undefined> {
     const answered = new AbortController()
     const attempt = this.#attempt().finally(() => answered.abort())
@@ -87,12 +87,12 @@ class Election {
     return held
   }
 
-  /** Undefined: it failed, and who holds the Lease is not known. */
+  /** Undefined if the attempt failed and the holder is unknown. */
   async #attempt(): Promise<boolean | undefined> {
     try {
       return await this.#lock.tryHold()
     } catch (error) {
-      // Two candidates at the same moment: one of them gets these, and all is well.
+      // Expected when two candidates race.
       const isRace = isKubeError(error, 'Conflict', 'AlreadyExists')
       const fields = { err: error, code: isKubeError(error) ? error.code : undefined }
       if (isRace) this.#log.debug(fields, 'lost a race for the Lease')
@@ -101,7 +101,7 @@ class Election {
     }
   }
 
-  /** Candidates that failed together should not try together again. */
+  /** Jittered, so that candidates do not retry in lockstep. */
   #pause(): number {
     return this.#options.retryPeriodMs * (1 + this.#options.random() / 5)
   }
@@ -118,7 +118,10 @@ class Election {
     if (term.failure !== undefined) throw term.failure.error
   }
 
-  /** Goes on while the term's work is ending: nobody else may begin before. Never waits for an answer after the term. */
+  /**
+   * Keeps renewing while the work shuts down, so that no other replica starts early. Never waits for a response after the
+   * term.
+   */
   async #renewUntil(term: Term): Promise<void> {
     const { clock, retryPeriodMs } = this.#options
     while (!term.closed.aborted) {
@@ -140,7 +143,7 @@ class Election {
   }
 }
 
-/** One period of leading: from `onStarted` until its work has ended. */
+/** One period of leadership, from `onStarted` until its work has stopped. */
 class Term {
   readonly #leading = new AbortController()
   readonly #closed = new AbortController()
@@ -159,7 +162,7 @@ class Term {
     this.work = this.#run()
   }
 
-  /** Resolves when leading has ended. */
+  /** Resolves when leadership ends. */
   get ended(): Promise<void> {
     return this.#ended.promise
   }
@@ -169,7 +172,7 @@ class Term {
     return this.#workEnded.signal
   }
 
-  /** Aborts when nothing is to be renewed any more. */
+  /** Aborts when renewal should stop. */
   get closed(): AbortSignal {
     return this.#closed.signal
   }
@@ -179,7 +182,7 @@ class Term {
   }
 
   end(reason: StopReason): void {
-    // Losing it while the work is still ending means that others may begin: the Lease is not ours to release.
+    // If it is lost during shutdown, another replica may hold it, so do not release it.
     if (reason === 'lost') this.reason = 'lost'
     if (this.#leading.signal.aborted) return
     this.reason = reason

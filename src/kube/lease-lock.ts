@@ -1,9 +1,9 @@
 /**
  * One candidate's view of a `coordination.k8s.io/v1` Lease.
  *
- * Clocks of different machines are never compared. A candidate measures on its own clock how long the record has stood
- * unchanged since it saw it; the holder counts from the moment BEFORE it sent the write that succeeded. What the holder
- * believes therefore always ends before anybody else may begin. Each write is fenced by the resourceVersion.
+ * Clocks of different machines are never compared. A candidate measures how long it has seen the record unchanged; the
+ * holder counts from BEFORE it sent its last successful write. So the holder's term always ends before another can start.
+ * Each write is fenced by resourceVersion.
  */
 import { type CoordinationLease, LEASES } from '../api/core-resources.ts'
 import type { Draft } from '../api/resource.ts'
@@ -24,7 +24,7 @@ export interface LeaseLockOptions {
   readonly renewDeadlineMs: number
 }
 
-/** A moment on both clocks: the one that ran further decides, since a suspended machine stops one of them. */
+/** Both clocks are kept and the larger elapsed time counts, because suspending a machine stops the monotonic one. */
 interface Moment {
   readonly wall: number
   readonly monotonic: number
@@ -39,9 +39,9 @@ export class LeaseLock {
   readonly #options: LeaseLockOptions
   /** The last record that was read or written. */
   #record: CoordinationLease | undefined
-  /** Monotonic time at which the record was first seen as it is. */
+  /** When the current record was first seen (monotonic). */
   #seenAt = 0
-  /** False after any failure: what the server holds is unknown then. */
+  /** False after any failure, when the server's state is unknown. */
   #isCurrent = false
   #renewedAt: Moment | undefined
 
@@ -57,15 +57,12 @@ export class LeaseLock {
     return Math.max(0, renewDeadlineMs - past)
   }
 
-  /** Who holds it, as far as seen. Empty: nobody. */
+  /** The last seen holder; empty if there is none. */
   holder(): string {
     return this.#record?.spec?.holderIdentity ?? ''
   }
 
-  /**
-   * Takes the lease, or renews it. False: somebody else holds it.
-   * @throws KubeError when that is not known; the lease may be ours all the same.
-   */
+  /** Acquires or renews the Lease; false if someone else holds it. @throws KubeError if the outcome is unknown */
   async tryHold(): Promise<boolean> {
     const { clock } = this.#options
     try {
@@ -85,7 +82,7 @@ export class LeaseLock {
     }
   }
 
-  /** Lets the next candidate begin at once. Only when this one has stopped acting. @throws KubeError */
+  /** Lets the next candidate take over immediately. Call only after all work has stopped. @throws KubeError */
   async release(): Promise<void> {
     this.#renewedAt = undefined
     if (this.holder() !== this.#options.identity) return
@@ -100,7 +97,7 @@ export class LeaseLock {
       this.#record = lease
     } catch (error) {
       if (!isKubeError(error, 'NotFound')) throw error
-      // Somebody deleted it. Its holder does not know yet, so its time runs on.
+      // The Lease was deleted, but its holder does not know yet, so its term continues.
       if (this.#isHeldByOther()) return
       this.#record = undefined
     }

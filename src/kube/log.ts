@@ -1,4 +1,4 @@
-/** What the rest of the program needs of a logger; a pino logger is one. Fields never hold secrets. */
+/** The logger interface, which pino implements. Fields must never contain secrets. */
 export interface Log {
   debug(fields: object, message: string): void
   info(fields: object, message: string): void

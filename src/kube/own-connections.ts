@@ -1,4 +1,4 @@
-/** Requests over node:https: watches, each on a connection of its own, and those that need an agent to get through a proxy. */
+/** Requests over node:https: watches, each on a dedicated connection, and requests that need a proxy agent. */
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'
 import { type Cancellation, ConnectionFailure } from './cancellation.ts'
@@ -6,7 +6,7 @@ import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 
 export interface OwnConnections {
-  /** The head of an answer whose body goes on. @throws ConnectionFailure when there was none. */
+  /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
   open(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<IncomingMessage>
   disconnect(): void
 }
@@ -39,7 +39,7 @@ export function createOwnConnections(connection: Connection, userAgent: string):
   }
 }
 
-/** By events: an iterator over a stream costs more than most answers do. */
+/** Uses events, because an async iterator costs more than reading most responses. */
 export function readAnswer(response: IncomingMessage): Promise<HttpAnswer> {
   return new Promise((resolve, reject) => {
     const chunks: Buffer[] = []

@@ -1,35 +1,32 @@
-/**
- * What this process has written and its informer may not show yet. A pass that reads through it sees its own writes at once,
- * so a lagging cache neither repeats a write (which the fence would refuse) nor counts a member that has just changed.
- */
+/** A read-your-writes overlay on an informer, so that a lagging cache causes neither repeated writes nor stale counts. */
 import type { KubeObject } from '../api/resource.ts'
 import { isNewer } from './resource-version.ts'
 
 export interface OwnWrites<T extends KubeObject> {
-  /** Remembers the server's answer to a write, or to a read that was made because the cache may lag behind. */
+  /** Records the response to a write or to an uncached read. */
   record(written: T): void
-  /** The newer one of what is cached and what was recorded of the same object (same UID). Only ever asked with what is cached. */
+  /** Given a cached object, returns it or the recorded version (same UID), whichever is newer. */
   latest(cached: T): T
   /** What the cache may not show yet, or showed a moment ago. */
   recorded(): Iterable<T>
   /** The object is gone. */
   forget(metadata: { readonly uid?: string | undefined }): void
-  /** Whether it was said to be gone. False does not mean that it is there. */
+  /** Whether its deletion was recorded. False does not imply that it exists. */
   isGone(uid: string | undefined): boolean
 }
 
-/** How many of those that are gone are remembered: what still names one asks within seconds. */
+/** Deleted objects to remember; stale references to them resolve within seconds. */
 const REMEMBERED = 10_000
 
 export function createOwnWrites<T extends KubeObject>(): OwnWrites<T> {
-  // By UID: a pass over a large pool asks for every member, and text is not to be put together for each.
+  // Keyed by UID, to avoid building a key for each member of a large pool.
   const written = new Map<string, T>()
   const gone = new Set<string>()
   return {
     record: (object) => {
       const { uid, resourceVersion } = object.metadata
       const held = written.get(uid)
-      // Answers may overtake each other.
+      // Responses can arrive out of order.
       if (!isNewer(held?.metadata.resourceVersion, resourceVersion)) written.set(uid, object)
     },
     latest: (cached) => {

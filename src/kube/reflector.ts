@@ -25,7 +25,7 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly fieldSelector?: string | undefined
   /** Objects per page of a list. Default 500. */
   readonly pageSize?: number | undefined
-  /** A watch that is silent for so long is opened again. Milliseconds, default 90 000; servers send a bookmark a minute. */
+  /** Reopens a watch after this much silence. Default 90000; servers send a bookmark every minute. */
   readonly idleTimeoutMs?: number | undefined
   readonly clock: Clock
   readonly random: Random
@@ -61,11 +61,11 @@ export interface Reflector {
 
 const PAGE_SIZE = 500
 const IDLE_TIMEOUT_MS = 90_000
-/** A watch that lived for so long was healthy: what ended it was no trouble. */
+/** A watch that lasted this long counts as healthy. */
 const HEALTHY_AFTER_MS = 10_000
-/** After so many refusals in a row the position itself is the suspect (a server restored from a backup, for one). */
+/** After this many consecutive rejections, suspect the resourceVersion (for example, after a restore from backup). */
 const REFUSALS_BEFORE_RELIST = 3
-/** client-go spreads the ends of watches over such a range too, so that they do not all return at once. */
+/** Randomized as in client-go, so that watches do not all reconnect at once. */
 const WATCH_SECONDS = { least: 290, most: 580 }
 
 type WatchEnd = { readonly reason: ReconnectReason; readonly error?: unknown }
@@ -113,7 +113,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
     try {
       return await this.#listPages(this.#options.pageSize ?? PAGE_SIZE, signal)
     } catch (error) {
-      // The pages are a snapshot that the server keeps for a few minutes only. One piece cannot expire.
+      // Continue tokens expire after a few minutes; an unpaginated list cannot.
       if (!isKubeError(error, 'Gone')) throw error
       return this.#listPages(undefined, signal)
     }
@@ -151,7 +151,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
     }
     this.#judge(end)
     this.#sink.hooks.reconnect?.(end.reason)
-    // Even a watch that ends without a fault may do so at once, for ever: only one that has lived is spared the wait.
+    // A watch could keep ending immediately without an error, so only a long-lived one skips the backoff.
     if (!healthy || end.error !== undefined) await this.#wait(end.error, signal)
   }
 
@@ -212,7 +212,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
     const version = event.object.metadata.resourceVersion ?? ''
     const newer = !isNewer(this.#position, version) && version !== this.#position
     if (event.type !== 'BOOKMARK') {
-      // A deletion may carry the version of the last write, so the store judges it; the others are repeats.
+      // A deletion may carry the version of the last write, so the store decides; other events are duplicates.
       if (newer || event.type === 'DELETED') this.#sink.event(event)
       else this.#sink.hooks.stale?.()
     }

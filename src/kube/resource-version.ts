@@ -1,7 +1,4 @@
-/**
- * Order of resource versions. One API server writes them as one growing decimal number, and Kubernetes documents that
- * those of one resource may be compared. Anything else is unordered: such versions answer `undefined`.
- */
+/** Compares resourceVersions. Within one resource they are increasing decimal numbers; anything else is not comparable. */
 
 const DECIMAL = /^(0|[1-9]\d*)$/
 

@@ -1,4 +1,4 @@
-/** Spreads what would come at once: answers how long the next one has to wait, milliseconds. */
+/** A token bucket. Each call returns how long to wait, in milliseconds. */
 export function createTokenBucket(perSecond: number, burst: number, now: () => number): () => number {
   let tokens = burst
   let at = now()

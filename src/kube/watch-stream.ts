@@ -1,4 +1,4 @@
-/** The body of a watch: one JSON event per line, however the network cuts it. */
+/** Parses a watch body: one JSON event per line, across arbitrary chunks. */
 import type { IncomingMessage } from 'node:http'
 import type { KubeObject } from '../api/resource.ts'
 import type { WatchEvent } from './client.ts'
@@ -9,7 +9,7 @@ import { errorOfWatchEvent, unreachable } from './response-error.ts'
 const LONGEST_LINE_BYTES = 32 * 1024 * 1024
 const NEWLINE = 0x0a
 
-/** Bytes in, whole lines out. Text is decoded line by line, so a character cut in two by a chunk stays whole. */
+/** Splits bytes into lines before decoding, so that multi-byte characters survive chunk boundaries. */
 export function createLineSplitter(longestLine: number = LONGEST_LINE_BYTES): {
   push(chunk: Buffer): string[]
   /** What came after the last newline. */

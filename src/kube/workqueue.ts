@@ -1,13 +1,13 @@
 /**
- * A queue of keys for level-based controllers. A key waits in at most one place, is handed to at most one worker at a
- * time, and when it is added while a worker has it, it is handed out once more after `done`.
+ * A deduplicating queue of keys for level-based controllers. Only one worker has a key at a time; a key added meanwhile is
+ * requeued after `done`.
  *
- *   add              -> ready now
- *   addFirst         -> ready now, before all that was added without haste
- *   addAfter         -> ready in a while; of several waits for one key the earliest counts
- *   addRateLimited   -> addAfter with a wait that grows with the failures of the key, and with all failures together
- *   get / done       -> a worker takes a key and gives it back
- *   forget           -> the failures of a key are over
+ * - add: ready now
+ * - addFirst: ready now, ahead of ordinary keys
+ * - addAfter: ready after a delay; the earliest delay wins
+ * - addRateLimited: per-key backoff plus a global rate limit
+ * - get, done: a worker takes and finishes a key
+ * - forget: resets a key's backoff
  */
 import { backoffMs, type Random } from './backoff.ts'
 import { type Clock, systemClock } from './clock.ts'
@@ -55,7 +55,7 @@ export interface WorkQueueHooks {
   latency?(ms: number): void
 }
 
-/** A key that waits for its time. */
+/** A delayed key. */
 interface Delayed {
   readonly due: number
   readonly cancel: () => void
@@ -66,9 +66,9 @@ class KeyedQueue implements WorkQueue {
   readonly #hooks: WorkQueueHooks
   readonly #delayOf: (failures: number) => number
   readonly #globalDelay: () => number
-  /** Ready keys in order, with the time since when. */
+  /** Ready keys in order, with the time they became ready. */
   readonly #ready = new Map<string, number>()
-  /** The same of those that go first. */
+  /** The same for priority keys. */
   readonly #first = new Map<string, number>()
   readonly #processing = new Set<string>()
   /** Added again while a worker has them, and whether they go first. */
@@ -156,7 +156,7 @@ class KeyedQueue implements WorkQueue {
       if (key !== undefined) return key
       await this.#wake(signal)
     }
-    // This waiter may have been woken for a key in the very moment of the abort: pass it on.
+    // This waiter may have been woken just as it was aborted, so wake another.
     if (this.depth() > 0) this.#wakeOne()
     return undefined
   }
