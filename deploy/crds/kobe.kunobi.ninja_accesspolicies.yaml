@@ -28,7 +28,7 @@ spec:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
@@ -37,7 +37,7 @@ spec:
               type: object
               properties:
                 auth:
-                  description: How a requester proves who it is.
+                  description: How requesters authenticate.
                   minProperties: 1
                   type: object
                   properties:
@@ -50,7 +50,7 @@ spec:
                           minLength: 1
                           type: string
                         jwksUrl:
-                          description: Where its keys are; `<issuer>/.well-known/jwks.json` when left out.
+                          description: "URL of its keys. Default: `<issuer>/.well-known/jwks.json`."
                           minLength: 1
                           type: string
                         audience:
@@ -116,7 +116,7 @@ spec:
                             description: One key as a line of `authorized_keys`.
                             type: string
                         revokedKeys:
-                          description: Public keys that are refused even if they are accepted above.
+                          description: Revoked public keys; these override the accepted ones.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -156,11 +156,11 @@ spec:
                   type: string
                   default: "{sub}"
                 rules:
-                  description: The first rule that matches the requester counts; one without `match` matches everybody.
+                  description: The first matching rule applies. A rule without `match` matches everyone.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
-                    description: What is granted to the requesters it matches.
+                    description: Permissions for the matching requesters.
                     type: object
                     properties:
                       match:
@@ -186,12 +186,12 @@ spec:
                           minLength: 1
                           type: string
                       maxTtl:
-                        description: Longest life of a lease, extensions included.
+                        description: Maximum lease duration, including extensions.
                         pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                         maxLength: 64
                         type: string
                       maxConcurrentLeases:
-                        description: Most active leases of one requester.
+                        description: Maximum active leases per requester.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -204,7 +204,7 @@ spec:
                         type: integer
                         default: 2
                       sandbox:
-                        description: What is granted on sandbox pools.
+                        description: Permissions on sandbox pools.
                         type: object
                         properties:
                           pools:
@@ -217,7 +217,7 @@ spec:
                               minLength: 1
                               type: string
                           verbs:
-                            description: What may be done.
+                            description: Allowed verbs.
                             x-kubernetes-list-type: atomic
                             minItems: 1
                             type: array
@@ -231,26 +231,26 @@ spec:
                                 - release
                               description: One verb.
                           maxTtl:
-                            description: Longest life of a sandbox lease.
+                            description: Maximum duration of a sandbox lease.
                             pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                             maxLength: 64
                             type: string
                           maxConcurrentLeases:
-                            description: Most active sandbox leases of one requester.
+                            description: Maximum active sandbox leases per requester.
                             format: int32
                             minimum: 0
                             maximum: 2147483647
                             type: integer
                           resourceCeiling:
-                            description: Most resources of one sandbox.
+                            description: Resource limits of one sandbox.
                             type: object
                             properties:
                               maxCpu:
-                                description: Most CPU, such as `2`.
+                                description: CPU limit, such as `2`.
                                 minLength: 1
                                 type: string
                               maxMemory:
-                                description: Most memory, such as `4Gi`.
+                                description: Memory limit, such as `4Gi`.
                                 minLength: 1
                                 type: string
                             required:
@@ -263,15 +263,15 @@ spec:
                           - maxConcurrentLeases
                           - resourceCeiling
                       clusters:
-                        description: What is granted on standing clusters; nothing when left out. What several entries grant adds up.
+                        description: "Permissions on managed clusters; entries add up. Default: none."
                         x-kubernetes-list-type: atomic
                         type: array
                         items:
-                          description: What is granted on standing clusters.
+                          description: Permissions on managed clusters.
                           type: object
                           properties:
                             names:
-                              description: Patterns of names of ManagedClusters.
+                              description: ManagedCluster name patterns.
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               type: array
@@ -280,7 +280,7 @@ spec:
                                 minLength: 1
                                 type: string
                             verbs:
-                              description: "What may be done. `view`: see the cluster, its nodes and operations, and plan a rollout; without it the cluster is not there. `create`: describe a new one. `set`: store settings. `rollout`: restart nodes. `power`: start and stop all of it. `destroy`: destroy it."
+                              description: "Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: restart nodes. `power`: start and stop the cluster. `destroy`: destroy it."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               type: array

@@ -28,12 +28,12 @@ spec:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
             spec:
-              description: What is done. `{{name}}` is replaced by the parameter of that name.
+              description: The files and job. `{{name}}` is replaced with the parameter of that name.
               type: object
               properties:
                 files:
@@ -56,9 +56,9 @@ spec:
                         - Always
                         - IfNotPresent
                         - Never
-                      description: When the image is pulled.
+                      description: Image pull policy.
                     command:
-                      description: Entry point of the container; that of the image when empty.
+                      description: "Container entry point. Default: the image's."
                       x-kubernetes-list-type: atomic
                       type: array
                       items:

@@ -28,16 +28,16 @@ spec:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
             spec:
-              description: The cluster as it is wanted. A member of a pool has `poolRef` and takes the rest from its pool.
+              description: Desired state. A pool member sets `poolRef` and inherits the rest from its pool.
               type: object
               properties:
                 poolRef:
-                  description: The pool of which this is a member.
+                  description: The pool that owns this instance.
                   type: object
                   properties:
                     name:
@@ -45,7 +45,7 @@ spec:
                       minLength: 1
                       type: string
                     uid:
-                      description: "UID of the object: one of the same name with another UID is somebody else."
+                      description: UID of the object; distinguishes it from a recreated one with the same name.
                       minLength: 1
                       type: string
                   required:
@@ -310,7 +310,7 @@ spec:
                       reason: FieldValueForbidden
                       fieldPath: .embedded.nodes
                 cluster:
-                  description: The shape of each member.
+                  description: The template for each member.
                   type: object
                   properties:
                     version:
@@ -347,10 +347,10 @@ spec:
                           description: Kind of storage, such as `emptyDir` or `dynamic`.
                           type: string
                         storageClassName:
-                          description: Storage class of the claim; the default class of the host cluster when left out.
+                          description: "Storage class of the claim. Default: the host cluster's default class."
                           type: string
                         storageRequestSize:
-                          description: Size of the claim, such as `10Gi` (which is used when left out).
+                          description: "Size of the claim. Default: `10Gi`."
                           type: string
                     expose:
                       description: How the API server of a member is reached from outside the host cluster.
@@ -372,7 +372,7 @@ spec:
                       required:
                         - exposeType
                     taints:
-                      description: "Taints of the nodes of a member. Left out: what the distribution does; an empty list: none."
+                      description: Taints for a member's nodes. Omit it for the distribution's defaults; an empty list means none.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -471,13 +471,13 @@ spec:
                                       - NoExecute
                                     description: Effect of the taint; every effect when left out.
                                   tolerationSeconds:
-                                    description: How many seconds a `NoExecute` taint is tolerated; for ever when left out.
+                                    description: "Seconds to tolerate a `NoExecute` taint. Default: forever."
                                     format: int64
                                     minimum: 0
                                     type: integer
                               default: []
                         intraInstance:
-                          description: Pods of one member relative to each other.
+                          description: Placement of a member's pods relative to each other.
                           type: object
                           properties:
                             mode:
@@ -489,7 +489,7 @@ spec:
                           required:
                             - mode
                         interInstance:
-                          description: Members of the pool relative to each other.
+                          description: Placement of members relative to each other.
                           type: object
                           properties:
                             spread:
@@ -501,9 +501,9 @@ spec:
                                   enum:
                                     - Preferred
                                     - Required
-                                  description: Whether a member may stay unscheduled for it.
+                                  description: Whether spreading is required or only preferred.
                                 topologyKey:
-                                  description: Node label whose values are the places to spread over.
+                                  description: Node label that defines the topology domains.
                                   minLength: 1
                                   type: string
                                   default: kubernetes.io/hostname
@@ -549,7 +549,7 @@ spec:
                     - name
                   type: array
                   items:
-                    description: Something installed into each member before it is Ready.
+                    description: Manifests applied to each member before it is Ready.
                     type: object
                     properties:
                       name:
@@ -747,7 +747,7 @@ spec:
                   message: "poolRef is immutable: an instance never changes its pool"
                   reason: FieldValueForbidden
             status:
-              description: What the operator observes of the cluster.
+              description: Observed state of the cluster.
               type: object
               properties:
                 observedGeneration:
@@ -765,10 +765,10 @@ spec:
                     - Unhealthy
                     - Failed
                     - Quarantined
-                  description: Where in its life the cluster is.
+                  description: Lifecycle phase of the cluster.
                   default: Creating
                 provisioned:
-                  description: Whether the backend has made the cluster.
+                  description: Whether the backend has created the cluster.
                   type: boolean
                   default: false
                 bootstrapped:
@@ -776,11 +776,11 @@ spec:
                   type: boolean
                   default: false
                 specHash:
-                  description: Hash of the template it was made from.
+                  description: Hash of the template it was built from.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 specHashVersion:
-                  description: Which algorithm made `specHash`.
+                  description: Version of the `specHash` algorithm.
                   format: int32
                   minimum: 1
                   maximum: 2147483647
@@ -790,17 +790,17 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Which algorithm made the digests; those of different algorithms cannot be compared.
+                      description: Version of the digest algorithm; digests of different versions are not comparable.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                     spec:
-                      description: What the pool says of the shape of a member.
+                      description: The pool's cluster template.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     operator:
-                      description: Configuration of the operator that shapes members; backend vkobe only.
+                      description: Operator settings that affect members; backend vkobe only.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
@@ -808,7 +808,7 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: What the backend would make now.
+                      description: What the backend would create now.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -826,7 +826,7 @@ spec:
                       minLength: 1
                       type: string
                     uid:
-                      description: "UID of the object: one of the same name with another UID is somebody else."
+                      description: UID of the object; distinguishes it from a recreated one with the same name.
                       minLength: 1
                       type: string
                   required:
@@ -892,7 +892,7 @@ spec:
                         - name
                         - uid
                     backend:
-                      description: Which backend made the instance, and with which configuration.
+                      description: The backend and configuration that created the instance.
                       type: object
                       properties:
                         type:
@@ -943,10 +943,10 @@ spec:
                     - backend
                     - instanceSpecDigest
                 activeBootstrap:
-                  description: The bootstrap that runs right now.
+                  description: The bootstrap that is currently running.
                   type: string
                 idleSince:
-                  description: Since when it is Ready and unused.
+                  description: When it became idle.
                   format: date-time
                   type: string
                 stateSince:
@@ -958,7 +958,7 @@ spec:
                   format: date-time
                   type: string
                 healthFailures:
-                  description: Failed probes in a row.
+                  description: Consecutive failed probes.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -984,7 +984,7 @@ spec:
                     - serviceCidr
                     - clusterCidr
                 createdWith:
-                  description: What the instance was created with. Written once; access and teardown go by this, never by the present pool.
+                  description: The configuration at creation. Written once; access and teardown use this, not the pool's current spec.
                   type: object
                   properties:
                     operatorVersion:
@@ -1272,7 +1272,7 @@ spec:
                       pattern: ^[0-9a-f]{64}$
                       type: string
                     cluster:
-                      description: The shape of each member.
+                      description: The template for each member.
                       type: object
                       properties:
                         version:
@@ -1309,10 +1309,10 @@ spec:
                               description: Kind of storage, such as `emptyDir` or `dynamic`.
                               type: string
                             storageClassName:
-                              description: Storage class of the claim; the default class of the host cluster when left out.
+                              description: "Storage class of the claim. Default: the host cluster's default class."
                               type: string
                             storageRequestSize:
-                              description: Size of the claim, such as `10Gi` (which is used when left out).
+                              description: "Size of the claim. Default: `10Gi`."
                               type: string
                         expose:
                           description: How the API server of a member is reached from outside the host cluster.
@@ -1334,7 +1334,7 @@ spec:
                           required:
                             - exposeType
                         taints:
-                          description: "Taints of the nodes of a member. Left out: what the distribution does; an empty list: none."
+                          description: Taints for a member's nodes. Omit it for the distribution's defaults; an empty list means none.
                           x-kubernetes-list-type: atomic
                           type: array
                           items:
@@ -1433,13 +1433,13 @@ spec:
                                           - NoExecute
                                         description: Effect of the taint; every effect when left out.
                                       tolerationSeconds:
-                                        description: How many seconds a `NoExecute` taint is tolerated; for ever when left out.
+                                        description: "Seconds to tolerate a `NoExecute` taint. Default: forever."
                                         format: int64
                                         minimum: 0
                                         type: integer
                                   default: []
                             intraInstance:
-                              description: Pods of one member relative to each other.
+                              description: Placement of a member's pods relative to each other.
                               type: object
                               properties:
                                 mode:
@@ -1451,7 +1451,7 @@ spec:
                               required:
                                 - mode
                             interInstance:
-                              description: Members of the pool relative to each other.
+                              description: Placement of members relative to each other.
                               type: object
                               properties:
                                 spread:
@@ -1463,9 +1463,9 @@ spec:
                                       enum:
                                         - Preferred
                                         - Required
-                                      description: Whether a member may stay unscheduled for it.
+                                      description: Whether spreading is required or only preferred.
                                     topologyKey:
-                                      description: Node label whose values are the places to spread over.
+                                      description: Node label that defines the topology domains.
                                       minLength: 1
                                       type: string
                                       default: kubernetes.io/hostname
@@ -1510,7 +1510,7 @@ spec:
                       properties:
                         limits:
                           type: object
-                          description: Most that may be used, by resource name. A limit without a request is its request too.
+                          description: Limits, by resource name. A missing request defaults to the limit.
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf:
@@ -1518,14 +1518,14 @@ spec:
                               - type: string
                         requests:
                           type: object
-                          description: What is reserved, by resource name.
+                          description: Requests, by resource name.
                           additionalProperties:
                             x-kubernetes-int-or-string: true
                             anyOf:
                               - type: integer
                               - type: string
                     teardownPlan:
-                      description: What a verified cleanup has to prove gone.
+                      description: Resources that a verified cleanup must prove are gone.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1561,7 +1561,7 @@ spec:
                     type: object
                     properties:
                       apiVersion:
-                        description: apiVersion of the object; none for what is not a Kubernetes object.
+                        description: apiVersion of the object; absent for non-Kubernetes resources.
                         type: string
                       kind:
                         description: Kind of the object.
@@ -1591,19 +1591,19 @@ spec:
                     type: string
                   default: []
                 quarantine:
-                  description: Why the instance is out of use.
+                  description: Why the instance is quarantined.
                   type: object
                   properties:
                     since:
-                      description: When the cleanup was first found unproven.
+                      description: When cleanup verification first failed.
                       format: date-time
                       type: string
                     reason:
-                      description: Stable code of the cause.
+                      description: Stable reason code.
                       minLength: 1
                       type: string
                     subjects:
-                      description: What is not proven to be gone.
+                      description: What could not be proven gone.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -1614,7 +1614,7 @@ spec:
                     - since
                     - reason
                 message:
-                  description: What is going on, in a sentence.
+                  description: Human-readable status.
                   type: string
                 conditions:
                   description: What is true of the object right now, by type.

@@ -21,14 +21,14 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: A request for a cluster of a pool, and the binding that answers it.
+          description: A request for a cluster from a pool, and its binding.
           type: object
           properties:
             apiVersion:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
@@ -57,12 +57,12 @@ spec:
                       maxLength: 512
                       type: string
                     identity:
-                      description: Identity of the requester; quota and ownership go by it.
+                      description: The requester's identity, which determines quota and ownership.
                       minLength: 1
                       maxLength: 1024
                       type: string
                     claims:
-                      description: What the HTTP API was shown of the claims that rules of the AccessPolicy ask for; the rule is found again by them when the policy changes. Left out in a lease made with kubectl.
+                      description: The requester's claims that the AccessPolicy matches on, used to find the rule again after a policy change. Omit it in a lease created with kubectl.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -86,7 +86,7 @@ spec:
                     - type
                     - identity
                 priority:
-                  description: "Place in the queue: higher first."
+                  description: Queue priority; higher goes first.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -100,25 +100,25 @@ spec:
                   description: How the cluster is destroyed afterwards. `VerifiedDestroy` proves that nothing is left, where the backend can. Set once, on creation.
                   default: Standard
                 allowStale:
-                  description: Whether a member made from an earlier template will do.
+                  description: Accept a member built from an older template.
                   type: boolean
                   default: true
                 diagnostics:
-                  description: "Whether events, resources and logs of the cluster are kept when the lease ends. Default: what the pool says."
+                  description: "Capture events, resources and logs when the lease ends. Default: the pool's setting."
                   type: boolean
                 idleTimeout:
-                  description: Releases the lease early when for this long nothing went through its kubeconfig, no stream such as a watch was open there, and no heartbeat arrived. Less than `4s` counts as `4s`.
+                  description: Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.
                   pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                   maxLength: 64
                   type: string
                 alias:
-                  description: A name of its own, unique among the active leases of the requester.
+                  description: An alias, unique among the requester's active leases.
                   minLength: 1
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                   type: string
                 idempotency:
-                  description: Makes a repeated request find this lease again.
+                  description: Lets a retried request find this lease.
                   type: object
                   properties:
                     keyHash:
@@ -136,7 +136,7 @@ spec:
                     - requestHash
                 metadata:
                   type: object
-                  description: Free data of the requester, handed back as it was given.
+                  description: Arbitrary data from the requester, returned unchanged.
                   x-kubernetes-preserve-unknown-fields: true
               x-kubernetes-validations:
                 - rule: has(self.poolRef) == has(oldSelf.poolRef) && (!has(self.poolRef) || self.poolRef == oldSelf.poolRef)
@@ -189,7 +189,7 @@ spec:
                     - Expired
                     - Recycling
                     - Quarantined
-                  description: Where in its life the lease is.
+                  description: Lifecycle phase of the lease.
                   default: Pending
                 clusterName:
                   description: Name of the ClusterInstance.
@@ -255,7 +255,7 @@ spec:
                         - name
                         - uid
                     backend:
-                      description: Which backend made the instance, and with which configuration.
+                      description: The backend and configuration that created the instance.
                       type: object
                       properties:
                         type:
@@ -314,7 +314,7 @@ spec:
                   format: date-time
                   type: string
                 lastHeartbeat:
-                  description: "When the requester last gave a sign of life: a heartbeat, or with `idleTimeout` also use of the cluster, which is stored once in a quarter of it."
+                  description: Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.
                   format: date-time
                   type: string
                 endedAt:
@@ -343,17 +343,17 @@ spec:
                   type: integer
                   default: 0
                 diagnosticsUrl:
-                  description: Path of the HTTP API under which the diagnostics are downloaded.
+                  description: HTTP API path for downloading the diagnostics.
                   type: string
                 message:
-                  description: What is going on, in a sentence.
+                  description: Human-readable status.
                   type: string
                 teardownReceipt:
                   description: Proof of a verified cleanup, or of what is missing from it.
                   type: object
                   properties:
                     schemaVersion:
-                      description: Version of this shape.
+                      description: Schema version of the receipt.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
@@ -439,7 +439,7 @@ spec:
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
-                        description: What was found about one subject.
+                        description: Verification result for one subject.
                         type: object
                         properties:
                           subject:
@@ -454,7 +454,7 @@ spec:
                               - unknown
                             description: "`unknown` keeps the instance quarantined."
                           reason:
-                            description: Stable code of why it is not verified.
+                            description: Reason code if it is not verified.
                             type: string
                           verified:
                             description: Names or UIDs proven to be gone.

@@ -28,7 +28,7 @@ spec:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
@@ -317,7 +317,7 @@ spec:
                   default:
                     type: k3s
                 cluster:
-                  description: The shape of each member.
+                  description: The template for each member.
                   type: object
                   properties:
                     version:
@@ -354,10 +354,10 @@ spec:
                           description: Kind of storage, such as `emptyDir` or `dynamic`.
                           type: string
                         storageClassName:
-                          description: Storage class of the claim; the default class of the host cluster when left out.
+                          description: "Storage class of the claim. Default: the host cluster's default class."
                           type: string
                         storageRequestSize:
-                          description: Size of the claim, such as `10Gi` (which is used when left out).
+                          description: "Size of the claim. Default: `10Gi`."
                           type: string
                     expose:
                       description: How the API server of a member is reached from outside the host cluster.
@@ -379,7 +379,7 @@ spec:
                       required:
                         - exposeType
                     taints:
-                      description: "Taints of the nodes of a member. Left out: what the distribution does; an empty list: none."
+                      description: Taints for a member's nodes. Omit it for the distribution's defaults; an empty list means none.
                       x-kubernetes-list-type: atomic
                       type: array
                       items:
@@ -478,13 +478,13 @@ spec:
                                       - NoExecute
                                     description: Effect of the taint; every effect when left out.
                                   tolerationSeconds:
-                                    description: How many seconds a `NoExecute` taint is tolerated; for ever when left out.
+                                    description: "Seconds to tolerate a `NoExecute` taint. Default: forever."
                                     format: int64
                                     minimum: 0
                                     type: integer
                               default: []
                         intraInstance:
-                          description: Pods of one member relative to each other.
+                          description: Placement of a member's pods relative to each other.
                           type: object
                           properties:
                             mode:
@@ -496,7 +496,7 @@ spec:
                           required:
                             - mode
                         interInstance:
-                          description: Members of the pool relative to each other.
+                          description: Placement of members relative to each other.
                           type: object
                           properties:
                             spread:
@@ -508,9 +508,9 @@ spec:
                                   enum:
                                     - Preferred
                                     - Required
-                                  description: Whether a member may stay unscheduled for it.
+                                  description: Whether spreading is required or only preferred.
                                 topologyKey:
-                                  description: Node label whose values are the places to spread over.
+                                  description: Node label that defines the topology domains.
                                   minLength: 1
                                   type: string
                                   default: kubernetes.io/hostname
@@ -556,7 +556,7 @@ spec:
                     - name
                   type: array
                   items:
-                    description: Something installed into each member before it is Ready.
+                    description: Manifests applied to each member before it is Ready.
                     type: object
                     properties:
                       name:
@@ -602,7 +602,7 @@ spec:
                   properties:
                     limits:
                       type: object
-                      description: Most that may be used, by resource name. A limit without a request is its request too.
+                      description: Limits, by resource name. A missing request defaults to the limit.
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         anyOf:
@@ -610,7 +610,7 @@ spec:
                           - type: string
                     requests:
                       type: object
-                      description: What is reserved, by resource name.
+                      description: Requests, by resource name.
                       additionalProperties:
                         x-kubernetes-int-or-string: true
                         anyOf:
@@ -911,7 +911,7 @@ spec:
               required:
                 - cluster
             status:
-              description: What the operator observes of the pool.
+              description: Observed state of the pool.
               type: object
               properties:
                 observedGeneration:
@@ -945,7 +945,7 @@ spec:
                   type: integer
                   default: 0
                 creating:
-                  description: Members on their way to Ready.
+                  description: Members being created.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
@@ -980,20 +980,20 @@ spec:
                   type: integer
                   default: 0
                 warmTarget:
-                  description: Members that should be Ready or on their way, surge and queue included.
+                  description: Members that should be Ready or Creating, including surge and queued demand.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
                   type: integer
                 drifted:
-                  description: Members, leased ones included, that were made from another template.
+                  description: Members built from an older template, including leased ones.
                   format: int32
                   minimum: 0
                   maximum: 2147483647
                   type: integer
                   default: 0
                 currentSpecHash:
-                  description: Spec hash of the present template.
+                  description: Spec hash of the current template.
                   pattern: ^[0-9a-f]{16}$
                   type: string
                 specHashSources:
@@ -1001,17 +1001,17 @@ spec:
                   type: object
                   properties:
                     version:
-                      description: Which algorithm made the digests; those of different algorithms cannot be compared.
+                      description: Version of the digest algorithm; digests of different versions are not comparable.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                     spec:
-                      description: What the pool says of the shape of a member.
+                      description: The pool's cluster template.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     operator:
-                      description: Configuration of the operator that shapes members; backend vkobe only.
+                      description: Operator settings that affect members; backend vkobe only.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     bootstraps:
@@ -1019,7 +1019,7 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     workload:
-                      description: What the backend would make now.
+                      description: What the backend would create now.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                   required:
@@ -1041,7 +1041,7 @@ spec:
                   maximum: 2147483647
                   type: integer
                 upgrade:
-                  description: The replacement of outdated members that is going on.
+                  description: The upgrade in progress.
                   type: object
                   properties:
                     startedAt:
@@ -1053,7 +1053,7 @@ spec:
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     newHash:
-                      description: Spec hash the members are brought to.
+                      description: Target spec hash.
                       pattern: ^[0-9a-f]{16}$
                       type: string
                     remaining:
@@ -1074,7 +1074,7 @@ spec:
                   type: integer
                   default: 0
                 failures:
-                  description: Creation failures since a member last became Ready, the latest last.
+                  description: Creation failures since a member last became Ready, oldest first.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - uid
@@ -1093,11 +1093,11 @@ spec:
                         minLength: 1
                         type: string
                       reason:
-                        description: Stable code of the cause.
+                        description: Stable reason code.
                         minLength: 1
                         type: string
                       message:
-                        description: A sentence for a person.
+                        description: Human-readable message.
                         maxLength: 4096
                         type: string
                       at:
@@ -1105,7 +1105,7 @@ spec:
                         format: date-time
                         type: string
                       specHash:
-                        description: "Spec hash it was made with: a changed template deserves a new try."
+                        description: Its spec hash; a changed template is retried immediately.
                         pattern: ^[0-9a-f]{16}$
                         type: string
                     required:
@@ -1115,11 +1115,11 @@ spec:
                       - at
                   default: []
                 nextAttemptAt:
-                  description: Before this moment no member is created.
+                  description: No member is created before this time.
                   format: date-time
                   type: string
                 lastFailureReason:
-                  description: What went wrong last, in a sentence.
+                  description: The most recent failure.
                   type: string
                 goldenBackup:
                   description: Name of the backup that new members are restored from.

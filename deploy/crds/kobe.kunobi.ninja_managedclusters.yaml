@@ -21,19 +21,19 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: A standing cluster whose nodes are kept as their groups say, a few at a time.
+          description: An existing cluster whose nodes Kobe updates a few at a time.
           type: object
           properties:
             apiVersion:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
             spec:
-              description: The cluster as it is wanted.
+              description: Desired state of the cluster.
               type: object
               properties:
                 connection:
@@ -51,10 +51,10 @@ spec:
                       required:
                         - name
                     inCluster:
-                      description: It is the cluster that the operator runs in.
+                      description: Manage the cluster that the operator runs in.
                       type: boolean
                     endpoints:
-                      description: Other API servers of the cluster, with the same credentials and CA. The one in use is asked every 5 s whether it serves; when it gives no answer for 4 s, or is not ready while another one is, requests and watches go to another. While none answers, nothing is known of the nodes.
+                      description: Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it does not respond within 4 s, or is not ready while another is. While none responds, the state of the nodes is unknown.
                       x-kubernetes-list-type: atomic
                       maxItems: 16
                       type: array
@@ -68,7 +68,7 @@ spec:
                       message: "connection needs exactly one of kubeconfigSecretRef and inCluster: true"
                       reason: FieldValueInvalid
                 provider:
-                  description: What runs the machines under the nodes.
+                  description: The machine provider.
                   type: object
                   properties:
                     type:
@@ -194,7 +194,7 @@ spec:
                         - url
                         - secretRef
                     simulated:
-                      description: Machines that exist in an object only, under the simulated nodes of an embedded control plane.
+                      description: Simulated machines, stored in a ConfigMap, behind simulated nodes.
                       type: object
                       properties:
                         configMap:
@@ -247,7 +247,7 @@ spec:
                   required:
                     - type
                 nodeGroups:
-                  description: The groups. A node belongs to the first group that fits it; one that fits none is left alone.
+                  description: The node groups. A node belongs to the first group that matches; unmatched nodes are left alone.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -255,7 +255,7 @@ spec:
                   maxItems: 64
                   type: array
                   items:
-                    description: Nodes of one type that are kept alike.
+                    description: Nodes of one type with the same settings.
                     type: object
                     properties:
                       name:
@@ -270,18 +270,18 @@ spec:
                           - control
                           - worker
                           - etcd
-                        description: "What the nodes do. `etcd`: machines of an external etcd, which have no Node."
+                        description: Role of the nodes. `etcd` means external etcd machines, which have no Node.
                       selector:
-                        description: "Which nodes: those that fit every part that is given."
+                        description: Selects the nodes that match all given criteria.
                         type: object
                         properties:
                           matchLabels:
                             type: object
-                            description: Labels that the Node has.
+                            description: Labels the Node must have.
                             additionalProperties:
                               type: string
                           zones:
-                            description: Zones, one of which the machine is in.
+                            description: The machine must be in one of these zones.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -290,7 +290,7 @@ spec:
                               minLength: 1
                               type: string
                           names:
-                            description: Names, one of which the Node or the machine has.
+                            description: The Node or machine must have one of these names.
                             x-kubernetes-list-type: atomic
                             maxItems: 512
                             type: array
@@ -300,11 +300,11 @@ spec:
                               type: string
                         default: {}
                       settings:
-                        description: What every node of the group should have. What is left out is left as it is.
+                        description: Desired settings for every node in the group. Omitted settings are unchanged.
                         type: object
                         properties:
                           offering:
-                            description: Size of the machine, as its provider calls it.
+                            description: Machine size, in the provider's terms.
                             minLength: 1
                             maxLength: 256
                             type: string
@@ -315,7 +315,7 @@ spec:
                             maximum: 2147483647
                             type: integer
                           affinityGroups:
-                            description: Affinity groups of the machine, all of them. Groups that dedicate hosts to an account are not named here, not compared, and kept.
+                            description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
                             x-kubernetes-list-type: atomic
                             maxItems: 64
                             type: array
@@ -338,7 +338,7 @@ spec:
                         minimum: 1
                         pattern: ^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$
                         maxLength: 5
-                        description: "Most nodes of the group that may be unavailable at a time, whatever the cause: a number, or a percentage (`10%`, rounded down, at least 1). Control and etcd nodes always go one at a time."
+                        description: "Maximum nodes unavailable at once, for any reason: a number or a percentage (`10%`, rounded down, at least 1). Control and etcd nodes always go one at a time."
                         default: 1
                     x-kubernetes-validations:
                       - rule: self.type == 'worker' || type(self.maxUnavailable) == int && self.maxUnavailable == 1
@@ -357,19 +357,19 @@ spec:
                   type: object
                   properties:
                     timeout:
-                      description: How long it may take; never past the deadline of the batch.
+                      description: Drain timeout, capped by the batch deadline.
                       pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                       maxLength: 64
                       type: string
                       default: 300s
                     retryInterval:
-                      description: Wait between two attempts for one pod.
+                      description: Interval between eviction attempts for one pod.
                       pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                       maxLength: 64
                       type: string
                       default: 5s
                     gracePeriodSeconds:
-                      description: "Grace period of the pods in seconds; -1: what each pod asks for."
+                      description: Pod grace period in seconds; -1 uses each pod's own.
                       format: int32
                       minimum: -1
                       maximum: 2147483647
@@ -380,7 +380,7 @@ spec:
                       type: boolean
                       default: true
                     force:
-                      description: Whether pods that no controller makes again may be evicted.
+                      description: Whether pods without a controller may be evicted.
                       type: boolean
                       default: false
                     onTimeout:
@@ -389,7 +389,7 @@ spec:
                         - Fail
                         - Skip
                         - Force
-                      description: "`Fail`: the batch fails, and nodes that never went down are given back. `Skip`: the node is left out and reported. `Force`: the rest is deleted, budgets or not."
+                      description: "`Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets."
                       default: Fail
                   default: {}
                 nodeTimeout:
@@ -399,7 +399,7 @@ spec:
                   type: string
                   default: 1800s
                 healthChecks:
-                  description: "Checks besides the built-in ones: all other nodes Ready and machines running, etcd with quorum, the API served. Asked before each batch, and before each step of a node that is still up."
+                  description: Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). They run before each batch, and before each step on a node that is still up.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -430,12 +430,12 @@ spec:
                           - cel
                         description: What is checked; `http`, `prometheus`, `job` and `cel` need a block of that name.
                       timeout:
-                        description: How long one try may take; no answer by then is unhealthy. 10s when left out, 300s for a job.
+                        description: "Timeout of one attempt, after which it counts as unhealthy. Default: 10s, or 300s for a job."
                         pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                         maxLength: 64
                         type: string
                       workloads:
-                        description: Which workloads count; all when left out.
+                        description: "The workloads to check. Default: all."
                         type: object
                         properties:
                           namespaces:
@@ -451,11 +451,11 @@ spec:
                               type: string
                           matchLabels:
                             type: object
-                            description: Labels that they, and their pods, have.
+                            description: Labels that the workloads and their pods must have.
                             additionalProperties:
                               type: string
                       http:
-                        description: A URL that has to answer. Redirects are not followed.
+                        description: An HTTP check. Redirects are not followed.
                         type: object
                         properties:
                           url:
@@ -465,7 +465,7 @@ spec:
                             pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
                             type: string
                           status:
-                            description: Status it answers with.
+                            description: Expected status code.
                             format: int32
                             minimum: 100
                             maximum: 599
@@ -534,9 +534,9 @@ spec:
                               - AtMost
                               - AtLeast
                               - Above
-                            description: How the number relates to `value` when all is well.
+                            description: How the result must compare with `value`.
                           value:
-                            description: What it is compared with.
+                            description: The threshold.
                             format: double
                             type: number
                           bearerTokenSecretRef:
@@ -584,7 +584,7 @@ spec:
                           - is
                           - value
                       job:
-                        description: A Job that has to succeed. It runs in the cluster while nodes are changed, again and again, and is deleted when it has ended.
+                        description: A Job that must succeed. It runs repeatedly in the cluster during a rollout, and is deleted when it finishes.
                         type: object
                         properties:
                           namespace:
@@ -596,10 +596,10 @@ spec:
                             default: default
                           template:
                             type: object
-                            description: "Spec of the Job. When it does not say otherwise: no retries, and restartPolicy Never; its deadline is `timeout`."
+                            description: "The Job's spec. Defaults: no retries and restartPolicy Never. Its deadline is `timeout`."
                             x-kubernetes-preserve-unknown-fields: true
                           every:
-                            description: Least time from the start of one Job to the start of the next.
+                            description: Minimum interval between Job starts.
                             pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                             maxLength: 64
                             type: string
@@ -643,7 +643,7 @@ spec:
                       - type
                   default: []
                 pace:
-                  description: How soon one batch follows the other.
+                  description: Pacing between batches.
                   type: object
                   properties:
                     canary:
@@ -652,7 +652,7 @@ spec:
                         - One
                         - OnePerZone
                         - "Off"
-                      description: "Size of the first batch of a group none of whose nodes is up to date yet: one node, one in each zone, or as large as any."
+                      description: "Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch."
                       default: One
                     consecutive:
                       description: How many times in a row each health check has to pass.
@@ -662,13 +662,13 @@ spec:
                       type: integer
                       default: 1
                     bakeTime:
-                      description: Least time between two batches.
+                      description: Minimum time between batches.
                       pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                       maxLength: 64
                       type: string
                   default: {}
                 order:
-                  description: "What goes first: types or names of groups, one tier each. Groups that are not named go last, in the order etcd, control, worker."
+                  description: Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker.
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
@@ -682,15 +682,15 @@ spec:
                     - control
                     - worker
                 policy:
-                  description: When runs may go on.
+                  description: When operations may proceed.
                   type: object
                   properties:
                     freeze:
-                      description: While this is set nothing new starts; what is under way is finished.
+                      description: While set, nothing new starts; work in progress finishes.
                       type: object
                       properties:
                         reason:
-                          description: Why, for a person.
+                          description: Reason for the freeze.
                           minLength: 1
                           maxLength: 1024
                           type: string
@@ -809,11 +809,11 @@ spec:
                             minLength: 1
                             type: string
                           settings:
-                            description: What every node of the group should have. What is left out is left as it is.
+                            description: Desired settings for every node in the group. Omitted settings are unchanged.
                             type: object
                             properties:
                               offering:
-                                description: Size of the machine, as its provider calls it.
+                                description: Machine size, in the provider's terms.
                                 minLength: 1
                                 maxLength: 256
                                 type: string
@@ -824,7 +824,7 @@ spec:
                                 maximum: 2147483647
                                 type: integer
                               affinityGroups:
-                                description: Affinity groups of the machine, all of them. Groups that dedicate hosts to an account are not named here, not compared, and kept.
+                                description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
                                 x-kubernetes-list-type: atomic
                                 maxItems: 64
                                 type: array
@@ -879,11 +879,11 @@ spec:
                                 minLength: 1
                                 type: string
                               before:
-                                description: What every node of the group should have. What is left out is left as it is.
+                                description: Desired settings for every node in the group. Omitted settings are unchanged.
                                 type: object
                                 properties:
                                   offering:
-                                    description: Size of the machine, as its provider calls it.
+                                    description: Machine size, in the provider's terms.
                                     minLength: 1
                                     maxLength: 256
                                     type: string
@@ -894,7 +894,7 @@ spec:
                                     maximum: 2147483647
                                     type: integer
                                   affinityGroups:
-                                    description: Affinity groups of the machine, all of them. Groups that dedicate hosts to an account are not named here, not compared, and kept.
+                                    description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
                                     x-kubernetes-list-type: atomic
                                     maxItems: 64
                                     type: array

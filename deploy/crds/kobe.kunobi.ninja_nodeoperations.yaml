@@ -28,7 +28,7 @@ spec:
               description: Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.
               type: string
             kind:
-              description: What this object is, in CamelCase. Cannot be changed.
+              description: The kind of this object, in CamelCase. Immutable.
               type: string
             metadata:
               type: object
@@ -77,16 +77,16 @@ spec:
                   type: boolean
                   default: false
                 selector:
-                  description: "Which nodes: those that fit every part that is given."
+                  description: Selects the nodes that match all given criteria.
                   type: object
                   properties:
                     matchLabels:
                       type: object
-                      description: Labels that the Node has.
+                      description: Labels the Node must have.
                       additionalProperties:
                         type: string
                     zones:
-                      description: Zones, one of which the machine is in.
+                      description: The machine must be in one of these zones.
                       x-kubernetes-list-type: atomic
                       maxItems: 64
                       type: array
@@ -95,7 +95,7 @@ spec:
                         minLength: 1
                         type: string
                     names:
-                      description: Names, one of which the Node or the machine has.
+                      description: The Node or machine must have one of these names.
                       x-kubernetes-list-type: atomic
                       maxItems: 512
                       type: array

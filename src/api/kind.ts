@@ -1,11 +1,11 @@
-/** What every kind of ours is made of: the whole schema, and the TypeScript type that follows from it. */
+/** Builds the schema of a kind, and the TypeScript type derived from it. */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { optional, text } from './field.ts'
 import type { KubeObject, ObjectMeta } from './resource.ts'
 
 const API_VERSION =
   'Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.'
-const KIND = 'What this object is, in CamelCase. Cannot be changed.'
+const KIND = 'The kind of this object, in CamelCase. Immutable.'
 
 /** The schema of a whole object. The API server itself knows `metadata`. */
 export const kindSchema = <S extends TSchema>(description: string, spec: S, status?: TSchema) =>
@@ -13,7 +13,7 @@ export const kindSchema = <S extends TSchema>(description: string, spec: S, stat
     {
       apiVersion: optional(text(API_VERSION)),
       kind: optional(text(KIND)),
-      metadata: Type.Unsafe<ObjectMeta>({ type: 'object', description: 'Name, labels and the like.' }),
+      metadata: Type.Unsafe<ObjectMeta>({ type: 'object', description: 'Standard object metadata.' }),
       spec,
       ...(status === undefined ? {} : { status: optional(status) }),
     },

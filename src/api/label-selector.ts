@@ -1,4 +1,4 @@
-/** Label selectors as they stand inside objects [k8s LabelSelector]. */
+/** Kubernetes LabelSelector matching. */
 
 type Labels = Readonly<Record<string, string>>
 

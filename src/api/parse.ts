@@ -1,7 +1,4 @@
-/**
- * Parses an unknown value into an object of one of our kinds: defaults filled, every field checked against the schema. For
- * manifests and whatever else no API server has checked. Rules in CEL are the API server's own business and are not run here.
- */
+/** Validates and defaults an object that no API server has checked, such as a manifest. CEL rules are not evaluated. */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv'
 import { applyDefaults } from './defaults.ts'
 import { DNS_LABEL, DURATION } from './field.ts'
@@ -83,10 +80,7 @@ function closed(schema: StructuralSchema): StructuralSchema {
 
 const ALTERNATIVE = /^(.*\/anyOf\/\d+)\//
 
-/**
- * One error for each cause. Of alternatives (`anyOf`) those are left out that are meant for another `type`: their errors would
- * say what other types need.
- */
+/** One error per cause. Drops `anyOf` branches for other values of `type`, whose errors would be misleading. */
 function toParseErrors(errors: readonly ErrorObject[]): ParseError[] {
   const foreign = new Set(errors.filter((error) => error.keyword === 'enum').flatMap((error) => alternativeOf(error)))
   const relevant = errors.filter((error) => alternativeOf(error).every((alternative) => !foreign.has(alternative)))
@@ -139,7 +133,7 @@ function messageOf(error: ErrorObject): string {
   }
 }
 
-/** Says in words what the patterns mean that people meet most. */
+/** Readable messages for the most common patterns. */
 function patternMessage(pattern: string): string {
   switch (pattern) {
     case DURATION:

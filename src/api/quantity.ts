@@ -14,7 +14,7 @@ export function resolveIntOrPercent(value: number | string, total: number, round
 const QUANTITY = /^([0-9.]+)(?:([KMGTPE])i|([numkMGTPE]))?$/
 const SUFFIXES = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
 
-/** A quantity such as `500m` or `2Gi` as a number; 0 for what is none. Exact enough to compare sums of requests. */
+/** Parses a quantity such as `500m` or `2Gi`; 0 if invalid. Precise enough to compare sums of requests. */
 export function quantityOf(text: string | undefined): number {
   const match = QUANTITY.exec(text ?? '')
   if (match === null) return Number(text ?? 0) || 0

@@ -1,4 +1,4 @@
-/** Moments on the wire: RFC 3339. Inside, a moment is epoch milliseconds. */
+/** Timestamps are RFC 3339 on the wire and epoch milliseconds internally. */
 
 /** Date and time with seconds, optional fraction, and an offset or `Z`. */
 const RFC3339 = /^(\d{4})-(\d{2})-(\d{2})[Tt](\d{2}):(\d{2}):(\d{2})(\.\d+)?([Zz]|[+-]\d{2}:\d{2})$/
@@ -16,7 +16,7 @@ export function parseTimestamp(text: string | undefined): number | undefined {
   const [, year, month, day, hours, minutes, seconds, fraction, zone] = match
   if (!isCalendarDay(Number(year), Number(month), Number(day))) return undefined
   const isUsual = zone === 'Z' && fraction === undefined && Number(year) >= 100
-  // As the API server writes them, and by far most of what is parsed: twice as fast.
+  // Fast path for the format that the API server writes.
   const epochMs =
     isUsual && isTimeOfDay(Number(hours), Number(minutes), Number(seconds))
       ? Date.UTC(Number(year), Number(month) - 1, Number(day), Number(hours), Number(minutes), Number(seconds))

@@ -1,4 +1,4 @@
-/** AccessPolicy: who may lease from which pools, how long and how many at a time, and who may change the nodes of standing clusters. Without one, nobody may. */
+/** AccessPolicy: grants access to pools and managed clusters. Without one, all access is denied. */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, defaulted, duration, type Input, list, name, object, optional, text } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
@@ -8,7 +8,7 @@ export const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS2
 
 const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.', {
   issuer: name('Issuer URL; must equal the `iss` claim.'),
-  jwksUrl: optional(name('Where its keys are; `<issuer>/.well-known/jwks.json` when left out.')),
+  jwksUrl: optional(name('URL of its keys. Default: `<issuer>/.well-known/jwks.json`.')),
   audience: defaulted(list('Accepted values of the `aud` claim.', text('One audience.')), []),
   authorizedParties: defaulted(list('Accepted values of the `azp` claim.', text('One party.')), []),
   algorithms: defaulted(list('Accepted signature algorithms.', choice(JWT_ALGORITHMS, 'One algorithm.')), ['RS256']),
@@ -21,7 +21,7 @@ const TokenSchema = object('One static token.', {
 
 const SshSchema = object('Requests signed with an SSH key. Ed25519 only.', {
   authorizedKeys: list('Accepted public keys.', text('One key as a line of `authorized_keys`.')),
-  revokedKeys: defaulted(list('Public keys that are refused even if they are accepted above.', text('One key.')), []),
+  revokedKeys: defaulted(list('Revoked public keys; these override the accepted ones.', text('One key.')), []),
 })
 
 const ServiceAccountSchema = object('Tokens of one Kubernetes ServiceAccount.', {
@@ -36,7 +36,7 @@ const ServiceAccountSchema = object('Tokens of one Kubernetes ServiceAccount.', 
 })
 
 const AuthSchema = object(
-  'How a requester proves who it is.',
+  'How requesters authenticate.',
   {
     oidc: optional(OidcSchema),
     token: optional(TokenSchema),
@@ -48,24 +48,24 @@ const AuthSchema = object(
 
 export const SANDBOX_VERBS = ['lease', 'exec', 'logs', 'port-forward', 'release'] as const
 
-const SandboxSchema = object('What is granted on sandbox pools.', {
+const SandboxSchema = object('Permissions on sandbox pools.', {
   pools: list('Patterns of pool names.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
-  verbs: list('What may be done.', choice(SANDBOX_VERBS, 'One verb.'), { minItems: 1 }),
-  maxTtl: duration('Longest life of a sandbox lease.'),
-  maxConcurrentLeases: count('Most active sandbox leases of one requester.'),
-  resourceCeiling: object('Most resources of one sandbox.', {
-    maxCpu: name('Most CPU, such as `2`.'),
-    maxMemory: name('Most memory, such as `4Gi`.'),
+  verbs: list('Allowed verbs.', choice(SANDBOX_VERBS, 'One verb.'), { minItems: 1 }),
+  maxTtl: duration('Maximum duration of a sandbox lease.'),
+  maxConcurrentLeases: count('Maximum active sandbox leases per requester.'),
+  resourceCeiling: object('Resource limits of one sandbox.', {
+    maxCpu: name('CPU limit, such as `2`.'),
+    maxMemory: name('Memory limit, such as `4Gi`.'),
   }),
 })
 
 export const CLUSTER_VERBS = ['view', 'create', 'set', 'rollout', 'power', 'destroy'] as const
 export type ClusterVerb = (typeof CLUSTER_VERBS)[number]
 
-const ClusterGrantSchema = object('What is granted on standing clusters.', {
-  names: list('Patterns of names of ManagedClusters.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
+const ClusterGrantSchema = object('Permissions on managed clusters.', {
+  names: list('ManagedCluster name patterns.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
   verbs: list(
-    'What may be done. `view`: see the cluster, its nodes and operations, and plan a rollout; without it the cluster is not there. `create`: describe a new one. `set`: store settings. `rollout`: restart nodes. `power`: start and stop all of it. `destroy`: destroy it.',
+    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: restart nodes. `power`: start and stop the cluster. `destroy`: destroy it.',
     choice(CLUSTER_VERBS, 'One verb.'),
     { minItems: 1 },
   ),
@@ -76,19 +76,14 @@ const MatchSchema = object('Which requesters the rule is for.', {
   value: text('Value the claim must have.'),
 })
 
-const RuleSchema = object('What is granted to the requesters it matches.', {
+const RuleSchema = object('Permissions for the matching requesters.', {
   match: optional(MatchSchema),
   pools: list('Patterns of pool names.', name('`*`, `prefix*` or a name.')),
-  maxTtl: duration('Longest life of a lease, extensions included.'),
-  maxConcurrentLeases: count('Most active leases of one requester.'),
+  maxTtl: duration('Maximum lease duration, including extensions.'),
+  maxConcurrentLeases: count('Maximum active leases per requester.'),
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),
   sandbox: optional(SandboxSchema),
-  clusters: optional(
-    list(
-      'What is granted on standing clusters; nothing when left out. What several entries grant adds up.',
-      ClusterGrantSchema,
-    ),
-  ),
+  clusters: optional(list('Permissions on managed clusters; entries add up. Default: none.', ClusterGrantSchema)),
 })
 
 export const AccessPolicySpecSchema = object('The policy.', {
@@ -99,7 +94,7 @@ export const AccessPolicySpecSchema = object('The policy.', {
     ),
     '{sub}',
   ),
-  rules: list('The first rule that matches the requester counts; one without `match` matches everybody.', RuleSchema),
+  rules: list('The first matching rule applies. A rule without `match` matches everyone.', RuleSchema),
 })
 
 export const AccessPolicySchema = kindSchema(

@@ -6,21 +6,24 @@ import type { DraftObject } from '../resource.ts'
 
 const BootstrapJobSchema = object('A Job that runs against the new member with its admin kubeconfig.', {
   image: name('Container image.'),
-  imagePullPolicy: optional(choice(['Always', 'IfNotPresent', 'Never'], 'When the image is pulled.')),
-  command: defaulted(list('Entry point of the container; that of the image when empty.', text('One argument.')), []),
+  imagePullPolicy: optional(choice(['Always', 'IfNotPresent', 'Never'], 'Image pull policy.')),
+  command: defaulted(list("Container entry point. Default: the image's.", text('One argument.')), []),
   args: defaulted(list('Arguments of the container.', text('One argument.')), []),
   env: defaulted(stringMap('Environment variables of the container.'), {}),
 })
 
-export const BootstrapSpecSchema = object('What is done. `{{name}}` is replaced by the parameter of that name.', {
-  files: defaulted(
-    stringMap(
-      'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.',
+export const BootstrapSpecSchema = object(
+  'The files and job. `{{name}}` is replaced with the parameter of that name.',
+  {
+    files: defaulted(
+      stringMap(
+        'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.',
+      ),
+      {},
     ),
-    {},
-  ),
-  job: optional(BootstrapJobSchema),
-})
+    job: optional(BootstrapJobSchema),
+  },
+)
 
 export const BootstrapConfigSchema = kindSchema(
   'Files and a job that prepare a new member of a pool.',

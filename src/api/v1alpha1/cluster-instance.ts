@@ -48,8 +48,8 @@ export const TEARDOWN_SUBJECTS = [
 ] as const
 
 export const InstanceSpecSchema = withRules(
-  object('The cluster as it is wanted. A member of a pool has `poolRef` and takes the rest from its pool.', {
-    poolRef: optional(objectRef('The pool of which this is a member.')),
+  object('Desired state. A pool member sets `poolRef` and inherits the rest from its pool.', {
+    poolRef: optional(objectRef('The pool that owns this instance.')),
     backend: optional(BackendSchema),
     cluster: optional(ClusterTemplateSchema),
     addons: defaulted(AddonsSchema, []),
@@ -78,7 +78,7 @@ const NetworkSchema = object('Address ranges of the cluster.', {
 })
 
 const CreatedWithSchema = object(
-  'What the instance was created with. Written once; access and teardown go by this, never by the present pool.',
+  "The configuration at creation. Written once; access and teardown use this, not the pool's current spec.",
   {
     operatorVersion: name('Version of the operator that created it.'),
     backendType: optional(choice(BACKEND_TYPES, 'Type of the backend.')),
@@ -89,40 +89,40 @@ const CreatedWithSchema = object(
     cluster: optional(ClusterTemplateSchema),
     resources: optional(ResourcesSchema),
     teardownPlan: optional(
-      list('What a verified cleanup has to prove gone.', choice(TEARDOWN_SUBJECTS, 'One subject.')),
+      list('Resources that a verified cleanup must prove are gone.', choice(TEARDOWN_SUBJECTS, 'One subject.')),
     ),
   },
 )
 
 const ManifestEntrySchema = object('One object that the backend created.', {
-  apiVersion: optional(text('apiVersion of the object; none for what is not a Kubernetes object.')),
+  apiVersion: optional(text('apiVersion of the object; absent for non-Kubernetes resources.')),
   kind: name('Kind of the object.'),
   namespace: optional(text('Namespace of the object.')),
   name: name('Name of the object.'),
   uid: name('UID of the object; for a process its PID and start time, for a file its path.'),
 })
 
-const QuarantineSchema = object('Why the instance is out of use.', {
-  since: timestamp('When the cleanup was first found unproven.'),
-  reason: name('Stable code of the cause.'),
-  subjects: defaulted(list('What is not proven to be gone.', text('One subject.')), []),
+const QuarantineSchema = object('Why the instance is quarantined.', {
+  since: timestamp('When cleanup verification first failed.'),
+  reason: name('Stable reason code.'),
+  subjects: defaulted(list('What could not be proven gone.', text('One subject.')), []),
 })
 
-export const InstanceStatusSchema = object('What the operator observes of the cluster.', {
+export const InstanceStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
-  phase: defaulted(choice(INSTANCE_PHASES, 'Where in its life the cluster is.'), 'Creating'),
-  provisioned: defaulted(flag('Whether the backend has made the cluster.'), false),
+  phase: defaulted(choice(INSTANCE_PHASES, 'Lifecycle phase of the cluster.'), 'Creating'),
+  provisioned: defaulted(flag('Whether the backend has created the cluster.'), false),
   bootstrapped: defaulted(flag('Whether every bootstrap has run.'), false),
-  specHash: optional(text('Hash of the template it was made from.', SPEC_HASH)),
-  specHashVersion: optional(count('Which algorithm made `specHash`.', { minimum: 1 })),
+  specHash: optional(text('Hash of the template it was built from.', SPEC_HASH)),
+  specHashVersion: optional(count('Version of the `specHash` algorithm.', { minimum: 1 })),
   specHashSources: optional(SpecHashSourcesSchema),
   leaseRef: optional(objectRef('The lease that holds the cluster; absent while it is free.')),
   binding: optional(LeaseBindingSchema),
-  activeBootstrap: optional(text('The bootstrap that runs right now.')),
-  idleSince: optional(timestamp('Since when it is Ready and unused.')),
+  activeBootstrap: optional(text('The bootstrap that is currently running.')),
+  idleSince: optional(timestamp('When it became idle.')),
   stateSince: optional(timestamp('When the phase last changed.')),
   readySince: optional(timestamp('When it first became Ready.')),
-  healthFailures: defaulted(count('Failed probes in a row.'), 0),
+  healthFailures: defaulted(count('Consecutive failed probes.'), 0),
   lastProbeTime: optional(timestamp('When it was last probed.')),
   network: optional(NetworkSchema),
   createdWith: optional(CreatedWithSchema),
@@ -131,7 +131,7 @@ export const InstanceStatusSchema = object('What the operator observes of the cl
   ),
   teardownIdentities: defaulted(list('Names of volumes that must be gone after teardown.', text('One name.')), []),
   quarantine: optional(QuarantineSchema),
-  message: optional(text('What is going on, in a sentence.')),
+  message: optional(text('Human-readable status.')),
   conditions: optional(ConditionsSchema),
 })
 

@@ -1,4 +1,4 @@
-/** ClusterLease: a request for a cluster of a pool, and the binding that answers it. */
+/** ClusterLease: a request for a cluster from a pool, and its binding. */
 import type { Static } from '@sinclair/typebox'
 import {
   anyObject,
@@ -30,7 +30,7 @@ export type { BackendProvenance, LeaseBinding, TeardownCheck, TeardownReceipt } 
 export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
 
-/** As many and as long as fit into a lease. */
+/** Limits on the claims stored in a lease. */
 export const MOST_CLAIMS = 16
 export const LONGEST_CLAIM = 512
 
@@ -46,17 +46,17 @@ const RequesterSchema = object('Who asks.', {
       maxLength: 512,
     },
   ),
-  identity: name('Identity of the requester; quota and ownership go by it.', { maxLength: 1024 }),
+  identity: name("The requester's identity, which determines quota and ownership.", { maxLength: 1024 }),
   claims: optional(
     list(
-      'What the HTTP API was shown of the claims that rules of the AccessPolicy ask for; the rule is found again by them when the policy changes. Left out in a lease made with kubectl.',
+      "The requester's claims that the AccessPolicy matches on, used to find the rule again after a policy change. Omit it in a lease created with kubectl.",
       RequesterClaimSchema,
       { maxItems: MOST_CLAIMS },
     ),
   ),
 })
 
-const IdempotencySchema = object('Makes a repeated request find this lease again.', {
+const IdempotencySchema = object('Lets a retried request find this lease.', {
   keyHash: text('SHA-256 of requester and idempotency key, in hex.', { pattern: '^[0-9a-f]{64}$', maxLength: 64 }),
   requestHash: text('SHA-256 of the canonical request, in hex: another request under the same key is refused.', {
     pattern: '^[0-9a-f]{64}$',
@@ -79,7 +79,7 @@ export const LeaseSpecSchema = withRules(
     poolRef: text('Name of the pool in the same namespace.', { minLength: 1, maxLength: 63, pattern: DNS_LABEL }),
     ttl: duration('How long the cluster is kept once it is bound. Extensions move `status.expiresAt`, never this.'),
     requester: RequesterSchema,
-    priority: defaulted(count('Place in the queue: higher first.'), 50),
+    priority: defaulted(count('Queue priority; higher goes first.'), 50),
     cleanupMode: defaulted(
       choice(
         CLEANUP_MODES,
@@ -87,26 +87,22 @@ export const LeaseSpecSchema = withRules(
       ),
       'Standard',
     ),
-    allowStale: defaulted(flag('Whether a member made from an earlier template will do.'), true),
-    diagnostics: optional(
-      flag(
-        'Whether events, resources and logs of the cluster are kept when the lease ends. Default: what the pool says.',
-      ),
-    ),
+    allowStale: defaulted(flag('Accept a member built from an older template.'), true),
+    diagnostics: optional(flag("Capture events, resources and logs when the lease ends. Default: the pool's setting.")),
     idleTimeout: optional(
       duration(
-        'Releases the lease early when for this long nothing went through its kubeconfig, no stream such as a watch was open there, and no heartbeat arrived. Less than `4s` counts as `4s`.',
+        'Release the lease after this long without requests, open streams (such as watches) or heartbeats. Values below `4s` count as `4s`.',
       ),
     ),
     alias: optional(
-      text('A name of its own, unique among the active leases of the requester.', {
+      text("An alias, unique among the requester's active leases.", {
         minLength: 1,
         maxLength: 63,
         pattern: DNS_LABEL,
       }),
     ),
     idempotency: optional(IdempotencySchema),
-    metadata: optional(anyObject('Free data of the requester, handed back as it was given.')),
+    metadata: optional(anyObject('Arbitrary data from the requester, returned unchanged.')),
   }),
   [
     writeOnce('poolRef', NEW_LEASE),
@@ -121,28 +117,28 @@ export const LeaseSpecSchema = withRules(
 
 export const LeaseStatusSchema = object('The answer.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
-  phase: defaulted(choice(LEASE_PHASES, 'Where in its life the lease is.'), 'Pending'),
+  phase: defaulted(choice(LEASE_PHASES, 'Lifecycle phase of the lease.'), 'Pending'),
   clusterName: optional(text('Name of the ClusterInstance.')),
   binding: optional(LeaseBindingSchema),
   boundAt: optional(timestamp('When it was bound.')),
   expiresAt: optional(timestamp('When it ends unless it is extended.')),
   lastHeartbeat: optional(
     timestamp(
-      'When the requester last gave a sign of life: a heartbeat, or with `idleTimeout` also use of the cluster, which is stored once in a quarter of it.',
+      'Last heartbeat. With `idleTimeout`, use of the cluster counts too, and is recorded at most four times per timeout.',
     ),
   ),
   endedAt: optional(timestamp('When it was released or expired.')),
   queuePosition: defaulted(count('Place in the queue, 1 being next; 0 when not queued.'), 0),
   extensionsCount: defaulted(count('How many times it was extended.'), 0),
   maxExtensions: defaulted(count('How many times it may be extended.'), 0),
-  diagnosticsUrl: optional(text('Path of the HTTP API under which the diagnostics are downloaded.')),
-  message: optional(text('What is going on, in a sentence.')),
+  diagnosticsUrl: optional(text('HTTP API path for downloading the diagnostics.')),
+  message: optional(text('Human-readable status.')),
   teardownReceipt: optional(TeardownReceiptSchema),
   conditions: optional(ConditionsSchema),
 })
 
 export const ClusterLeaseSchema = kindSchema(
-  'A request for a cluster of a pool, and the binding that answers it.',
+  'A request for a cluster from a pool, and its binding.',
   LeaseSpecSchema,
   LeaseStatusSchema,
 )

@@ -1,4 +1,4 @@
-/** `spec.cluster` of a pool: the shape of each member. */
+/** `spec.cluster` of a pool: the member template. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -21,8 +21,8 @@ export const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as 
 
 const PersistenceSchema = object('Keeps the data of the control plane on a volume claim.', {
   storageType: optional(text('Kind of storage, such as `emptyDir` or `dynamic`.')),
-  storageClassName: optional(text('Storage class of the claim; the default class of the host cluster when left out.')),
-  storageRequestSize: optional(text('Size of the claim, such as `10Gi` (which is used when left out).')),
+  storageClassName: optional(text("Storage class of the claim. Default: the host cluster's default class.")),
+  storageRequestSize: optional(text('Size of the claim. Default: `10Gi`.')),
 })
 
 const ExposeSchema = object('How the API server of a member is reached from outside the host cluster.', {
@@ -58,7 +58,7 @@ const TolerationSchema = object('One toleration of the pods of a member.', {
   operator: optional(choice(['Exists', 'Equal'], 'How the taint is compared; `Equal` when left out.')),
   value: optional(text('Value of the taint, for `Equal`.')),
   effect: optional(choice(TAINT_EFFECTS, 'Effect of the taint; every effect when left out.')),
-  tolerationSeconds: optional(longCount('How many seconds a `NoExecute` taint is tolerated; for ever when left out.')),
+  tolerationSeconds: optional(longCount('Seconds to tolerate a `NoExecute` taint. Default: forever.')),
 })
 
 const PlacementSchema = object('Where in the host cluster the pods of a member run.', {
@@ -69,19 +69,16 @@ const PlacementSchema = object('Where in the host cluster the pods of a member r
     }),
   ),
   intraInstance: optional(
-    object('Pods of one member relative to each other.', {
+    object("Placement of a member's pods relative to each other.", {
       mode: choice(['Any', 'SameHost'], '`SameHost`: agents run on the node of their server.'),
     }),
   ),
   interInstance: optional(
-    object('Members of the pool relative to each other.', {
+    object('Placement of members relative to each other.', {
       spread: optional(
         object('Keeps the servers of different members apart.', {
-          strength: choice(['Preferred', 'Required'], 'Whether a member may stay unscheduled for it.'),
-          topologyKey: defaulted(
-            name('Node label whose values are the places to spread over.'),
-            'kubernetes.io/hostname',
-          ),
+          strength: choice(['Preferred', 'Required'], 'Whether spreading is required or only preferred.'),
+          topologyKey: defaulted(name('Node label that defines the topology domains.'), 'kubernetes.io/hostname'),
         }),
       ),
     }),
@@ -97,7 +94,7 @@ const SharedMountSchema = object('Makes the kubelet directory a shared mount, fo
   ),
 })
 
-export const ClusterTemplateSchema = object('The shape of each member.', {
+export const ClusterTemplateSchema = object('The template for each member.', {
   version: name(
     'Version of the distribution or of Kubernetes, such as `v1.31.3+k3s1` (k3s), `v1.32.0+k0s.0` (k0s) or `v1.36.0` (embedded).',
     { maxLength: 128 },
@@ -108,7 +105,10 @@ export const ClusterTemplateSchema = object('The shape of each member.', {
   persistence: optional(PersistenceSchema),
   expose: optional(ExposeSchema),
   taints: optional(
-    list('Taints of the nodes of a member. Left out: what the distribution does; an empty list: none.', TaintSchema),
+    list(
+      "Taints for a member's nodes. Omit it for the distribution's defaults; an empty list means none.",
+      TaintSchema,
+    ),
   ),
   placement: optional(PlacementSchema),
   clusterDomain: optional(
@@ -124,13 +124,11 @@ export const ClusterTemplateSchema = object('The shape of each member.', {
 })
 
 export const ResourcesSchema = object('Compute resources of each server and agent pod of a member.', {
-  limits: optional(
-    quantityMap('Most that may be used, by resource name. A limit without a request is its request too.'),
-  ),
-  requests: optional(quantityMap('What is reserved, by resource name.')),
+  limits: optional(quantityMap('Limits, by resource name. A missing request defaults to the limit.')),
+  requests: optional(quantityMap('Requests, by resource name.')),
 })
 
-export const AddonSchema = object('Something installed into each member before it is Ready.', {
+export const AddonSchema = object('Manifests applied to each member before it is Ready.', {
   name: name('Name of the addon, unique in the list.'),
   manifest: optional(text('Kubernetes manifests as YAML text; wins over `url`.')),
   url: optional(

@@ -1,4 +1,4 @@
-/** What has to be well before, between and during batches. No data counts as unhealthy. */
+/** Checks that must pass before, between and during batches. Missing data counts as unhealthy. */
 import { type Static, Type } from '@sinclair/typebox'
 import {
   anyObject,
@@ -56,7 +56,7 @@ const TOKEN_NEEDS_TLS = {
   fieldPath: '.bearerTokenSecretRef',
 }
 
-/** How a server over HTTP is spoken to. */
+/** Credentials and CA for an HTTP check. */
 const access = () => ({
   bearerTokenSecretRef: optional(secretKey('Secret that holds the bearer token to send; https only.', 'token')),
   caSecretRef: optional(
@@ -65,9 +65,9 @@ const access = () => ({
 })
 
 const HttpSchema = withRules(
-  object('A URL that has to answer. Redirects are not followed.', {
+  object('An HTTP check. Redirects are not followed.', {
     url: url('URL, http or https; without user and password.'),
-    status: defaulted(count('Status it answers with.', { minimum: 100, maximum: 599 }), 200),
+    status: defaulted(count('Expected status code.', { minimum: 100, maximum: 599 }), 200),
     ...access(),
   }),
   [TOKEN_NEEDS_TLS],
@@ -77,32 +77,30 @@ const PrometheusSchema = withRules(
   object('A query whose single value is compared. No value, NaN and more than one value are unhealthy.', {
     url: url('URL of the Prometheus server, without `/api/v1/query`.'),
     query: name('PromQL that gives one number.', { maxLength: 4096 }),
-    is: choice(COMPARISONS, 'How the number relates to `value` when all is well.'),
-    value: Type.Number({ description: 'What it is compared with.', format: 'double' }),
+    is: choice(COMPARISONS, 'How the result must compare with `value`.'),
+    value: Type.Number({ description: 'The threshold.', format: 'double' }),
     ...access(),
   }),
   [TOKEN_NEEDS_TLS],
 )
 
 const JobSchema = object(
-  'A Job that has to succeed. It runs in the cluster while nodes are changed, again and again, and is deleted when it has ended.',
+  'A Job that must succeed. It runs repeatedly in the cluster during a rollout, and is deleted when it finishes.',
   {
     namespace: defaulted(
       name('Namespace of the cluster that it runs in.', { pattern: DNS_LABEL, maxLength: 63 }),
       'default',
     ),
-    template: anyObject(
-      'Spec of the Job. When it does not say otherwise: no retries, and restartPolicy Never; its deadline is `timeout`.',
-    ),
-    every: defaulted(duration('Least time from the start of one Job to the start of the next.'), '60s'),
+    template: anyObject("The Job's spec. Defaults: no retries and restartPolicy Never. Its deadline is `timeout`."),
+    every: defaulted(duration('Minimum interval between Job starts.'), '60s'),
   },
 )
 
-const WorkloadsSchema = object('Which workloads count; all when left out.', {
+const WorkloadsSchema = object('The workloads to check. Default: all.', {
   namespaces: optional(
     list('Their namespaces.', name('Name of a namespace.', { maxLength: 63 }), { minItems: 1, maxItems: 64 }),
   ),
-  matchLabels: optional(stringMap('Labels that they, and their pods, have.')),
+  matchLabels: optional(stringMap('Labels that the workloads and their pods must have.')),
 })
 
 const HealthCheckSchema = withRules(
@@ -113,7 +111,7 @@ const HealthCheckSchema = withRules(
       'What is checked; `http`, `prometheus`, `job` and `cel` need a block of that name.',
     ),
     timeout: optional(
-      duration('How long one try may take; no answer by then is unhealthy. 10s when left out, 300s for a job.'),
+      duration('Timeout of one attempt, after which it counts as unhealthy. Default: 10s, or 300s for a job.'),
     ),
     workloads: optional(WorkloadsSchema),
     http: optional(HttpSchema),
@@ -145,7 +143,7 @@ const HealthCheckSchema = withRules(
 )
 
 export const HealthChecksSchema = keyedList(
-  'Checks besides the built-in ones: all other nodes Ready and machines running, etcd with quorum, the API served. Asked before each batch, and before each step of a node that is still up.',
+  'Checks in addition to the built-in ones (other nodes Ready, machines running, etcd quorum, API available). They run before each batch, and before each step on a node that is still up.',
   HealthCheckSchema,
   ['name'],
   { maxItems: 32 },

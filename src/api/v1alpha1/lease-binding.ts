@@ -7,7 +7,7 @@ import { exactRef } from './references.ts'
 const SHA256 = { pattern: '^[0-9a-f]{64}$' }
 const SPEC_DIGEST = { pattern: '^([0-9a-f]{16}|[0-9a-f]{64})$' }
 
-const ProvenanceSchema = object('Which backend made the instance, and with which configuration.', {
+const ProvenanceSchema = object('The backend and configuration that created the instance.', {
   type: choice(BACKEND_TYPES, 'Type of the backend.'),
   configDigest: text('SHA-256 of the backend block, in hex.', SHA256),
   capi: optional(
@@ -34,10 +34,10 @@ export const LeaseBindingSchema = object('The pairing of one lease with one inst
 
 export const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
 
-const TeardownCheckSchema = object('What was found about one subject.', {
+const TeardownCheckSchema = object('Verification result for one subject.', {
   subject: name('The kind of thing that must be gone, such as `serverStatefulSet` or `process`.'),
   result: choice(CHECK_RESULTS, '`unknown` keeps the instance quarantined.'),
-  reason: optional(text('Stable code of why it is not verified.')),
+  reason: optional(text('Reason code if it is not verified.')),
   verified: defaulted(list('Names or UIDs proven to be gone.', text('One name or UID.')), []),
   kind: optional(text('Kind of the object, for one that is known by UID.')),
   name: optional(text('Name of the object.')),
@@ -47,7 +47,7 @@ const TeardownCheckSchema = object('What was found about one subject.', {
 })
 
 export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of what is missing from it.', {
-  schemaVersion: defaulted(count('Version of this shape.', { minimum: 1 }), 1),
+  schemaVersion: defaulted(count('Schema version of the receipt.', { minimum: 1 }), 1),
   attemptId: name('UUID of the attempt.'),
   lease: exactRef('The lease whose cleanup this is.'),
   instance: exactRef('The instance that was destroyed.'),

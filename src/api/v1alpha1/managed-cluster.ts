@@ -1,4 +1,4 @@
-/** ManagedCluster: a standing cluster whose nodes are kept as their groups say, a few at a time. */
+/** ManagedCluster: an existing cluster whose nodes Kobe updates a few at a time. */
 import { type Static, Type } from '@sinclair/typebox'
 import {
   anyObject,
@@ -41,10 +41,10 @@ const ConnectionSchema = withRules(
     kubeconfigSecretRef: optional(
       object('The Secret that holds a kubeconfig under the key `kubeconfig`.', { name: name('Name of the Secret.') }),
     ),
-    inCluster: optional(flag('It is the cluster that the operator runs in.')),
+    inCluster: optional(flag('Manage the cluster that the operator runs in.')),
     endpoints: defaulted(
       list(
-        'Other API servers of the cluster, with the same credentials and CA. The one in use is asked every 5 s whether it serves; when it gives no answer for 4 s, or is not ready while another one is, requests and watches go to another. While none answers, nothing is known of the nodes.',
+        'Additional API servers with the same credentials and CA. The current one is probed every 5 s; Kobe fails over if it does not respond within 4 s, or is not ready while another is. While none responds, the state of the nodes is unknown.',
         name('URL, https.'),
         {
           maxItems: 16,
@@ -64,12 +64,12 @@ const ConnectionSchema = withRules(
 
 /** Blocks of the types are named after them; each provider parses its own. */
 const ProviderSchema = withRules(
-  object('What runs the machines under the nodes.', {
+  object('The machine provider.', {
     type: choice(PROVIDER_TYPES, 'Which provider.'),
     reboot: optional(RebootSettingsSchema),
     webhook: optional(WebhookSettingsSchema),
     simulated: optional(
-      object('Machines that exist in an object only, under the simulated nodes of an embedded control plane.', {
+      object('Simulated machines, stored in a ConfigMap, behind simulated nodes.', {
         configMap: defaulted(name('Name of the ConfigMap that holds them.', { maxLength: 253 }), 'machines'),
       }),
     ),
@@ -96,11 +96,11 @@ const ProviderSchema = withRules(
 export const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
-  timeout: defaulted(duration('How long it may take; never past the deadline of the batch.'), '300s'),
-  retryInterval: defaulted(duration('Wait between two attempts for one pod.'), '5s'),
+  timeout: defaulted(duration('Drain timeout, capped by the batch deadline.'), '300s'),
+  retryInterval: defaulted(duration('Interval between eviction attempts for one pod.'), '5s'),
   gracePeriodSeconds: defaulted(
     Type.Integer({
-      description: 'Grace period of the pods in seconds; -1: what each pod asks for.',
+      description: "Pod grace period in seconds; -1 uses each pod's own.",
       format: 'int32',
       minimum: -1,
       maximum: 2_147_483_647,
@@ -108,11 +108,11 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     -1,
   ),
   deleteEmptyDirData: defaulted(flag('Whether pods that use an emptyDir may be moved: its content is lost.'), true),
-  force: defaulted(flag('Whether pods that no controller makes again may be evicted.'), false),
+  force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
   onTimeout: defaulted(
     choice(
       ON_DRAIN_TIMEOUT,
-      '`Fail`: the batch fails, and nodes that never went down are given back. `Skip`: the node is left out and reported. `Force`: the rest is deleted, budgets or not.',
+      '`Fail`: fail the batch and uncordon the nodes that never went down. `Skip`: skip the node and report it. `Force`: delete the remaining pods, ignoring disruption budgets.',
     ),
     'Fail',
   ),
@@ -120,28 +120,28 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
 
 export const CANARIES = ['One', 'OnePerZone', 'Off'] as const
 
-const PaceSchema = object('How soon one batch follows the other.', {
+const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
     choice(
       CANARIES,
-      'Size of the first batch of a group none of whose nodes is up to date yet: one node, one in each zone, or as large as any.',
+      'Size of the first batch when no node in a group is up to date: one node, one per zone, or a normal batch.',
     ),
     'One',
   ),
   consecutive: defaulted(count('How many times in a row each health check has to pass.', { minimum: 1 }), 1),
-  bakeTime: optional(duration('Least time between two batches.')),
+  bakeTime: optional(duration('Minimum time between batches.')),
 })
 
-const PolicySchema = object('When runs may go on.', {
+const PolicySchema = object('When operations may proceed.', {
   freeze: optional(
-    object('While this is set nothing new starts; what is under way is finished.', {
-      reason: name('Why, for a person.', { maxLength: 1024 }),
+    object('While set, nothing new starts; work in progress finishes.', {
+      reason: name('Reason for the freeze.', { maxLength: 1024 }),
     }),
   ),
 })
 
 export const ManagedClusterSpecSchema = withRules(
-  object('The cluster as it is wanted.', {
+  object('Desired state of the cluster.', {
     connection: ConnectionSchema,
     provider: ProviderSchema,
     nodeGroups: NodeGroupsSchema,
@@ -151,7 +151,7 @@ export const ManagedClusterSpecSchema = withRules(
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'What goes first: types or names of groups, one tier each. Groups that are not named go last, in the order etcd, control, worker.',
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker.',
         name('A type or the name of a group.', { maxLength: 63 }),
         { maxItems: 64 },
       ),
@@ -176,7 +176,7 @@ export const ManagedClusterSpecSchema = withRules(
 )
 
 export const ManagedClusterSchema = kindSchema(
-  'A standing cluster whose nodes are kept as their groups say, a few at a time.',
+  'An existing cluster whose nodes Kobe updates a few at a time.',
   ManagedClusterSpecSchema,
   ManagedClusterStatusSchema,
 )

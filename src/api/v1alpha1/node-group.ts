@@ -1,4 +1,4 @@
-/** The node groups of a standing cluster, and the settings that their nodes should have. */
+/** The node groups of a ManagedCluster and their desired settings. */
 import { type Static, Type } from '@sinclair/typebox'
 import {
   choice,
@@ -20,7 +20,7 @@ export type NodeType = (typeof NODE_TYPES)[number]
 /** As text: a whole number of at least 1, or a percentage from 1 % to 100 %. */
 const AMOUNT = '^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$'
 
-/** So many nodes, or such a share of a group: `2` or `10%`. */
+/** A node count or a percentage of a group: `2` or `10%`. */
 export const amount = (description: string) =>
   Type.Unsafe<number | string>({
     'x-kubernetes-int-or-string': true,
@@ -33,20 +33,20 @@ export const amount = (description: string) =>
 
 const NAMES = { maxItems: 512 }
 
-export const NodeSelectorSchema = object('Which nodes: those that fit every part that is given.', {
-  matchLabels: optional(stringMap('Labels that the Node has.')),
-  zones: optional(list('Zones, one of which the machine is in.', name('One zone.'), { maxItems: 64 })),
-  names: optional(list('Names, one of which the Node or the machine has.', name('One name.'), NAMES)),
+export const NodeSelectorSchema = object('Selects the nodes that match all given criteria.', {
+  matchLabels: optional(stringMap('Labels the Node must have.')),
+  zones: optional(list('The machine must be in one of these zones.', name('One zone.'), { maxItems: 64 })),
+  names: optional(list('The Node or machine must have one of these names.', name('One name.'), NAMES)),
 })
 
 export const NodeSettingsSchema = object(
-  'What every node of the group should have. What is left out is left as it is.',
+  'Desired settings for every node in the group. Omitted settings are unchanged.',
   {
-    offering: optional(name('Size of the machine, as its provider calls it.', { maxLength: 256 })),
+    offering: optional(name("Machine size, in the provider's terms.", { maxLength: 256 })),
     rootDiskSizeGB: optional(count('Size of the root disk in GB. Disks grow and never shrink.', { minimum: 1 })),
     affinityGroups: optional(
       list(
-        'Affinity groups of the machine, all of them. Groups that dedicate hosts to an account are not named here, not compared, and kept.',
+        "The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.",
         name('One group.', { maxLength: 256 }),
         { maxItems: 64 },
       ),
@@ -56,14 +56,14 @@ export const NodeSettingsSchema = object(
 )
 
 const NodeGroupSchema = withRules(
-  object('Nodes of one type that are kept alike.', {
+  object('Nodes of one type with the same settings.', {
     name: name('Name of the group.', { pattern: DNS_LABEL, maxLength: 63 }),
-    type: choice(NODE_TYPES, 'What the nodes do. `etcd`: machines of an external etcd, which have no Node.'),
+    type: choice(NODE_TYPES, 'Role of the nodes. `etcd` means external etcd machines, which have no Node.'),
     selector: defaulted(NodeSelectorSchema, {}),
     settings: defaulted(NodeSettingsSchema, {}),
     maxUnavailable: defaulted(
       amount(
-        'Most nodes of the group that may be unavailable at a time, whatever the cause: a number, or a percentage (`10%`, rounded down, at least 1). Control and etcd nodes always go one at a time.',
+        'Maximum nodes unavailable at once, for any reason: a number or a percentage (`10%`, rounded down, at least 1). Control and etcd nodes always go one at a time.',
       ),
       1,
     ),
@@ -85,7 +85,7 @@ const NodeGroupSchema = withRules(
 )
 
 export const NodeGroupsSchema = keyedList(
-  'The groups. A node belongs to the first group that fits it; one that fits none is left alone.',
+  'The node groups. A node belongs to the first group that matches; unmatched nodes are left alone.',
   NodeGroupSchema,
   ['name'],
   { minItems: 1, maxItems: 64 },

@@ -1,8 +1,8 @@
 /** The states of a ManagedCluster and the phases of a NodeOperation. */
 
-/** Moved by compare-and-set only: who enters a state of an operation has the cluster to itself. */
+/** Changed only by compare-and-set, which gives an operation exclusive use of the cluster. */
 export const ClusterState = {
-  /** Described, not looked at yet. */
+  /** Registered, not yet observed. */
   Created: 'Created',
   Running: 'Running',
   /** Needs attention: a run failed, or the cluster is not healthy. */
@@ -13,7 +13,7 @@ export const ClusterState = {
   Starting: 'Starting',
   Stopping: 'Stopping',
   Stopped: 'Stopped',
-  /** Healthy again after Alert, and being looked at once more. */
+  /** Healthy again after Alert, pending one more check. */
   Recovering: 'Recovering',
   /** Could not be started. */
   Error: 'Error',

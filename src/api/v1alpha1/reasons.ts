@@ -1,24 +1,21 @@
-/**
- * Stable codes of why something was done, or was not: `reason` of conditions, Events and notes.
- * Each says in one line what it stands for. They are public: a code is never reused for another meaning.
- */
+/** Stable reason codes of conditions, Events and notes. They are public: never reuse one with another meaning. */
 export const Reason = {
   // Pool: size
-  /** A member is created because fewer than wanted are warm. */
+  /** A member is created because the pool is below its warm target. */
   ScalingUp: 'ScalingUp',
   /** A surplus member is removed for lack of demand. */
   ScalingDown: 'ScalingDown',
-  /** The pool has as many warm members as wanted. */
+  /** The pool is at its warm target. */
   AtTarget: 'AtTarget',
-  /** No further member fits under the ceiling. */
+  /** The pool has reached its maximum size. */
   AtCeiling: 'AtCeiling',
-  /** As many members are being created as may be at a time. */
+  /** The limit of concurrent creations is reached. */
   CreatesLimited: 'CreatesLimited',
-  /** Own earlier writes are not visible yet; nothing new is started. */
+  /** The operator's own writes are not in its cache yet; nothing new starts. */
   WaitingForCache: 'WaitingForCache',
-  /** Scaled to zero, and nobody waits. */
+  /** Scaled to zero, with no pending leases. */
   Idle: 'Idle',
-  /** Members are on their way and none is free yet. */
+  /** Members are being created and none is free yet. */
   Warming: 'Warming',
 
   // Pool: failures
@@ -40,7 +37,7 @@ export const Reason = {
   BootstrapUnreadable: 'BootstrapUnreadable',
 
   // Pool: upgrade
-  /** Something that shapes members changed; the message names the source. */
+  /** An input of the spec hash changed; the message names it. */
   SpecChanged: 'SpecChanged',
   /** An outdated Ready member is replaced. */
   DriftedReady: 'DriftedReady',
@@ -50,7 +47,7 @@ export const Reason = {
   HoldingForFloor: 'HoldingForFloor',
   /** An outdated member has to stay until the surge member is Ready. */
   HoldingForSurge: 'HoldingForSurge',
-  /** As many members are being recycled as may be at a time. */
+  /** The limit of concurrent recycles is reached. */
   RecyclingLimited: 'RecyclingLimited',
   /** The upgrade is paused: `maxRecycling` is 0. */
   UpgradePaused: 'UpgradePaused',
@@ -70,11 +67,11 @@ export const Reason = {
   PoolDeleting: 'PoolDeleting',
 
   // Instance
-  /** The backend is making the cluster. */
+  /** The backend is creating the cluster. */
   Provisioning: 'Provisioning',
-  /** The backend has made the cluster. */
+  /** The backend has created the cluster. */
   Provisioned: 'Provisioned',
-  /** The backend could not make the cluster. */
+  /** The backend could not create the cluster. */
   ProvisioningFailed: 'ProvisioningFailed',
   /** The host has no room for this member. */
   Unschedulable: 'Unschedulable',
@@ -84,13 +81,13 @@ export const Reason = {
   AddonFailed: 'AddonFailed',
   /** A readiness gate does not pass yet. */
   GateNotReady: 'GateNotReady',
-  /** A bootstrap runs. */
+  /** A bootstrap is running. */
   Bootstrapping: 'Bootstrapping',
   /** Every bootstrap has run. */
   Bootstrapped: 'Bootstrapped',
   /** A bootstrap failed. */
   BootstrapFailed: 'BootstrapFailed',
-  /** A bootstrap still ran when the time for creation was over. */
+  /** A bootstrap was still running at the creation timeout. */
   BootstrapTimeout: 'BootstrapTimeout',
   /** A container of the cluster was killed for lack of memory. */
   OOMKilled: 'OOMKilled',
@@ -120,11 +117,11 @@ export const Reason = {
   HealthCheckFailed: 'HealthCheckFailed',
   /** The cluster is being destroyed. */
   Recycling: 'Recycling',
-  /** Something of the cluster is still there. */
+  /** Some of the cluster's resources still exist. */
   DestroyPending: 'DestroyPending',
   /** The backend could not destroy the cluster; it is tried again. */
   DestroyFailed: 'DestroyFailed',
-  /** Nothing of the cluster is left. */
+  /** All of the cluster's resources are gone. */
   Destroyed: 'Destroyed',
   /** Deletion waits for the lease to end. */
   WaitingForLease: 'WaitingForLease',
@@ -132,13 +129,13 @@ export const Reason = {
   LeaseVanished: 'LeaseVanished',
   /** The binding on the instance cannot be verified; the instance is never offered again. */
   BindingUnverified: 'BindingUnverified',
-  /** The status of the instance was changed by somebody else: it is put right from its lease, or the instance is recycled. */
+  /** Someone else changed the instance's status; it is repaired from its lease, or the instance is recycled. */
   StatusChanged: 'StatusChanged',
   /** The pool of the instance does not exist. */
   PoolNotFound: 'PoolNotFound',
   /** A verified cleanup could not be proven. */
   Quarantined: 'Quarantined',
-  /** A person gave up on a quarantined instance. */
+  /** An administrator released a quarantined instance. */
   QuarantineReleased: 'QuarantineReleased',
 
   // Lease
@@ -148,23 +145,23 @@ export const Reason = {
   Bound: 'Bound',
   /** The lease was extended. */
   Extended: 'Extended',
-  /** The requester gave the cluster back. */
+  /** The requester released the lease. */
   Released: 'Released',
   /** The lease was cancelled before it was bound. */
   Cancelled: 'Cancelled',
-  /** The life of the lease is over. */
+  /** The lease reached its TTL. */
   Expired: 'Expired',
   /** The lease waited in the queue for too long. */
   QueueTimeout: 'QueueTimeout',
   /** For longer than `idleTimeout` the cluster was not used and no heartbeat arrived. */
   IdleTimeout: 'IdleTimeout',
-  /** The diagnostics that were asked for are stored. */
+  /** The requested diagnostics are stored. */
   DiagnosticsStored: 'DiagnosticsStored',
-  /** The diagnostics that were asked for could not be made. */
+  /** The requested diagnostics could not be captured. */
   DiagnosticsFailed: 'DiagnosticsFailed',
-  /** The member of an ended lease is left as it is until its diagnostics are made. */
+  /** Recycling waits until the ended lease's diagnostics are captured. */
   WaitingForDiagnostics: 'WaitingForDiagnostics',
-  /** The backend of the pool cannot prove a cleanup, as the lease asks for. */
+  /** The pool's backend does not support the requested verified cleanup. */
   CleanupModeUnsupported: 'CleanupModeUnsupported',
   /** Another write won; the next candidate is tried. */
   BindLost: 'BindLost',
@@ -176,9 +173,9 @@ export const Reason = {
   // Lease: why it waits
   /** Every member is leased and the pool is at its ceiling. */
   AllLeased: 'AllLeased',
-  /** The AccessPolicy of the requester does not grant it the pool, or no longer. */
+  /** The requester's AccessPolicy does not allow this pool. */
   NotAllowed: 'NotAllowed',
-  /** The requester has as many leases as it may have. */
+  /** The requester has reached its lease limit. */
   QuotaReached: 'QuotaReached',
   /** The host has no room for another member. */
   HostFull: 'HostFull',
@@ -188,9 +185,9 @@ export const Reason = {
   Paused: 'Paused',
   /** Only outdated members are free, and the lease refuses them. */
   OnlyStale: 'OnlyStale',
-  /** The pool cannot create members and has none to give. */
+  /** The pool has no free members and cannot create any. */
   PoolExhausted: 'PoolExhausted',
-  /** The pool serves fewer members than wanted. */
+  /** The pool has fewer usable members than its target. */
   Degraded: 'Degraded',
 
   // Any kind
@@ -208,7 +205,7 @@ export const Reason = {
   CreateRefused: 'CreateRefused',
   /** Computed for the first time; nothing is known yet. */
   NotObserved: 'NotObserved',
-  /** The spec cannot be used as it is. */
+  /** The spec is invalid. */
   InvalidSpec: 'InvalidSpec',
 } as const
 

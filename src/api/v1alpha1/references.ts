@@ -6,7 +6,7 @@ import { name, object, optional } from '../field.ts'
 export const objectRef = (description: string) =>
   object(description, {
     name: name('Name of the object.'),
-    uid: optional(name('UID of the object: one of the same name with another UID is somebody else.')),
+    uid: optional(name('UID of the object; distinguishes it from a recreated one with the same name.')),
   })
 
 /** A reference to exactly one object. */
