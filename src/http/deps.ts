@@ -1,4 +1,4 @@
-/** What the HTTP side is given. It writes objects through `client` and reads `caches`; it never calls a controller. */
+/** Dependencies of the HTTP layer. It writes through `client`, reads `caches`, and never calls a controller. */
 
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
@@ -28,9 +28,9 @@ export interface CacheEvent<T> {
 export interface ObjectCache<T extends KubeObject> {
   get(namespace: string, name: string): Readonly<T> | undefined
   list(): readonly Readonly<T>[]
-  /** Every change up to this resourceVersion is in the cache. Empty before the first list. Absent: nothing is promised. */
+  /** The cache includes every change up to this resourceVersion. Empty before the first list; absent if unknown. */
   lastResourceVersion?(): string
-  /** Called after the cache has taken over a change (and at once for what it holds). Answers the unsubscribe function. */
+  /** Calls the listener for each cached object, then after each change. Returns the unsubscribe function. */
   on(listener: (event: CacheEvent<T>) => void): () => void
 }
 
@@ -44,48 +44,48 @@ export interface Caches {
   readonly operations: ObjectCache<NodeOperation>
 }
 
-/** Where names, tokens and ids come from; tests give their own. */
+/** Source of random names, tokens and IDs; tests inject their own. */
 export interface RandomIds {
   /** That many random bytes in hex. */
   hex(bytes: number): string
   uuid(): string
 }
 
-/** A bundle of diagnostics that is kept. */
+/** A stored diagnostics bundle. */
 export interface StoredDiagnostics {
   /** Epoch milliseconds. */
   readonly capturedAt: number
   /** When it is removed at the latest, epoch milliseconds. */
   readonly keptUntil: number
   readonly bytes: number
-  /** False: a bound on size or time cut something off. */
+  /** False if a size or time limit truncated it. */
   readonly complete: boolean
   /** Its JSON. */
   open(): Promise<Readable>
 }
 
 export interface DiagnosticsReader {
-  /** Nothing for anybody but its owner (`ownerKey`). */
+  /** Finds a bundle only for its owner (`ownerKey`). */
   find(leaseName: string, owner: string): Promise<StoredDiagnostics | undefined>
 }
 
 export interface HttpLimits {
-  /** Longest body under /v1, bytes. Default 1 MiB. */
+  /** Maximum body size under /v1. Default 1 MiB. */
   readonly bodyBytes: number
-  /** Lease requests handled at a time; more are answered 429. Default 200. */
+  /** Maximum concurrent lease requests; more get a 429. Default 200. */
   readonly leaseRequestsInFlight: number
   /**
-   * Requests per second that one principal may send in the long run; above it 429 `rate_limited`. Looking at one lease, waiting,
-   * extending, heartbeats and releases are not counted. Default 100.
+   * Sustained rate per principal; above it, 429 `rate_limited`. Getting, waiting for, extending and releasing a lease, and
+   * heartbeats, are exempt. Default 100.
    */
   readonly requestsPerSecond: number
   /** Requests that one principal may send at once. Default 1000. */
   readonly requestBurst: number
   /** Time in which a body under /v1 must have arrived. Default 10 s. */
   readonly bodyTimeoutMs: number
-  /** How long the answer to an operation that is asked for waits for it to take its cluster. Default 10 s. */
+  /** How long a create request waits for the operation to acquire its cluster. Default 10 s. */
   readonly operationStartMs: number
-  /** Longest `?wait=`; a longer one is cut to it. Default 60 s. */
+  /** Cap on `?wait=`. Default 60 s. */
   readonly longestWaitMs: number
   /** Tunnels (exec, attach, port-forward) open at a time. Default 64. */
   readonly tunnels: number
@@ -115,17 +115,17 @@ export interface HttpDeps {
   readonly version: string
   /** Base URL under which clients reach the HTTPS listener; no trailing slash. Asked for each kubeconfig. */
   publicUrl(): string
-  /** PEM of the CA that signed the certificate of the HTTPS listener; absent: one that clients trust already. */
+  /** PEM of the listener's CA; absent if clients already trust it. */
   readonly caPem?: string
   readonly random: RandomIds
   /** The admin kubeconfig text of an instance (from the Secret `<instance>-kubeconfig`). */
   readonly guestKubeconfig: GuestKubeconfig
   readonly registry: Registry
-  /** What a pass over the pool would see now; undefined: the caches do not have it. */
+  /** What a reconcile of the pool would observe now; undefined if it is not cached. */
   observePool(name: string): PoolObserved | undefined
-  /** What a pass over the lease would see now; undefined: the caches do not have it. */
+  /** What a reconcile of the lease would observe now; undefined if it is not cached. */
   observeLease(name: string): Promise<LeaseObserved | undefined>
-  /** What can be said of standing clusters without changing them. */
+  /** Read-only queries about managed clusters. */
   readonly insight: ClusterInsight
   /** The machine providers that this operator can run. */
   readonly providerTypes: readonly string[]
@@ -133,7 +133,7 @@ export interface HttpDeps {
   readonly diagnostics?: DiagnosticsReader
   /** Whether the backend of the pool can prove a cleanup. Absent: no backend can. */
   readonly supportsVerifiedDestroy?: (pool: ClusterPool) => boolean
-  /** What keeps this replica from being ready, such as a cache that is not filled; checked beside the Kubernetes API. */
+  /** Why this replica is not ready, such as an unsynced cache. The Kubernetes API is checked separately. */
   readonly notReady?: () => string | undefined
   /** Names the status fields that an outdated CRD drops, if any. */
   readonly crdProblem?: () => Promise<string | undefined>

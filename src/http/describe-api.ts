@@ -42,7 +42,7 @@ function empty<T extends KubeObject>(): ObjectCache<T> {
   return { get: () => undefined, list: () => [], on: () => () => undefined }
 }
 
-/** Describing asks no API server. */
+/** Generating the document needs no API server. */
 const unused = (): never => {
   throw new Error('the OpenAPI document is made without an API server')
 }

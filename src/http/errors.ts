@@ -1,8 +1,7 @@
 /**
- * Every error the API answers, gathered from each folder's `errors.ts`.
- * A body is `{error, detail?, reason, field?}`: `error` says what happened, `detail`
- * why and what to do, `reason` is the key of this table (stable, for programs), `field` names the part of the request at fault.
- * `docs/reference/errors.md` lists the same table; a test compares the two.
+ * All API errors, collected from each folder's `errors.ts`. The body is `{error, detail?, reason, field?}`: what happened,
+ * why and what to do, the stable key in this table, and the offending part of the request. A test compares the table with
+ * `docs/reference/errors.md`.
  */
 
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -26,7 +25,7 @@ export interface ApiErrorDetails {
   readonly cause?: unknown
 }
 
-/** An answer that is not a success. Thrown anywhere below a route; the error handler of the app renders it. */
+/** An error response. Throw it anywhere in a route; the app's error handler renders it. */
 export class ApiError extends Error {
   override readonly name = 'ApiError'
   readonly reason: ApiErrorReason
@@ -41,7 +40,7 @@ export class ApiError extends Error {
   }
 }
 
-/** The answer to a refusal that the core has decided. */
+/** Converts a refusal from src/core. */
 export const toApiError = ({ reason, ...details }: ApiErrorDetails & { readonly reason: ApiErrorReason }): ApiError =>
   new ApiError(reason, details)
 

@@ -33,15 +33,15 @@ export interface RunningHttp {
 
 /** Headers must be complete in this time. */
 const HEADERS_TIMEOUT_MS = 10_000
-/** How often connections are looked at; the timeout of the headers is no more exact than this. */
+/** How often connections are checked, which limits the precision of the headers timeout. */
 const LIMITS = { connectionsCheckingInterval: 1_000 }
 /**
- * A silent connection is probed after this time. Without it a watch of a machine that was switched off stays open for ever, and its
- * lease in use. No shorter: an API server bears a network that is away for two minutes as well.
+ * TCP keep-alive delay. Without it, a watch from a powered-off machine keeps its lease in use forever. It is no shorter
+ * because an API server also tolerates a two-minute outage.
  */
 const PROBE_SILENT_MS = 120_000
 const PROBED = { keepAlive: true, keepAliveInitialDelay: PROBE_SILENT_MS }
-/** Through `/connect` passes what an API server takes: selectors of a megabyte, say. Held until the request begins. */
+/** `/connect` must accept what an API server does, such as a megabyte of selectors. */
 const MAX_CONNECT_HEAD_BYTES = 2 << 20
 /** Longer than clients keep an idle connection (90 s is common): the client closes first, so no request meets a closing socket. */
 const KEEP_ALIVE_MS = 120_000
@@ -92,7 +92,7 @@ function withConnect(app: FastifyInstance): RequestListener {
   return (incoming, outgoing) => {
     const route = app.connectProxy.route(incoming)
     if (route === undefined) return app.routing(incoming, outgoing)
-    // Everything that can go wrong is answered inside; what is left is a defect, and a socket must not stay open for it.
+    // The proxy handles expected errors itself. Anything else is a bug, which must not leak the socket.
     app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(asError(error)))
   }
 }
@@ -124,7 +124,7 @@ function listen(server: Server, { host, port }: HttpListener): Promise<void> {
   })
 }
 
-/** First no new connections, then everything that would go on for ever, then the rest within the grace. */
+/** Stops accepting connections, ends streams, then gives other requests the grace period. */
 async function closeAll(app: FastifyInstance, servers: readonly Server[]): Promise<void> {
   const closed = servers
     .filter((server) => server.listening)

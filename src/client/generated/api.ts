@@ -5,12 +5,12 @@
  */
 export interface Operations {
   /**
-   * Ask for a cluster.
+   * Request a cluster.
    */
   createLease: {
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -23,7 +23,7 @@ export interface Operations {
        */
       profile?: string
       /**
-       * Another spelling of `profile`.
+       * Alias of `profile`.
        */
       pool?: string
       ttl?: string | null
@@ -38,7 +38,7 @@ export interface Operations {
       idle_timeout?: string | null
     }
     /**
-     * The lease that was created, or the earlier one of the same idempotency key.
+     * The new lease, or the existing one with the same idempotency key.
      */
     answer: {
       /**
@@ -46,7 +46,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -62,11 +62,11 @@ export interface Operations {
        */
       expires_at?: string
       /**
-       * The lease ends early when the cluster is not used for so long.
+       * The lease ends early after this much idle time.
        */
       idle_timeout?: string
       /**
-       * Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
       /**
@@ -74,7 +74,7 @@ export interface Operations {
        */
       queue_position?: number
       /**
-       * Where the diagnostics of the cluster are downloaded, once the lease has ended.
+       * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
       /**
@@ -82,7 +82,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * What the request gave.
+       * The metadata from the request.
        */
       metadata?: {
         [k: string]: unknown
@@ -92,15 +92,15 @@ export interface Operations {
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * While Pending: how long it may still take, where that is known.
+       * While Pending: estimated remaining wait, if known.
        */
       estimate_seconds?: number
       /**
-       * What the estimate was made from.
+       * The inputs of the estimate.
        */
       estimate_basis?: {
         /**
@@ -108,29 +108,29 @@ export interface Operations {
          */
         creations: {
           /**
-           * Mean of the recent creations of a cluster of the pool.
+           * Mean of the recent cluster creation times in the pool.
            */
           seconds?: number
           /**
-           * How many recent creations of a cluster of the pool were measured.
+           * How many recent cluster creation times in the pool were measured.
            */
           samples: number
         }
         /**
-         * From binding to end. Without any, a lease is taken to live until it expires.
+         * From binding to end. Without samples, leases are assumed to run until they expire.
          */
         holds: {
           /**
-           * Mean of the recent times a lease of the pool was held.
+           * Mean of the recent lease durations in the pool.
            */
           seconds?: number
           /**
-           * How many recent times a lease of the pool was held were measured.
+           * How many recent lease durations in the pool were measured.
            */
           samples: number
         }
         /**
-         * Clusters that are on their way to Ready.
+         * Clusters being created.
          */
         coming: number
         /**
@@ -143,7 +143,7 @@ export interface Operations {
        */
       queue_timeout_seconds?: number
       /**
-       * The TTL granted, when it is less than what was asked for.
+       * The granted TTL, if it is shorter than requested.
        */
       effective_ttl?: string
     }
@@ -169,7 +169,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -185,11 +185,11 @@ export interface Operations {
        */
       expires_at?: string
       /**
-       * The lease ends early when the cluster is not used for so long.
+       * The lease ends early after this much idle time.
        */
       idle_timeout?: string
       /**
-       * Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
       /**
@@ -197,7 +197,7 @@ export interface Operations {
        */
       queue_position?: number
       /**
-       * Where the diagnostics of the cluster are downloaded, once the lease has ended.
+       * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
       /**
@@ -205,7 +205,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * What the request gave.
+       * The metadata from the request.
        */
       metadata?: {
         [k: string]: unknown
@@ -215,15 +215,15 @@ export interface Operations {
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * While Pending: how long it may still take, where that is known.
+       * While Pending: estimated remaining wait, if known.
        */
       estimate_seconds?: number
       /**
-       * What the estimate was made from.
+       * The inputs of the estimate.
        */
       estimate_basis?: {
         /**
@@ -231,29 +231,29 @@ export interface Operations {
          */
         creations: {
           /**
-           * Mean of the recent creations of a cluster of the pool.
+           * Mean of the recent cluster creation times in the pool.
            */
           seconds?: number
           /**
-           * How many recent creations of a cluster of the pool were measured.
+           * How many recent cluster creation times in the pool were measured.
            */
           samples: number
         }
         /**
-         * From binding to end. Without any, a lease is taken to live until it expires.
+         * From binding to end. Without samples, leases are assumed to run until they expire.
          */
         holds: {
           /**
-           * Mean of the recent times a lease of the pool was held.
+           * Mean of the recent lease durations in the pool.
            */
           seconds?: number
           /**
-           * How many recent times a lease of the pool was held were measured.
+           * How many recent lease durations in the pool were measured.
            */
           samples: number
         }
         /**
-         * Clusters that are on their way to Ready.
+         * Clusters being created.
          */
         coming: number
         /**
@@ -272,7 +272,7 @@ export interface Operations {
     }[]
   }
   /**
-   * Look at a lease.
+   * Get a lease.
    */
   getLease: {
     params: {
@@ -283,7 +283,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * Answer only when the lease is no longer Pending, or after this long, such as `60s` (which is the longest).
+       * Wait up to this long (at most `60s`) for the lease to leave Pending.
        */
       wait?: string
     }
@@ -296,7 +296,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -312,11 +312,11 @@ export interface Operations {
        */
       expires_at?: string
       /**
-       * The lease ends early when the cluster is not used for so long.
+       * The lease ends early after this much idle time.
        */
       idle_timeout?: string
       /**
-       * Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
       /**
@@ -324,7 +324,7 @@ export interface Operations {
        */
       queue_position?: number
       /**
-       * Where the diagnostics of the cluster are downloaded, once the lease has ended.
+       * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
       /**
@@ -332,7 +332,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * What the request gave.
+       * The metadata from the request.
        */
       metadata?: {
         [k: string]: unknown
@@ -342,15 +342,15 @@ export interface Operations {
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * While Pending: how long it may still take, where that is known.
+       * While Pending: estimated remaining wait, if known.
        */
       estimate_seconds?: number
       /**
-       * What the estimate was made from.
+       * The inputs of the estimate.
        */
       estimate_basis?: {
         /**
@@ -358,29 +358,29 @@ export interface Operations {
          */
         creations: {
           /**
-           * Mean of the recent creations of a cluster of the pool.
+           * Mean of the recent cluster creation times in the pool.
            */
           seconds?: number
           /**
-           * How many recent creations of a cluster of the pool were measured.
+           * How many recent cluster creation times in the pool were measured.
            */
           samples: number
         }
         /**
-         * From binding to end. Without any, a lease is taken to live until it expires.
+         * From binding to end. Without samples, leases are assumed to run until they expire.
          */
         holds: {
           /**
-           * Mean of the recent times a lease of the pool was held.
+           * Mean of the recent lease durations in the pool.
            */
           seconds?: number
           /**
-           * How many recent times a lease of the pool was held were measured.
+           * How many recent lease durations in the pool were measured.
            */
           samples: number
         }
         /**
-         * Clusters that are on their way to Ready.
+         * Clusters being created.
          */
         coming: number
         /**
@@ -460,7 +460,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -469,7 +469,7 @@ export interface Operations {
      */
     body: {
       /**
-       * By how much the expiry moves, such as `30m`.
+       * Time to add, such as `30m`.
        */
       extend_ttl: string
     }
@@ -484,7 +484,7 @@ export interface Operations {
     }
   }
   /**
-   * Give a cluster back.
+   * Release a lease.
    */
   releaseLease: {
     params: {
@@ -495,7 +495,7 @@ export interface Operations {
     }
   }
   /**
-   * Give a sign of life.
+   * Send a heartbeat.
    */
   heartbeatLease: {
     params: {
@@ -513,7 +513,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -538,7 +538,7 @@ export interface Operations {
     }
   }
   /**
-   * Whether diagnostics of a lease are kept, and where.
+   * Get the diagnostics summary of a lease.
    */
   getLeaseDiagnostics: {
     params: {
@@ -552,7 +552,7 @@ export interface Operations {
      */
     answer: {
       /**
-       * Where the bundle is downloaded, with the same credential.
+       * Download URL of the bundle; takes the same credential.
        */
       url: string
       /**
@@ -560,7 +560,7 @@ export interface Operations {
        */
       lease_id: string
       /**
-       * When it was made (RFC 3339).
+       * When it was captured (RFC 3339).
        */
       captured_at: string
       /**
@@ -572,7 +572,7 @@ export interface Operations {
        */
       bytes: number
       /**
-       * False: a bound on size or time cut something off; the bundle says what.
+       * False if a size or time limit truncated the bundle, which lists what was omitted.
        */
       complete: boolean
     }
@@ -592,7 +592,7 @@ export interface Operations {
     }
   }
   /**
-   * Say what the operator would do for a lease now, and why.
+   * Preview the next reconcile of a lease.
    */
   planLease: {
     params: {
@@ -602,7 +602,7 @@ export interface Operations {
       id: string
     }
     /**
-     * What the operator would do for the lease now. Nothing is done by asking.
+     * A read-only preview of the lease's next reconcile.
      */
     answer: {
       /**
@@ -610,21 +610,21 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       next_phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
-       * What the next pass does, in order; empty: nothing.
+       * Actions of the next reconcile, in order.
        *
        * Items: One step.
        */
       actions: {
         /**
-         * What is done.
+         * The action.
          */
         kind:
           | 'AddFinalizer'
@@ -637,7 +637,7 @@ export interface Operations {
           | 'DeleteConnectToken'
           | 'DeleteLease'
         /**
-         * Name of the cluster it is about; absent: the lease itself.
+         * The affected cluster; absent if the action is on the lease itself.
          */
         cluster?: string
         /**
@@ -646,17 +646,17 @@ export interface Operations {
         message: string
       }[]
       /**
-       * When the lease is looked at again without an event; absent: only an event can change anything.
+       * Seconds until the next scheduled reconcile; absent if only an event triggers one.
        */
       next_look_seconds?: number
       /**
-       * The moment it was planned for (RFC 3339).
+       * When the plan was computed (RFC 3339).
        */
       at: string
       /**
-       * What is ahead of the lease, soonest first.
+       * Upcoming deadlines, soonest first.
        *
-       * Items: What happens at a known time, if nothing else does before.
+       * Items: A deadline that applies unless something else happens first.
        */
       upcoming: {
         /**
@@ -674,7 +674,7 @@ export interface Operations {
         message: string
       }[]
       /**
-       * What the planner has to say of the lease now.
+       * The planner's current notes on the lease.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -684,22 +684,22 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
     }
   }
   /**
-   * Say why a lease waits, is bound or has ended, and what is ahead of it.
+   * Explain the state of a lease.
    */
   explainLease: {
     params: {
@@ -709,7 +709,7 @@ export interface Operations {
       id: string
     }
     /**
-     * Why a lease waits, is bound or has ended, and what is ahead of it. Without its credential.
+     * Why a lease is waiting, bound or ended, and its upcoming deadlines. Contains no credential.
      */
     answer: {
       /**
@@ -717,7 +717,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -733,11 +733,11 @@ export interface Operations {
        */
       expires_at?: string
       /**
-       * The lease ends early when the cluster is not used for so long.
+       * The lease ends early after this much idle time.
        */
       idle_timeout?: string
       /**
-       * Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
       /**
@@ -745,7 +745,7 @@ export interface Operations {
        */
       queue_position?: number
       /**
-       * Where the diagnostics of the cluster are downloaded, once the lease has ended.
+       * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
       /**
@@ -753,7 +753,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * What the request gave.
+       * The metadata from the request.
        */
       metadata?: {
         [k: string]: unknown
@@ -763,15 +763,15 @@ export interface Operations {
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * While Pending: how long it may still take, where that is known.
+       * While Pending: estimated remaining wait, if known.
        */
       estimate_seconds?: number
       /**
-       * What the estimate was made from.
+       * The inputs of the estimate.
        */
       estimate_basis?: {
         /**
@@ -779,29 +779,29 @@ export interface Operations {
          */
         creations: {
           /**
-           * Mean of the recent creations of a cluster of the pool.
+           * Mean of the recent cluster creation times in the pool.
            */
           seconds?: number
           /**
-           * How many recent creations of a cluster of the pool were measured.
+           * How many recent cluster creation times in the pool were measured.
            */
           samples: number
         }
         /**
-         * From binding to end. Without any, a lease is taken to live until it expires.
+         * From binding to end. Without samples, leases are assumed to run until they expire.
          */
         holds: {
           /**
-           * Mean of the recent times a lease of the pool was held.
+           * Mean of the recent lease durations in the pool.
            */
           seconds?: number
           /**
-           * How many recent times a lease of the pool was held were measured.
+           * How many recent lease durations in the pool were measured.
            */
           samples: number
         }
         /**
-         * Clusters that are on their way to Ready.
+         * Clusters being created.
          */
         coming: number
         /**
@@ -858,7 +858,7 @@ export interface Operations {
        */
       extensions?: number
       /**
-       * Why the lease is in this phase, as the operator would say it now.
+       * Why the lease is in this phase.
        */
       because: {
         /**
@@ -875,13 +875,13 @@ export interface Operations {
         since?: string
       }
       /**
-       * The moment it was planned for (RFC 3339).
+       * When the plan was computed (RFC 3339).
        */
       at: string
       /**
-       * What is ahead of the lease, soonest first.
+       * Upcoming deadlines, soonest first.
        *
-       * Items: What happens at a known time, if nothing else does before.
+       * Items: A deadline that applies unless something else happens first.
        */
       upcoming: {
         /**
@@ -899,7 +899,7 @@ export interface Operations {
         message: string
       }[]
       /**
-       * What the planner has to say of the lease now.
+       * The planner's current notes on the lease.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -909,15 +909,15 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
@@ -1039,7 +1039,7 @@ export interface Operations {
     }[]
   }
   /**
-   * Look at a pool.
+   * Get a pool.
    */
   getPool: {
     params: {
@@ -1158,7 +1158,7 @@ export interface Operations {
     }
   }
   /**
-   * Say what shapes the members of a pool, and which are outdated by what.
+   * Explain the state of a pool.
    */
   explainPool: {
     params: {
@@ -1293,22 +1293,22 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
     }
   }
   /**
-   * Say what the operator would do for a pool now, and why.
+   * Preview the next reconcile of a pool.
    */
   planPool: {
     params: {
@@ -1318,7 +1318,7 @@ export interface Operations {
       name: string
     }
     /**
-     * What the operator would do for the pool now. Nothing is done by asking.
+     * A read-only preview of the pool's next reconcile.
      */
     answer: {
       /**
@@ -1326,17 +1326,17 @@ export interface Operations {
        */
       name: string
       /**
-       * The moment it was planned for (RFC 3339).
+       * When the plan was computed (RFC 3339).
        */
       at: string
       /**
-       * What the next pass does, in order; empty: nothing.
+       * Actions of the next reconcile, in order.
        *
        * Items: One step.
        */
       actions: {
         /**
-         * What is done.
+         * The action.
          */
         kind: 'AddFinalizer' | 'RemoveFinalizer' | 'CreateInstance' | 'RecycleInstance' | 'StampInstance'
         /**
@@ -1353,7 +1353,7 @@ export interface Operations {
         message: string
       }[]
       /**
-       * Why it does that, and why it does nothing else.
+       * Reasons for the steps taken and skipped.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -1363,20 +1363,20 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
       /**
-       * When the pool is looked at again without an event; absent: only an event can change anything.
+       * Seconds until the next scheduled reconcile; absent if only an event triggers one.
        */
       nextLookSeconds?: number
       /**
@@ -1388,19 +1388,19 @@ export interface Operations {
          */
         remaining: number
         /**
-         * Least number of Ready members during the upgrade.
+         * Minimum number of Ready members during the upgrade.
          */
         floor: number
         /**
-         * Most members recycled for it at a time; 0 pauses it.
+         * Maximum number of members recycled at once; 0 pauses the upgrade.
          */
         maxRecycling: number
         /**
-         * Most members above the warm target meanwhile, as far as the ceiling leaves room.
+         * Maximum number of extra members during the upgrade, within the ceiling.
          */
         maxSurge: number
         /**
-         * When it began (RFC 3339); absent before its first pass.
+         * When it started (RFC 3339); absent before its first reconcile.
          */
         startedAt?: string
       }
@@ -1427,7 +1427,7 @@ export interface Operations {
        */
       id: string
       /**
-       * Where in its life the lease is.
+       * Lifecycle phase of the lease.
        */
       phase: 'Pending' | 'Bound' | 'Released' | 'Expired' | 'Recycling' | 'Quarantined'
       /**
@@ -1443,11 +1443,11 @@ export interface Operations {
        */
       expires_at?: string
       /**
-       * The lease ends early when the cluster is not used for so long.
+       * The lease ends early after this much idle time.
        */
       idle_timeout?: string
       /**
-       * Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.
+       * Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.
        */
       last_heartbeat?: string
       /**
@@ -1455,7 +1455,7 @@ export interface Operations {
        */
       queue_position?: number
       /**
-       * Where the diagnostics of the cluster are downloaded, once the lease has ended.
+       * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
       /**
@@ -1463,7 +1463,7 @@ export interface Operations {
        */
       alias?: string
       /**
-       * What the request gave.
+       * The metadata from the request.
        */
       metadata?: {
         [k: string]: unknown
@@ -1473,15 +1473,15 @@ export interface Operations {
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * While Pending: how long it may still take, where that is known.
+       * While Pending: estimated remaining wait, if known.
        */
       estimate_seconds?: number
       /**
-       * What the estimate was made from.
+       * The inputs of the estimate.
        */
       estimate_basis?: {
         /**
@@ -1489,29 +1489,29 @@ export interface Operations {
          */
         creations: {
           /**
-           * Mean of the recent creations of a cluster of the pool.
+           * Mean of the recent cluster creation times in the pool.
            */
           seconds?: number
           /**
-           * How many recent creations of a cluster of the pool were measured.
+           * How many recent cluster creation times in the pool were measured.
            */
           samples: number
         }
         /**
-         * From binding to end. Without any, a lease is taken to live until it expires.
+         * From binding to end. Without samples, leases are assumed to run until they expire.
          */
         holds: {
           /**
-           * Mean of the recent times a lease of the pool was held.
+           * Mean of the recent lease durations in the pool.
            */
           seconds?: number
           /**
-           * How many recent times a lease of the pool was held were measured.
+           * How many recent lease durations in the pool were measured.
            */
           samples: number
         }
         /**
-         * Clusters that are on their way to Ready.
+         * Clusters being created.
          */
         coming: number
         /**
@@ -1734,12 +1734,12 @@ export interface Operations {
     }
   }
   /**
-   * Describe a cluster that exists.
+   * Register an existing cluster.
    */
   createCluster: {
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -2083,7 +2083,7 @@ export interface Operations {
     }
   }
   /**
-   * Look at a cluster and its nodes.
+   * Get a cluster and its nodes.
    */
   getCluster: {
     params: {
@@ -2360,7 +2360,7 @@ export interface Operations {
     }
   }
   /**
-   * Say what a rollout would do now, and why.
+   * Preview a rollout.
    */
   planRollout: {
     params: {
@@ -2371,7 +2371,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * Most workers of a group at a time: a number or a percentage. Default: as the group says.
+       * Maximum unavailable workers per group: a number or a percentage. Default: the group's setting.
        */
       maxUnavailable?: string
       /**
@@ -2570,22 +2570,22 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
     }
   }
   /**
-   * Say what a rollout of other settings would do.
+   * Preview a rollout with other settings.
    */
   planRolloutOfSettings: {
     params: {
@@ -2596,7 +2596,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -2890,15 +2890,15 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
@@ -2916,7 +2916,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -3387,7 +3387,7 @@ export interface Operations {
   createOperation: {
     query?: {
       /**
-       * What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
        */
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
@@ -3715,7 +3715,7 @@ export interface Operations {
     }
   }
   /**
-   * Look at an operation.
+   * Get an operation.
    */
   getOperation: {
     params: {
@@ -3726,7 +3726,7 @@ export interface Operations {
     }
     query?: {
       /**
-       * Answer only when the operation has ended, or after this long, such as `30s` (`60s` is the longest).
+       * Wait up to this long (at most `60s`) for the operation to end.
        */
       wait?: string
     }
@@ -3943,7 +3943,7 @@ export interface Operations {
     }
   }
   /**
-   * Say why an operation does what it does.
+   * Explain the state of an operation.
    */
   explainOperation: {
     params: {
@@ -4178,22 +4178,22 @@ export interface Operations {
          */
         reason: string
         /**
-         * A sentence with the numbers in it.
+         * Human-readable explanation.
          */
         message: string
         /**
-         * `Warning`: something a person should look at. `Debug`: detail.
+         * `Warning` needs attention; `Debug` is detail.
          */
         level: 'Info' | 'Warning' | 'Debug'
         /**
-         * Name of the member it is about; absent: the pool itself.
+         * The affected member; absent for the pool itself.
          */
         about?: string
       }[]
     }
   }
   /**
-   * End an operation after the nodes that are being worked on.
+   * Cancel an operation after the nodes in progress.
    */
   cancelOperation: {
     params: {
@@ -4426,7 +4426,7 @@ export interface Operations {
     }
   }
   /**
-   * What this server is.
+   * Get the server status.
    */
   getStatus: {
     /**

@@ -1,7 +1,7 @@
 /**
- * Authenticates requests against the AccessPolicies in the cache. Deny by default: no policy, no verifier for its method, no
- * matching rule, all mean 401. Order: verifiers in the given order, policies by name, rules as written; the first policy that
- * accepts the credential and has a rule for its holder wins.
+ * Authenticates requests against the cached AccessPolicies. Denies by default: a missing policy, verifier or matching rule
+ * is a 401. Tries verifiers in the given order, policies by name and rules as written; the first policy that accepts the
+ * credential and has a matching rule wins.
  */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { type AuthMethod, type Principal, type Proof, principalOf } from '../../core/access/principal.ts'
@@ -21,9 +21,9 @@ export interface AuthMethodView {
 export interface Authenticator {
   /** Throws `ApiError` `unauthorized`. */
   authenticate(authorization: string | undefined): Promise<{ principal: Principal; method: AuthMethod }>
-  /** The policies whose method works here, by type and name. */
+  /** The policies whose method is supported, by type and name. */
   methods(): AuthMethodView[]
-  /** Policies that nobody can use, and why. */
+  /** Unusable policies, with the reason. */
   notes(): PolicyNote[]
 }
 
@@ -60,7 +60,7 @@ export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
   }
 }
 
-/** One for each policy that accepts the credential, as far as somebody asks. */
+/** Lazily yields one proof for each policy that accepts the credential. */
 async function* proofs(
   verifiers: readonly CredentialVerifier[],
   authorization: string,
@@ -98,13 +98,13 @@ function notesOf(policy: AccessPolicy, verifiers: readonly CredentialVerifier[])
   if (known.length === 0) {
     const wanted = methods.join(', ') || 'no method'
     const all = verifiers.map(({ method }) => method).join(', ')
-    const message = `AccessPolicy ${nameOf(policy)} uses ${wanted}, this operator knows ${all}: nobody can authenticate through it`
+    const message = `AccessPolicy ${nameOf(policy)} uses ${wanted}, but this operator supports only ${all}: nobody can authenticate through it`
     return [{ reason: 'AuthMethodUnsupported', message }]
   }
   return known.flatMap((verifier) => {
     const missing = verifier.missing?.(policy)
     if (missing === undefined) return []
-    const message = `AccessPolicy ${nameOf(policy)}: ${missing}, so no ${verifier.method} opens it`
+    const message = `AccessPolicy ${nameOf(policy)}: ${missing}, so no ${verifier.method} is accepted`
     return [{ reason: 'CredentialMissing', message }]
   })
 }

@@ -1,6 +1,6 @@
 /**
- * What a principal may do to standing clusters. Deny by default; a cluster that it may not view is not there for it, and every
- * other verb counts only on clusters that it may view. `create` alone stands by itself: there is nothing to view yet.
+ * Authorization for managed clusters; denies by default. A cluster the principal cannot view appears not to exist, and every
+ * verb except `create` also requires `view`.
  */
 import type { ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { OperationType } from '../../api/v1alpha1/node-phases.ts'
@@ -26,6 +26,6 @@ const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {
   Destroy: 'destroy',
 }
 
-/** What it takes to ask for an operation, and to cancel it. */
+/** The verbs required to start or cancel an operation. */
 export const verbsFor = (type: OperationType, withSettings = false): ClusterVerb[] =>
   withSettings ? [VERBS[type], 'set'] : [VERBS[type]]

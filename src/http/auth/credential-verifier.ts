@@ -1,4 +1,4 @@
-/** One way to prove an identity. A further method is one more file that implements this. */
+/** An authentication method. To add one, implement this in a new file. */
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import type { AuthMethod, Proof } from '../../core/access/principal.ts'
 
@@ -9,6 +9,6 @@ export interface CredentialVerifier {
    * sorted by name and holds only policies that use this method.
    */
   verify(authorization: string, policies: readonly AccessPolicy[]): Promise<Proof | undefined>
-  /** What is missing that the policy needs for this method, as a clause. Absent: nothing ever is. */
+  /** Describes what the policy lacks for this method, if anything. */
   missing?(policy: AccessPolicy): string | undefined
 }

@@ -1,6 +1,6 @@
 /**
- * Says in the log, once, which AccessPolicies use no method that is known here. `/v1/status` has these notes too, and those about
- * Secrets: they come and go in any order with their policies.
+ * Logs once which AccessPolicies use an unsupported method. Missing Secrets are reported only by `/v1/status`, because a
+ * policy and its Secret may be created in either order.
  */
 import type { HttpDeps } from '../deps.ts'
 import type { Authenticator } from './authenticator.ts'

@@ -1,7 +1,6 @@
 /**
- * `auth.serviceAccount`: a token of a Kubernetes ServiceAccount, which the host API server confirms (TokenReview). The token must
- * be made for an audience of ours: one that is meant for the API server, or for somebody else, opens nothing here, and one that
- * was made for us opens nothing there.
+ * `auth.serviceAccount`: a ServiceAccount token, verified by a TokenReview on the host. It must carry one of Kobe's
+ * audiences, so that tokens for the API server do not work here and tokens for Kobe do not work there.
  */
 import { createHash } from 'node:crypto'
 import { decodeJwt } from 'jose'
@@ -12,13 +11,13 @@ import type { Clock } from '../../kube/clock.ts'
 import { bearerOf } from './bearer.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 
-/** How long an answer is believed: a deleted ServiceAccount or pod is locked out after this. Milliseconds. */
+/** How long a review is cached, and so how long a deleted ServiceAccount or pod keeps access. */
 const CACHE_MS = 10_000
-/** Remembered answers; the oldest go first. */
+/** Cache size; the oldest entries are evicted first. */
 const CACHE_ENTRIES = 1024
 const REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews'
 
-/** What the API server said of a token; undefined: it is none of its own. */
+/** The TokenReview result; undefined if the token is not valid. */
 type Review = { readonly username: string; readonly uid: string; readonly audiences: readonly string[] } | undefined
 
 interface Remembered {
@@ -43,7 +42,7 @@ export function createServiceAccountVerifier({ client, clock }: ServiceAccountDe
     const asked = askForReview(client, token, audiences)
     remembered.delete(key)
     remembered.set(key, { review: asked, until: clock.monotonic() + CACHE_MS })
-    // No answer is not an answer.
+    // Do not cache failures.
     asked.catch(() => remembered.delete(key))
     const [oldest] = remembered.keys()
     if (remembered.size > CACHE_ENTRIES && oldest !== undefined) remembered.delete(oldest)
@@ -54,7 +53,7 @@ export function createServiceAccountVerifier({ client, clock }: ServiceAccountDe
     async verify(authorization, policies) {
       const token = bearerOf(authorization) ?? ''
       const subject = claimedSubject(token)
-      // What the token says of itself proves nothing; it spares the API server tokens that no policy could accept.
+      // The unverified subject only saves a review of tokens that no policy could accept.
       const candidates = policies.flatMap(accountOf).filter(({ account }) => usernameOf(account) === subject)
       for (const { policy, account } of candidates) {
         const answer = await review(token, account.audience)
@@ -70,7 +69,7 @@ function accountOf(policy: AccessPolicy): { policy: AccessPolicy; account: Servi
   return account === undefined ? [] : [{ policy, account }]
 }
 
-/** The audiences are looked at once more: an API server that knows none of them would answer without any. */
+/** Rechecks the audiences, because an API server that ignores them returns none. */
 const isProof = (review: Review, account: ServiceAccountAuth): review is NonNullable<Review> =>
   review?.username === usernameOf(account) && review.audiences.some((one) => account.audience.includes(one))
 
@@ -82,7 +81,7 @@ const proofOf = (
 
 const usernameOf = ({ name, namespace }: ServiceAccountAuth): string => `system:serviceaccount:${namespace}:${name}`
 
-/** Undefined: it is no JSON Web Token. */
+/** Undefined if the token is not a JWT. */
 function claimedSubject(token: string): string | undefined {
   if (token.split('.').length !== 3) return undefined
   try {

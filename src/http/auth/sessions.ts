@@ -12,13 +12,13 @@ export interface Session {
   readonly method: AuthMethod
 }
 
-/** Who sent which request. A route that needs a caller has `require` among its `onRequest` hooks: before its body is read. */
+/** Maps requests to principals. Routes put `require` in their `onRequest` hooks, so that it runs before the body is read. */
 export interface Sessions {
   /** Throws `ApiError` `unauthorized`. */
   require(request: FastifyRequest): Promise<void>
-  /** `require`, for requests that cost much: one of the requests that its principal may send. Throws `rate_limited`. */
+  /** `require` plus the principal's rate limit, for expensive requests. Throws `rate_limited`. */
   requireCounted(request: FastifyRequest): Promise<void>
-  /** For routes that serve strangers too. */
+  /** For routes that also allow anonymous callers. */
   find(request: FastifyRequest): Promise<Session | undefined>
   /** The caller of a request that went through `require`. */
   principalOf(request: FastifyRequest): Principal

@@ -1,4 +1,4 @@
-/** `auth.token`: one secret string in a Secret. Read from the cache on each request, so a change counts at once. */
+/** `auth.token`: a static token in a Secret. It is read from the cache on each request, so a rotation applies immediately. */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../api/core-resources.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
@@ -8,17 +8,17 @@ import type { CredentialVerifier } from './credential-verifier.ts'
 
 export type SecretReader = (name: string) => Secret | undefined
 
-/** `{sub}` of whoever holds the token is the name of the policy. */
+/** The `{sub}` claim is the policy name. */
 export function createStaticTokenVerifier(readSecret: SecretReader): CredentialVerifier {
   return {
     method: 'token',
-    // Without the name of the Secret: strangers read this too.
+    // Omits the Secret's name, because anonymous callers see this.
     missing: (policy) =>
-      tokenOf(policy, readSecret) ? undefined : 'the Secret of `auth.token.secretRef` has no `token`, or is not there',
+      tokenOf(policy, readSecret) ? undefined : 'the Secret of `auth.token.secretRef` is missing or has no `token`',
     async verify(authorization, policies) {
       const presented = bearerOf(authorization)
       if (presented === undefined) return undefined
-      // Every policy is compared, whether or not an earlier one matched: the time taken tells nothing.
+      // Compare against every policy, so that timing reveals nothing.
       const matching = policies.filter((policy) => equals(presented, tokenOf(policy, readSecret)))
       const [policy] = matching
       if (policy === undefined) return undefined
@@ -30,7 +30,7 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
 function tokenOf(policy: AccessPolicy, readSecret: SecretReader): string | undefined {
   const secretRef = policy.spec.auth.token?.secretRef
   const encoded = secretRef === undefined ? undefined : readSecret(secretRef)?.data?.[POLICY_TOKEN_KEY]
-  // A line end is what `echo secret | base64` adds; no token has one.
+  // `echo secret | base64` adds a trailing newline.
   return encoded === undefined
     ? undefined
     : Buffer.from(encoded, 'base64')

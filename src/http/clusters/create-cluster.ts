@@ -1,4 +1,4 @@
-/** Describes a cluster that exists: a ManagedCluster, and a Secret of its own for the credentials that were sent along. */
+/** Registers an existing cluster: creates a ManagedCluster, and a Secret for any credentials in the request. */
 
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
@@ -20,7 +20,7 @@ import { invalid, webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
-/** @throws ApiError: why not; nothing is left behind then */
+/** @throws ApiError, leaving nothing behind */
 export async function createCluster(services: Stores, body: CreateClusterBody): Promise<ManagedCluster> {
   const { deps } = services
   if (!DNS_LABEL.test(body.name))
@@ -80,7 +80,7 @@ function refuseUnknownProviderFields(cluster: ManagedCluster): void {
 
 const FIELDS = ['provider', 'nodeGroups', 'drain', 'nodeTimeout', 'healthChecks', 'pace', 'order'] as const
 
-/** Whatever else the body has, was named in the `Warning` header. */
+/** Drops unknown fields, which the `Warning` header has already reported. */
 const known = (spec: Readonly<Record<string, unknown>>): Record<string, unknown> =>
   Object.fromEntries(FIELDS.filter((name) => spec[name] !== undefined).map((name) => [name, spec[name]]))
 
@@ -88,7 +88,7 @@ async function checkConnection(services: Stores, body: CreateClusterBody): Promi
   const { kubeconfig, kubeconfigSecret, inCluster } = body
   const ways = [kubeconfig !== undefined, kubeconfigSecret !== undefined, inCluster === true].filter(Boolean)
   if (ways.length !== 1)
-    throw invalid('kubeconfig', 'exactly one of kubeconfig, kubeconfigSecret and inCluster: true says how to reach it')
+    throw invalid('kubeconfig', 'set exactly one of kubeconfig, kubeconfigSecret and inCluster: true')
   if (kubeconfig !== undefined) requireSafe(kubeconfig, 'kubeconfig')
   if (kubeconfigSecret !== undefined) requireSafe(await kubeconfigIn(services, kubeconfigSecret), 'kubeconfigSecret')
 }
@@ -116,7 +116,7 @@ async function checkWebhookSecrets(services: Stores, { spec }: ManagedCluster, o
   }
 }
 
-/** Secrets of leased clusters, and whatever else the operator made, are nobody's to point at. */
+/** Callers must not reference Secrets that the operator created, such as those of leased clusters. */
 async function readUserSecret({ deps }: Stores, name: string, key: string): Promise<string | undefined> {
   const secret = await readObject(deps.client, SECRETS, { name, namespace: deps.namespace })
   const isOurs = secret?.metadata.labels?.[Label.managedBy] === OPERATOR_NAME
@@ -125,7 +125,7 @@ async function readUserSecret({ deps }: Stores, name: string, key: string): Prom
   return Buffer.from(data, 'base64').toString('utf8')
 }
 
-/** Before the cluster, so that the first look at it finds the way there. */
+/** Created before the cluster, so that the first reconcile can connect. */
 async function keep({ deps }: Stores, name: string, entries: Record<string, string>): Promise<Secret> {
   return await deps.client.create(SECRETS, {
     metadata: { name, namespace: deps.namespace, labels: { [Label.managedBy]: OPERATOR_NAME } },
@@ -134,7 +134,7 @@ async function keep({ deps }: Stores, name: string, entries: Record<string, stri
   })
 }
 
-/** It goes with its cluster. */
+/** Makes the cluster the Secret's owner, so that both are deleted together. */
 async function own({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
   const { name = '', uid = '' } = metadata
   const owner = { apiVersion: API_VERSION, kind: MANAGED_CLUSTERS.kind, name, uid }
@@ -147,12 +147,15 @@ async function drop({ deps }: Stores, secret: Secret): Promise<void> {
   try {
     await deps.client.delete(SECRETS, refOf(secret), uid === undefined ? {} : { uid })
   } catch (error) {
-    deps.log.error({ Secret: secret.metadata.name, err: error }, 'the kubeconfig of a cluster that was refused stays')
+    deps.log.error(
+      { Secret: secret.metadata.name, err: error },
+      'cannot delete the kubeconfig Secret of a rejected cluster',
+    )
   }
 }
 
 function translated(error: unknown, name: string): unknown {
   if (isKubeError(error, 'AlreadyExists'))
-    return new ApiError('cluster_exists', { detail: `There is a cluster ${name} already`, field: 'name' })
+    return new ApiError('cluster_exists', { detail: `Cluster ${name} already exists`, field: 'name' })
   return refusedByServer(error, 'cluster')
 }

@@ -1,4 +1,4 @@
-/** Clusters and operations of clusters as a caller may see them: what it may not view is not there. */
+/** Looks up clusters and operations. Those the caller may not view appear not to exist. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -13,7 +13,7 @@ export async function visibleCluster({ clusters }: Stores, { rule }: Principal, 
   const cluster = mayOnCluster(rule, 'view', name) ? await clusters.find(name) : undefined
   if (cluster !== undefined) return cluster
   throw new ApiError('cluster_not_found', {
-    detail: 'You may view no such cluster; GET /v1/clusters lists those you may',
+    detail: 'No such cluster is visible to you; see GET /v1/clusters',
     field: 'name',
   })
 }
@@ -34,7 +34,7 @@ export async function visibleOperation(
   return requireVisible(await operations.find(name), principal)
 }
 
-/** The same without asking the API server. */
+/** Like `visibleOperation`, from the cache only. */
 export function visibleOperationNow({ operations }: Stores, principal: Principal, name: string): NodeOperation {
   return requireVisible(operations.peek(name), principal)
 }
@@ -43,7 +43,7 @@ export function visibleOperationNow({ operations }: Stores, principal: Principal
 export function requireVisible(operation: NodeOperation | undefined, { rule }: Principal): NodeOperation {
   if (operation !== undefined && mayOnCluster(rule, 'view', operation.spec.clusterRef.name)) return operation
   throw new ApiError('operation_not_found', {
-    detail: 'You may view no such operation; GET /v1/operations lists those you may',
+    detail: 'No such operation is visible to you; see GET /v1/operations',
     field: 'name',
   })
 }

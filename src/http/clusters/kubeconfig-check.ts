@@ -1,17 +1,14 @@
-/**
- * A kubeconfig that somebody sends. It is used by the operator, so it may neither run a program nor read a file there: only what
- * stands in the text itself counts.
- */
+/** Validates an uploaded kubeconfig. The operator will use it, so it must be self-contained: no programs and no file paths. */
 import { parse } from 'yaml'
 import { systemClock } from '../../kube/clock.ts'
 import { KubeconfigError } from '../../kube/connection.ts'
 import { kubeconfigConnection } from '../../kube/kubeconfig.ts'
 
-/** What may not stand in an entry, and what may stand there instead. */
+/** Forbidden fields, and what to use instead. */
 const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, string>>>> = {
   users: {
     exec: 'it would run a program: give a token or a client certificate',
-    'auth-provider': 'it would run the login of a cloud: give a token or a client certificate',
+    'auth-provider': 'it would run a cloud login: give a token or a client certificate',
     tokenFile: 'it names a file: put the token itself under token',
     'client-certificate': 'it names a file: put the certificate itself under client-certificate-data',
     'client-key': 'it names a file: put the key itself under client-key-data',
@@ -23,7 +20,7 @@ const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, str
 
 const PARTS = { users: 'user', clusters: 'cluster' } as const
 
-/** Why the operator will not use it; undefined: it will. Never quotes the text. Every entry counts, used or not. */
+/** Returns why the kubeconfig is rejected, if it is. Checks unused entries too, and never quotes the content. */
 export function refuseKubeconfig(text: string): string | undefined {
   const config = parsed(text)
   if (config === undefined) return 'neither YAML nor JSON'
@@ -53,7 +50,7 @@ function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
   try {
     return fieldsOf(parse(text))
   } catch {
-    // The parser's message quotes the line it stumbled over, which may hold a key.
+    // The parser's message quotes the offending line, which may contain a key.
     return undefined
   }
 }

@@ -1,4 +1,4 @@
-/** One audit line for each change of a cluster that was asked for here: who, what, and the request. Never settings or credentials. */
+/** Writes one audit line per cluster change: who, what and the request ID. Never logs settings or credentials. */
 import type { FastifyRequest } from 'fastify'
 import type { RouteDeps } from '../server/route-deps.ts'
 

@@ -1,4 +1,4 @@
-/** Why a cluster does not take a request now, as answers. */
+/** API errors for requests that a cluster cannot accept right now. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
@@ -11,21 +11,18 @@ import type { ClusterServices } from './cluster-services.ts'
 export function requireFree(cluster: ManagedCluster): void {
   const holder = holderOf(cluster)
   if (holder === undefined) return
-  const detail = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for its end, or cancel it`
+  const detail = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for it to finish, or cancel it`
   throw new ApiError('cluster_busy', { detail, field: 'cluster' })
 }
 
-/** Settings are stored in any state but these. @throws ApiError `cluster_busy`, `cluster_state_refused` */
+/** Checks that the cluster's state allows storing settings. @throws ApiError `cluster_busy`, `cluster_state_refused` */
 export function requireStorable(cluster: ManagedCluster): void {
   requireFree(cluster)
   const refusal = refuseStoring(cluster)
   if (refusal !== undefined) throw new ApiError('cluster_state_refused', { detail: refusal.message, field: 'name' })
 }
 
-/**
- * Settings of a rollout, or of a store that nothing follows: the groups with them, as they are to be stored.
- * @throws ApiError `settings_refused`, `cluster_unreachable`
- */
+/** Validates the settings and returns the groups to store. @throws ApiError `settings_refused`, `cluster_unreachable` */
 export async function acceptedGroups(
   { deps }: Pick<ClusterServices, 'deps'>,
   cluster: ManagedCluster,
@@ -36,7 +33,7 @@ export async function acceptedGroups(
   return nodeGroups
 }
 
-/** What cannot be judged now outweighs the rest: the same request may be accepted later. */
+/** An unreachable cluster takes precedence, because the same request may succeed later. */
 function settingsRefused(refusals: readonly Refusal[]): ApiError {
   const passing = refusals.find(({ temporary }) => temporary === true)
   if (passing !== undefined)

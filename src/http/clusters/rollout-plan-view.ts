@@ -3,7 +3,7 @@ import type { PlannedBatch, RolloutPlan } from '../../core/nodes/preview/cluster
 import { noteView } from '../server/note-view.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 
-/** Copies: the schema speaks of lists that may be changed. */
+/** Copies the arrays, because the schema's types are mutable. */
 export function rolloutPlanView(plan: RolloutPlan): RolloutPlanView {
   return {
     ...plan,

@@ -1,4 +1,4 @@
-/** Writes wanted settings into a ManagedCluster. Each write is fenced by the version that was judged. */
+/** Writes desired settings to a ManagedCluster. Each write is conditional on the version that was validated. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { AskedSettings, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
@@ -13,7 +13,7 @@ type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 const ATTEMPTS = 8
 
-/** Stores only; nodes are left as they are. @throws ApiError: why not */
+/** Stores the settings without changing any node. @throws ApiError */
 export async function keepSettings(
   services: Stores,
   cluster: ManagedCluster,
@@ -22,9 +22,7 @@ export async function keepSettings(
   return await writeSettings(services, cluster, { settings, rollout: false }, requireStorable)
 }
 
-/**
- * `allow` is asked before each attempt, about the very version that is written to; it throws to refuse. So are the settings judged.
- */
+/** Before each attempt, validates the settings and calls `allow` (which throws to reject) on the version being written. */
 export async function writeSettings(
   services: Stores,
   cluster: ManagedCluster,
@@ -34,7 +32,7 @@ export async function writeSettings(
   const { name, uid } = cluster.metadata
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
     const current = await services.clusters.read(name)
-    // A cluster of the same name with another UID is another one.
+    // A different UID means the cluster was recreated.
     if (current === undefined || current.metadata.uid !== uid) throw new ApiError('cluster_not_found')
     await allow(current)
     const written = await tryWrite(services, current, await acceptedGroups(services, current, asked))
@@ -42,11 +40,11 @@ export async function writeSettings(
   }
   throw new ApiError('conflict_retryable', {
     error: 'The cluster is changing too fast',
-    detail: `${ATTEMPTS} attempts were overtaken by other writers; send the request again`,
+    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
   })
 }
 
-/** Undefined: another writer was first. */
+/** Undefined on a write conflict. */
 async function tryWrite(
   { deps, clusters }: Stores,
   current: ManagedCluster,

@@ -1,4 +1,4 @@
-/** One ordinary request through the proxy: both directions are streamed as they come, nothing is collected or decoded. */
+/** Proxies one ordinary request, streaming both directions without buffering or decoding. */
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { Duplex } from 'node:stream'
@@ -14,20 +14,20 @@ export interface ForwardRequest {
   /** Path and query as the client wrote them, after `/connect/<lease>`. */
   readonly target: string
   readonly requestId: string
-  /** Time for the connection to the cluster; not for its answer, which for a watch takes as long as it takes. */
+  /** Connect timeout only: the response to a watch may take any time. */
   readonly dialTimeoutMs: number
   /** Aborted when the client goes away or the lease ends. */
   readonly signal: AbortSignal
-  /** Called when the cluster has answered and nothing of it has been passed on yet. */
+  /** Called when the response headers arrive, before they are forwarded. */
   readonly onAnswered: () => void
 }
 
-/** Resolves when the answer is complete. Rejects with `ConnectError` while nothing has been answered yet. */
+/** Resolves when the response is complete. Rejects with `ConnectError` if nothing has been sent yet. */
 export async function forward(request: ForwardRequest): Promise<void> {
   const { incoming } = request
   const upstream = openUpstream(request)
   const answered = answerOf(upstream, request.dialTimeoutMs)
-  // The body may fail after the cluster has answered (it need not read it all), so only the answer decides.
+  // The cluster may respond without reading the whole body, so only the response decides the outcome.
   const sent = pipeline(incoming, upstream).catch((error: unknown) => upstream.destroy(toError(error)))
   const answer = await answered
   request.onAnswered()
@@ -39,11 +39,11 @@ export async function forward(request: ForwardRequest): Promise<void> {
   }
 }
 
-/** Rejects with `ConnectError` when the cluster broke off, with another error when client or lease ended it. */
+/** Rejects with `ConnectError` if the cluster disconnects, and with another error if the client leaves or the lease ends. */
 async function passOn(answer: IncomingMessage, { outgoing, requestId, signal }: ForwardRequest): Promise<void> {
   let brokenOff: Error | undefined
   answer.once('error', (error) => {
-    // After an abort the error is only its echo.
+    // After an abort, the error is only a consequence of it.
     if (!signal.aborted) brokenOff = error
   })
   outgoing.writeHead(answer.statusCode ?? 502, [...responseHeaders(answer.rawHeaders), 'x-request-id', requestId])

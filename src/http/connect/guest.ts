@@ -1,6 +1,6 @@
 /**
- * The way to a leased cluster: its address, its CA and our client credential, read from the admin kubeconfig of the instance.
- * The credential stays here; callers only hold tokens.
+ * Connection details of a leased cluster (address, CA, credential), from its admin kubeconfig. Callers only ever hold
+ * tokens, never this credential.
  */
 import { Agent, type RequestOptions } from 'node:https'
 import { parse } from 'yaml'
@@ -52,12 +52,12 @@ export interface GuestTls {
 export interface Guests {
   /** Throws `ConnectError` when the kubeconfig is missing or cannot be used. */
   get(instanceName: string): Promise<Guest>
-  /** Closes the connections to an instance, those in use too. */
+  /** Closes all connections to an instance, including active ones. */
   drop(instanceName: string): void
   closeAll(): void
 }
 
-/** Answers the admin kubeconfig text of an instance, or `undefined` while there is none. */
+/** Returns an instance's admin kubeconfig, or undefined if it has none yet. */
 export type GuestKubeconfig = (instanceName: string) => Promise<string | undefined>
 
 export function createGuests(kubeconfigOf: GuestKubeconfig): Guests {
@@ -70,7 +70,7 @@ export function createGuests(kubeconfigOf: GuestKubeconfig): Guests {
   return {
     async get(instanceName) {
       const text = await kubeconfigOf(instanceName)
-      if (text === undefined) throw unusable('kubeconfig_unavailable', 'the credential of the cluster is not there')
+      if (text === undefined) throw unusable('kubeconfig_unavailable', "the cluster's credential is missing")
       const cached = known.get(instanceName)
       if (cached?.text === text) return cached.guest
       drop(instanceName)

@@ -1,6 +1,6 @@
 /** Which headers cross the proxy. Works on raw header lists, so order, case and repetition stay as they were sent. */
 
-/** Headers that speak about one connection only (RFC 9110, 7.6.1). */
+/** Hop-by-hop headers (RFC 9110, 7.6.1). */
 const HOP_BY_HOP = new Set([
   'connection',
   'keep-alive',
@@ -14,9 +14,8 @@ const HOP_BY_HOP = new Set([
 ])
 
 /**
- * Headers by which a request could claim to be somebody: none of them may reach a leased cluster beside our own credential.
- * `Impersonate-*` may: it asks the cluster for *fewer* rights than the administrator that a lease gives. Dropped, `kubectl --as`
- * would silently act as the administrator.
+ * Identity headers, which must not reach the cluster next to our credential. `Impersonate-*` is forwarded: it only reduces
+ * the lease's admin rights, and without it `kubectl --as` would silently act as the admin.
  */
 const IDENTITY = new Set(['authorization', 'host', 'expect', 'forwarded', 'x-real-ip'])
 const IDENTITY_PREFIXES = ['x-remote-', 'x-forwarded-']
@@ -31,13 +30,13 @@ export function subprotocolToken(protocols: string | undefined): string | undefi
 
 export type RawHeaders = readonly string[]
 
-/** What a leased cluster gets of a request. */
+/** The request headers to forward. */
 export function requestHeaders(raw: RawHeaders): string[] {
   const dropped = named(raw)
   return filter(raw, (name) => !dropped.has(name) && !isIdentity(name)).map(withoutToken)
 }
 
-/** The same for a request that asks to upgrade: `Connection` and `Upgrade` are what it is about. */
+/** Like `requestHeaders`, but keeps `Connection` and `Upgrade`. */
 export function upgradeHeaders(raw: RawHeaders): string[] {
   const dropped = named(raw)
   const kept = filter(
@@ -48,13 +47,13 @@ export function upgradeHeaders(raw: RawHeaders): string[] {
   return [...kept.map(withoutToken), 'Connection', 'Upgrade', 'Upgrade', upgrade]
 }
 
-/** What a client gets of an answer. */
+/** The response headers to forward. */
 export function responseHeaders(raw: RawHeaders): string[] {
   const dropped = named(raw)
   return filter(raw, (name) => !dropped.has(name) && name !== 'x-request-id')
 }
 
-/** `Connection` names further headers of this one connection. */
+/** `Connection` lists additional hop-by-hop headers. */
 function named(raw: RawHeaders): Set<string> {
   const listed = valuesOf(raw, 'connection').flatMap((value) => value.split(','))
   return new Set([...HOP_BY_HOP, ...listed.map((name) => name.trim().toLowerCase())])

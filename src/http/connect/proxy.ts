@@ -23,7 +23,7 @@ export interface ConnectProxy {
   route(incoming: IncomingMessage): ConnectRoute | undefined
   handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
   handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
-  /** Cuts everything that is open. */
+  /** Closes all open requests and tunnels. */
   close(): void
 }
 
@@ -39,7 +39,7 @@ export interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'rand
 
 type Kind = 'buffered' | 'upgrade'
 
-/** One request on its way. */
+/** One request in flight. */
 interface Visit {
   readonly kind: Kind
   readonly route: ConnectRoute
@@ -48,11 +48,11 @@ interface Visit {
   readonly abort: AbortController
   readonly startedAt: number
   passage?: Passage
-  /** Set when the lease ended under it. */
+  /** Set if the lease ended during the request. */
   ended: boolean
 }
 
-/** Longer is no name of an object; the log need not hold it. */
+/** No object name is longer, so the log truncates here. */
 const LONGEST_NAME = 253
 const LONGEST_PATH = 2000
 
@@ -145,9 +145,9 @@ function tunnelHandler(deps: ConnectProxyDeps, visit: Visit, { client, head, tun
 }
 
 interface Handler {
-  /** Answers the HTTP status, once everything is passed on. */
+  /** Returns the HTTP status once forwarding is complete. */
   pass(passage: Passage, target: string): Promise<number>
-  /** `false`: too late, something was answered already. */
+  /** Returns false if the response has already started. */
   refuse(refusal: Refusal): boolean
   drop(): void
 }

@@ -1,4 +1,4 @@
-/** Any failure on the way as an answer. What is not foreseen says nothing about its cause to the caller. */
+/** Maps any proxy failure to a response. Unexpected errors reveal nothing about their cause. */
 import { isKubeError } from '../../kube/errors.ts'
 import { ConnectError, type Refusal } from './status-body.ts'
 

@@ -1,7 +1,4 @@
-/**
- * What is open through the proxy, by lease. A session is cut when its lease stops being usable: on the cache event that says
- * so, or at its expiry, whichever is first. Nothing is polled.
- */
+/** Tracks open proxy sessions by lease, and closes them on expiry or on the cache event that makes the lease unusable. */
 import type { Clock } from '../../kube/clock.ts'
 
 export interface ConnectSession {
@@ -10,15 +7,15 @@ export interface ConnectSession {
 }
 
 export interface SessionWatch {
-  /** Epoch milliseconds until which the lease may be used now; `undefined`: not (or no longer). */
+  /** When the lease stops being usable, in epoch milliseconds; undefined if it is not usable now. */
   usableUntil(leaseName: string): number | undefined
-  /** Called once when the last say over a lease is "no": its cluster's connections can go. */
+  /** Called once when a lease becomes unusable, so that its connections can be closed. */
   onEnded(leaseName: string): void
 }
 
 export interface ConnectSessions {
   open(leaseName: string, session: ConnectSession): () => void
-  /** Looks again at one lease: called on every cache event about it. */
+  /** Rechecks one lease; called on each of its cache events. */
   review(leaseName: string): void
   /** Cuts everything. */
   closeAll(): void

@@ -29,14 +29,14 @@ export type ConnectErrorReason =
 
 export interface Refusal {
   readonly status: number
-  /** A sentence for the person at kubectl: what is wrong and what to do. */
+  /** Shown by kubectl: what is wrong and what to do. */
   readonly message: string
   readonly outcome: ConnectOutcome
   readonly reason?: ConnectErrorReason
   readonly retryAfterSeconds?: number
 }
 
-/** A request that the proxy does not pass on. */
+/** A request that the proxy rejects. */
 export class ConnectError extends Error {
   override readonly name = 'ConnectError'
   readonly refusal: Refusal
@@ -83,7 +83,7 @@ export function refusalHeaders(refusal: Refusal, requestId: string, body: string
   }
 }
 
-/** The whole answer as bytes, for a socket that has left the HTTP server (a failed upgrade). */
+/** The raw response, for a socket that is detached from the HTTP server (a failed upgrade). */
 export function rawRefusal(refusal: Refusal, requestId: string): string {
   const body = statusBody(refusal)
   const headers = { ...refusalHeaders(refusal, requestId, body), connection: 'close' }

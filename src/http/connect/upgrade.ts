@@ -1,4 +1,7 @@
-/** exec, attach, port-forward, watches: after the handshake the proxy is two pipes and looks at no byte. WebSocket and SPDY alike. */
+/**
+ * Upgraded connections (exec, attach, port-forward, watches) over WebSocket or SPDY. After the handshake, bytes are piped
+ * without inspection.
+ */
 
 import type { IncomingMessage } from 'node:http'
 import { request as httpsRequest } from 'node:https'
@@ -20,11 +23,11 @@ export interface UpgradeRequest {
   readonly requestId: string
   readonly timeoutMs: number
   readonly signal: AbortSignal
-  /** Called when the cluster has answered, whatever it said. */
+  /** Called when the cluster responds, with any status. */
   readonly onAnswered: () => void
 }
 
-/** Resolves with the status of the cluster when the tunnel (or its refusal) is over. */
+/** Resolves with the cluster's status code when the tunnel closes or is refused. */
 export async function tunnel(request: UpgradeRequest): Promise<number> {
   const handshake = await shakeHands(request)
   request.onAnswered()
@@ -98,7 +101,7 @@ function headOf(answer: IncomingMessage, headers: readonly string[]): string {
   return `${lines.join('\r\n')}\r\n\r\n`
 }
 
-/** Copies both ways until both sides are closed. The end of one side is passed on after what it still has to say. */
+/** Pipes both ways until both sides close, flushing pending data before forwarding an end. */
 function join(client: Duplex, guest: Socket, signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const cut = (): void => {
@@ -114,7 +117,7 @@ function join(client: Duplex, guest: Socket, signal: AbortSignal): Promise<void>
     guest.setNoDelay(true)
     guest.pipe(client)
     client.pipe(guest)
-    // A broken side needs no report of its own: closing the other one is the report.
+    // Closing the other side is all the reporting that a broken socket needs.
     guest.on('error', () => guest.destroy())
     client.on('error', () => client.destroy())
     guest.once('close', () => {

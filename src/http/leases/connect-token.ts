@@ -1,6 +1,6 @@
 /**
- * The token of a bound lease: Secret `<lease>-connect-token`, made when it is first asked for, owned by the lease (so it goes
- * with it). Of two replicas that make it at once the API server keeps one; the other takes that one.
+ * A bound lease's token: the Secret `<lease>-connect-token`, created on first use and owned by the lease. If two replicas
+ * race to create it, the loser reads the winner's.
  */
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
@@ -14,7 +14,7 @@ import type { HttpDeps } from '../deps.ts'
 export interface ConnectTokens {
   /** The token of the lease, if it has one. */
   find(lease: ClusterLease): Promise<string | undefined>
-  /** The token of the lease; makes it when there is none. Throws `KubeError`. */
+  /** Returns the lease's token, creating it if needed. Throws `KubeError`. */
   ensure(lease: ClusterLease): Promise<string>
   /** The name of the lease that this token was made for. A hint for routing: `find` decides. */
   leaseOf(token: string): string | undefined

@@ -1,4 +1,4 @@
-/** Whether a lease may be extended: what the policy of its requester grants now, then the plan of the core; refusals as API errors. */
+/** Decides an extension from the requester's current policy, and maps refusals to API errors. */
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { leaseGrant, type PolicyFinder } from '../../core/access/lease-grant.ts'
 import { type ExtensionRefusal, planExtension } from '../../core/lease/plan-extension.ts'
@@ -21,11 +21,11 @@ const REASONS: Readonly<Record<ExtensionRefusal, ApiErrorReason>> = {
   InvalidState: 'extension_refused',
 }
 
-/** The status to write, or why not. A policy that no longer covers the lease extends nothing. */
+/** Returns the status to write. A lease that its policy no longer covers cannot be extended. */
 export function decideExtension({ lease, extensionMs, findPolicy, now }: ExtensionRequest): LeaseStatus | ApiError {
   const grant = leaseGrant(lease, findPolicy)
   if (grant.kind === 'unlimited') return refused(`No AccessPolicy covers requester type ${lease.spec.requester.type}`)
-  if (grant.kind === 'refused') return refused(`${grant.message}; the cluster stays yours until its present end`)
+  if (grant.kind === 'refused') return refused(`${grant.message}; the cluster stays yours until the lease expires`)
   const plan = planExtension(lease, grant.policy, extensionMs, now)
   if (plan.allowed) return plan.status
   return new ApiError(REASONS[plan.refusal], { error: plan.message, field: 'extend_ttl' })

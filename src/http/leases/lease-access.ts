@@ -20,7 +20,7 @@ export type Access =
   | { readonly ok: false; readonly code: BindingProblem }
 
 export interface LeaseAccess {
-  /** Answers from the cache; asks the API server when the cache says no, for it may lag behind the lease. */
+  /** Uses the cache, but confirms a negative result with the API server, because the cache may lag. */
   resolve(lease: ClusterLease): Promise<Access>
 }
 
@@ -45,7 +45,7 @@ async function fresh(
   return await getIfPresent(client, CLUSTER_INSTANCES, { name, namespace })
 }
 
-/** An edited or deleted pool plays no part: a live lease keeps what it was given. */
+/** Ignores the pool: editing or deleting it does not affect a live lease. */
 export function checkBinding(lease: ClusterLease, instance: ClusterInstance | undefined): Access {
   const binding = lease.status?.binding
   if (binding === undefined) return { ok: false, code: 'binding_missing' }
@@ -57,7 +57,7 @@ export function checkBinding(lease: ClusterLease, instance: ClusterInstance | un
   return problem === undefined ? { ok: true, instance } : { ok: false, code: problem }
 }
 
-/** A leased instance that is being deleted waits for its lease, so deletion alone takes nothing away. */
+/** Deleting a leased instance waits for its lease, so deletion alone does not revoke access. */
 function checkInstance(lease: ClusterLease, { status }: ClusterInstance): BindingProblem | undefined {
   if (status?.phase !== 'Leased') return 'instance_phase_mismatch'
   // Either record is proof enough, so that a CRD that drops one locks nobody out; neither may name another lease.

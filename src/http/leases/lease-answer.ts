@@ -1,4 +1,4 @@
-/** The answer to "how is my lease?": the lease, and its kubeconfig once there is a cluster behind it. */
+/** Builds the lease response, including the kubeconfig once it is bound. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import { renderLeaseKubeconfig } from './lease-kubeconfig.ts'

@@ -7,7 +7,7 @@ export interface LeaseKubeconfig {
   readonly token: string
 }
 
-/** Written by hand: one is made for every lease, and a YAML writer takes most of a millisecond for it. JSON text is YAML. */
+/** Avoids the YAML library, which takes most of a millisecond per lease. JSON strings are valid YAML. */
 export function renderLeaseKubeconfig({ leaseName, clusterName, publicUrl, caPem, token }: LeaseKubeconfig): string {
   const lease = JSON.stringify(leaseName)
   const cluster = JSON.stringify(clusterName)

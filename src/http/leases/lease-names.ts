@@ -1,4 +1,4 @@
-/** Names of leases, found by something that never changes of one. */
+/** An index of lease names by an immutable key. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 
 export interface LeaseNames {

@@ -1,4 +1,4 @@
-/** Answers of `GET /v1/leases/:id/plan` and `/explain`. */
+/** Response schemas of `GET /v1/leases/:id/plan` and `/explain`. */
 import { type Static, Type } from '@sinclair/typebox'
 import { LEASE_MOMENTS, type LeaseMomentKind } from '../../core/lease/moments.ts'
 import { NoteView } from '../server/note-schema.ts'
@@ -23,9 +23,9 @@ const LeaseActionView = Type.Object(
     kind: Type.Unsafe<(typeof LEASE_PLAN_ACTIONS)[number]>({
       type: 'string',
       enum: [...LEASE_PLAN_ACTIONS],
-      description: 'What is done.',
+      description: 'The action.',
     }),
-    cluster: Type.Optional(text('Name of the cluster it is about; absent: the lease itself.')),
+    cluster: Type.Optional(text('The affected cluster; absent if the action is on the lease itself.')),
     message: text('A sentence.'),
   },
   { description: 'One step.' },
@@ -41,13 +41,13 @@ const MomentView = Type.Object(
     at: text('When (RFC 3339).'),
     message: text('A sentence.'),
   },
-  { description: 'What happens at a known time, if nothing else does before.' },
+  { description: 'A deadline that applies unless something else happens first.' },
 )
 
 const planned = {
-  at: text('The moment it was planned for (RFC 3339).'),
-  upcoming: Type.Array(MomentView, { description: 'What is ahead of the lease, soonest first.' }),
-  notes: Type.Array(NoteView, { description: 'What the planner has to say of the lease now.' }),
+  at: text('When the plan was computed (RFC 3339).'),
+  upcoming: Type.Array(MomentView, { description: 'Upcoming deadlines, soonest first.' }),
+  notes: Type.Array(NoteView, { description: "The planner's current notes on the lease." }),
 }
 
 export const LeasePlan = Type.Object(
@@ -55,16 +55,16 @@ export const LeasePlan = Type.Object(
     id: text('Id of the lease.'),
     phase: LeaseDetail.properties.phase,
     next_phase: LeaseDetail.properties.phase,
-    actions: Type.Array(LeaseActionView, { description: 'What the next pass does, in order; empty: nothing.' }),
+    actions: Type.Array(LeaseActionView, { description: 'Actions of the next reconcile, in order.' }),
     next_look_seconds: Type.Optional(
       Type.Integer({
-        description: 'When the lease is looked at again without an event; absent: only an event can change anything.',
+        description: 'Seconds until the next scheduled reconcile; absent if only an event triggers one.',
         minimum: 0,
       }),
     ),
     ...planned,
   },
-  { description: 'What the operator would do for the lease now. Nothing is done by asking.' },
+  { description: "A read-only preview of the lease's next reconcile." },
 )
 export type LeasePlan = Static<typeof LeasePlan>
 
@@ -79,10 +79,10 @@ export const LeaseExplanation = Type.Object(
         message: text('A sentence.'),
         since: Type.Optional(text('Since when (RFC 3339); absent: it is about to be recorded.')),
       },
-      { description: 'Why the lease is in this phase, as the operator would say it now.' },
+      { description: 'Why the lease is in this phase.' },
     ),
     ...planned,
   },
-  { description: 'Why a lease waits, is bound or has ended, and what is ahead of it. Without its credential.' },
+  { description: 'Why a lease is waiting, bound or ended, and its upcoming deadlines. Contains no credential.' },
 )
 export type LeaseExplanation = Static<typeof LeaseExplanation>

@@ -1,4 +1,4 @@
-/** The plan of a lease as the operator would make it now, and what it says of its present state, in words. */
+/** Renders the current plan and explanation of a lease. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -45,11 +45,12 @@ export function leaseExplanation(observed: LeaseObserved, waiting: WaitingView, 
 const upcoming = (observed: LeaseObserved, now: number): LeasePlan['upcoming'] =>
   leaseMoments(observed, now).map(({ kind, at, message }) => ({ kind, at: formatTimestamp(at), message }))
 
-/** A waiting lease: what keeps it from being served. Any other: what bound or ended it. */
+/** For a pending lease, what blocks it; otherwise, what bound or ended it. */
 function causeOf({ conditions, phase }: LeaseStatus): LeaseExplanation['because'] {
   const decisive = phase === 'Pending' ? ConditionType.Satisfiable : ConditionType.Bound
   const condition = findCondition(conditions, decisive) ?? findCondition(conditions, ConditionType.Bound)
-  if (condition === undefined) return { reason: Reason.NotObserved, message: 'the operator has not said why yet' }
+  if (condition === undefined)
+    return { reason: Reason.NotObserved, message: 'the operator has not reported a reason yet' }
   const { reason, message, lastTransitionTime } = condition
   return omitUndefined({ reason, message: message ?? '', since: lastTransitionTime })
 }
@@ -60,23 +61,23 @@ function actionView(action: LeaseAction): ActionView {
   const { kind } = action
   switch (kind) {
     case 'AddFinalizer':
-      return { kind, message: 'the lease is marked, so that it does not vanish before its end was seen to' }
+      return { kind, message: 'add a finalizer, so that cleanup runs before the lease is deleted' }
     case 'RemoveFinalizer':
-      return { kind, message: 'its end was seen to: the lease goes' }
+      return { kind, message: 'cleanup is done: remove the finalizer' }
     case 'ProbeCandidate':
-      return { kind, cluster: action.name, message: 'the cluster is probed before it is handed out' }
+      return { kind, cluster: action.name, message: 'probe the cluster before handing it out' }
     case 'RecordIntent':
-      return { kind, cluster: action.binding.instance.name, message: 'the lease records which cluster it takes' }
+      return { kind, cluster: action.binding.instance.name, message: 'record the chosen cluster on the lease' }
     case 'ReserveInstance':
-      return { kind, cluster: action.name, message: 'the cluster is reserved, if nobody else took it meanwhile' }
+      return { kind, cluster: action.name, message: 'reserve the cluster, if it is still free' }
     case 'CreateConnectToken':
-      return { kind, message: 'the credential of the lease is made' }
+      return { kind, message: "create the lease's token" }
     case 'CaptureDiagnostics':
-      return { kind, message: 'the diagnostics are made, unless they are being made already' }
+      return { kind, message: 'capture diagnostics, unless a capture is running' }
     case 'DeleteConnectToken':
-      return { kind, message: 'the credential of the lease is deleted: nobody gets in any more' }
+      return { kind, message: "delete the lease's token to revoke access" }
     case 'DeleteLease':
-      return { kind, message: 'nothing of the lease is left to see to: it goes' }
+      return { kind, message: 'cleanup is done: delete the lease' }
     default:
       return assertNever(action)
   }

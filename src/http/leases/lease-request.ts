@@ -1,4 +1,4 @@
-/** POST /v1/leases from body to decision-ready request: the checks that need nothing but the request and the policy, in order. */
+/** Parses and validates `POST /v1/leases`, using only the request and the policy. */
 import { createHash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -52,7 +52,7 @@ export function parseLeaseRequest(
   })
 }
 
-/** As large as all annotations of an object may be. Bytes of JSON. */
+/** Bytes of JSON; the same limit that Kubernetes puts on annotations. */
 const LARGEST_METADATA = 256 * 1024
 
 function metadataOf({ metadata }: CreateLeaseBody): Record<string, unknown> | undefined {
@@ -97,7 +97,7 @@ export function durationField(text: string | null | undefined, name: string): nu
   return ms
 }
 
-/** Of the body or the header. @throws ApiError `invalid_idempotency_key` */
+/** Reads it from the body or the header. @throws ApiError `invalid_idempotency_key` */
 export function idempotencyKeyOf(
   body: { readonly idempotencyKey?: string | null },
   header: string | undefined,
@@ -135,12 +135,12 @@ function keyHash(principal: Principal, key: string): string {
 /** Every field that shapes the lease, in a fixed order, absent and null alike. */
 function requestHash(pool: string, body: CreateLeaseBody): string {
   const parts = [body.ttl, body.alias, body.metadata, body.cleanup_mode, body.allow_stale, body.idle_timeout]
-  // At the end and only where it is sent: requests of before have the hash they had.
+  // Appended only when present, so that stored hashes stay valid.
   const later = body.diagnostics === undefined || body.diagnostics === null ? [] : [body.diagnostics]
   return sha256(JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
 }
 
-/** The same data with the keys of every object in order: the order in which a client writes them means nothing. */
+/** Sorts object keys, so that their order does not affect the hash. */
 export function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted)
   if (typeof value !== 'object' || value === null) return value
@@ -155,7 +155,7 @@ function sha256(text: string): string {
   return createHash('sha256').update(text).digest('hex')
 }
 
-/** Answers do not echo a megabyte. */
+/** Limits how much input an error echoes. */
 function shorten(text: string): string {
   return text.length <= 80 ? text : `${text.slice(0, 80)}...`
 }

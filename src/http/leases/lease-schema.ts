@@ -1,4 +1,4 @@
-/** Bodies and answers of the lease routes. Field names are snake_case on the wire, except `idempotencyKey`. */
+/** Request and response schemas of the lease routes (snake_case, except `idempotencyKey`). */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { CLEANUP_MODES } from '../../api/v1alpha1/cluster-lease.ts'
 import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
@@ -12,39 +12,36 @@ const choice = <const V extends readonly string[]>(values: V, description: strin
 export const CreateLeaseBody = Type.Object(
   {
     profile: Type.Optional(text('Name of the pool to lease from. Required, here or as `pool`.')),
-    pool: Type.Optional(text('Another spelling of `profile`.')),
+    pool: Type.Optional(text('Alias of `profile`.')),
     ttl: nullable(
-      text(
-        'How long to keep the cluster once it is bound, such as `30m`. Default: the `ttl` of the pool. Cut to the `maxTtl` of the policy.',
-      ),
+      text("Lease duration once bound, such as `30m`. Default: the pool's `ttl`. Capped by the policy's `maxTtl`."),
     ),
-    alias: nullable(text('A name of your own, unique among your active leases; a DNS label.')),
+    alias: nullable(text('An alias (a DNS label), unique among your active leases.')),
     metadata: nullable(
       Type.Unsafe<Record<string, unknown>>({
         type: 'object',
-        description: 'Free data, handed back as it was given.',
+        description: 'Arbitrary data, returned unchanged.',
         additionalProperties: true,
       }),
     ),
     idempotencyKey: nullable(
-      text('The same key and body from the same caller answer the same lease. Also as header `Idempotency-Key`.'),
+      text(
+        'Repeating a request with the same key and body returns the same lease. Also accepted as the `Idempotency-Key` header.',
+      ),
     ),
     cleanup_mode: nullable(choice(CLEANUP_MODES, 'How the cluster is destroyed afterwards. Default `Standard`.')),
     allow_stale: nullable(
       Type.Boolean({
-        description: 'Whether a cluster made from an earlier template of the pool will do. Default true.',
+        description: 'Accept a cluster built from an older template of the pool. Default true.',
       }),
     ),
     diagnostics: nullable(
       Type.Boolean({
-        description:
-          'Keeps events, resources and logs of the cluster when the lease ends. Default: what the pool says.',
+        description: "Capture events, resources and logs when the lease ends. Default: the pool's setting.",
       }),
     ),
     idle_timeout: nullable(
-      text(
-        'Releases the lease early when for this long nothing went through its kubeconfig, no stream such as a watch was open there, and no heartbeat arrived.',
-      ),
+      text('Release the lease after this long without requests, open streams (such as watches) or heartbeats.'),
     ),
   },
   { description: 'A request for a cluster. Unknown fields are named in a `Warning` header.' },
@@ -52,34 +49,32 @@ export const CreateLeaseBody = Type.Object(
 export type CreateLeaseBody = Static<typeof CreateLeaseBody>
 
 export const ExtendLeaseBody = Type.Object(
-  { extend_ttl: text('By how much the expiry moves, such as `30m`.') },
+  { extend_ttl: text('Time to add, such as `30m`.') },
   { description: 'An extension.' },
 )
 export type ExtendLeaseBody = Static<typeof ExtendLeaseBody>
 
 const summaryFields = {
   id: text('Id of the lease.'),
-  phase: choice(LEASE_PHASES, 'Where in its life the lease is.'),
+  phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
   profile: text('Name of the pool.'),
   cluster_name: Type.Optional(text('Name of the cluster, once bound.')),
   expires_at: Type.Optional(text('When the lease ends unless it is extended (RFC 3339).')),
-  idle_timeout: Type.Optional(text('The lease ends early when the cluster is not used for so long.')),
+  idle_timeout: Type.Optional(text('The lease ends early after this much idle time.')),
   last_heartbeat: Type.Optional(
     text(
-      'Last sign of life (RFC 3339): a heartbeat, or with `idle_timeout` also use of the cluster, stored once in a quarter of it.',
+      'Last heartbeat (RFC 3339). With `idle_timeout`, use of the cluster counts too, and is recorded at most four times per timeout.',
     ),
   ),
   queue_position: Type.Optional(
     Type.Integer({ description: 'Place in the queue, 1 being next; absent when not queued.' }),
   ),
-  diagnostics_url: Type.Optional(
-    text('Where the diagnostics of the cluster are downloaded, once the lease has ended.'),
-  ),
+  diagnostics_url: Type.Optional(text('Download URL of the diagnostics, once the lease has ended.')),
   alias: Type.Optional(text('The alias, if there is one.')),
   metadata: Type.Optional(
     Type.Unsafe<Record<string, unknown>>({
       type: 'object',
-      description: 'What the request gave.',
+      description: 'The metadata from the request.',
       additionalProperties: true,
     }),
   ),
@@ -91,25 +86,25 @@ const measured = (what: string) => ({
 })
 const EstimateBasis = Type.Object(
   {
-    creations: Type.Object(measured('recent creations of a cluster of the pool'), {
+    creations: Type.Object(measured('recent cluster creation times in the pool'), {
       description: 'From the creation of a cluster until it is Ready.',
     }),
-    holds: Type.Object(measured('recent times a lease of the pool was held'), {
-      description: 'From binding to end. Without any, a lease is taken to live until it expires.',
+    holds: Type.Object(measured('recent lease durations in the pool'), {
+      description: 'From binding to end. Without samples, leases are assumed to run until they expire.',
     }),
-    coming: Type.Integer({ description: 'Clusters that are on their way to Ready.', minimum: 0 }),
+    coming: Type.Integer({ description: 'Clusters being created.', minimum: 0 }),
     leased: Type.Integer({ description: 'Clusters that come free when their leases end.', minimum: 0 }),
   },
-  { description: 'What the estimate was made from.' },
+  { description: 'The inputs of the estimate.' },
 )
 
 const waitingFields = {
   reason: Type.Optional(
     text('While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.'),
   ),
-  message: Type.Optional(text('What is going on, in a sentence.')),
+  message: Type.Optional(text('Human-readable status.')),
   estimate_seconds: Type.Optional(
-    Type.Integer({ description: 'While Pending: how long it may still take, where that is known.', minimum: 1 }),
+    Type.Integer({ description: 'While Pending: estimated remaining wait, if known.', minimum: 1 }),
   ),
   estimate_basis: Type.Optional(EstimateBasis),
   queue_timeout_seconds: Type.Optional(
@@ -124,9 +119,9 @@ export const LeaseCreated = Type.Object(
   {
     ...summaryFields,
     ...waitingFields,
-    effective_ttl: Type.Optional(text('The TTL granted, when it is less than what was asked for.')),
+    effective_ttl: Type.Optional(text('The granted TTL, if it is shorter than requested.')),
   },
-  { description: 'The lease that was created, or the earlier one of the same idempotency key.' },
+  { description: 'The new lease, or the existing one with the same idempotency key.' },
 )
 export type LeaseCreated = Static<typeof LeaseCreated>
 
@@ -167,7 +162,7 @@ export const LeaseExtended = Type.Object(
 export const HeartbeatTaken = Type.Object(
   {
     id: text('Id of the lease.'),
-    phase: choice(LEASE_PHASES, 'Where in its life the lease is.'),
+    phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
     expires_at: Type.Optional(text('When the lease ends unless it is extended; a heartbeat does not move it.')),
     last_heartbeat: text('The moment that was recorded (RFC 3339).'),
   },
@@ -175,12 +170,14 @@ export const HeartbeatTaken = Type.Object(
 )
 export const DiagnosticsView = Type.Object(
   {
-    url: text('Where the bundle is downloaded, with the same credential.'),
+    url: text('Download URL of the bundle; takes the same credential.'),
     lease_id: text('Id of the lease.'),
-    captured_at: text('When it was made (RFC 3339).'),
+    captured_at: text('When it was captured (RFC 3339).'),
     kept_until: text('When it is removed at the latest (RFC 3339).'),
     bytes: Type.Integer({ description: 'Size of the bundle.', minimum: 0 }),
-    complete: Type.Boolean({ description: 'False: a bound on size or time cut something off; the bundle says what.' }),
+    complete: Type.Boolean({
+      description: 'False if a size or time limit truncated the bundle, which lists what was omitted.',
+    }),
   },
   { description: 'Diagnostics of a lease.' },
 )

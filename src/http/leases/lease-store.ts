@@ -1,4 +1,4 @@
-/** Leases as this replica knows them, found by who asked for them and by their pool too. */
+/** This replica's view of leases, indexed by requester and by pool. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { ownerOf } from '../../core/access/owner.ts'
@@ -6,10 +6,10 @@ import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../se
 import { createLeaseNames } from './lease-names.ts'
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {
-  /** Those of one principal, `ownerKey`. */
+  /** The leases of one principal (`ownerKey`). */
   ofRequester(key: string): ClusterLease[]
   ofPool(pool: string): ClusterLease[]
-  /** Every lease that exists at this resourceVersion, and is not gone since, is known here. Empty: none can be named. */
+  /** The store has every lease that existed at this resourceVersion and still exists. Empty if unknown. */
   knownUpTo(): string
 }
 

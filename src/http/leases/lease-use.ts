@@ -1,10 +1,9 @@
 /**
- * Use of leased clusters as a sign of life, for leases with `idleTimeout`. What goes through the proxy only takes note of it
- * here; it is stored in the background:
- *   pause  the last sign of life is young enough; the first use after it, or a stream that is open, waits for the end of the pause
- *   store  one write; any sign of life that is stored, by whomever, begins the next pause
- *   retry  the write failed or was not answered: again soon, for as long as the lease lives
- * A replica that dies loses what it has noted since its last pause began.
+ * Counts proxied traffic as activity for leases with `idleTimeout`. The proxy only notes it; it is stored in the background:
+ * - pause: the stored activity is recent, so new use and open streams wait for the pause to end
+ * - store: one write; activity stored by any replica starts the next pause
+ * - retry: the write failed or timed out, and is retried while the lease lives
+ * A replica that dies loses the activity noted during its current pause.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { recordPauseMs, type SignStoredBy, usedStatus } from '../../core/lease/idle.ts'
@@ -17,7 +16,7 @@ import type { LeaseStore } from './lease-store.ts'
 import type { LeaseWrites } from './lease-writes.ts'
 
 export interface LeaseUse {
-  /** Something that may be forwarded begins; the answer ends it. Neither waits nor throws. */
+  /** Marks the start of a request, and returns a function that marks its end. Never blocks or throws. */
   begin(leaseName: string): () => void
   close(): void
 }
@@ -54,14 +53,14 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
   }
 }
 
-/** One lease, from a use on until a pause has gone by without any. */
+/** Tracks one lease from its first use until a whole pause passes without any. */
 class UsedLease {
   readonly #deps: LeaseUseDeps
   readonly #name: string
   readonly #forget: () => void
-  /** Requests and streams under way. */
+  /** Requests and streams in flight. */
   #open = 0
-  /** When it was last used, as far as that is not stored; epoch milliseconds. */
+  /** Time of the last use that is not stored yet, in epoch milliseconds. */
   #unstored: number | undefined
   #seen: { readonly idleTimeout: string | undefined; readonly sign: string | undefined }
   #storing: { readonly at: number; readonly sign: string } | undefined
@@ -103,7 +102,7 @@ class UsedLease {
     this.#stopTimer()
   }
 
-  /** A sign of life was stored. */
+  /** Activity was stored. */
   #heard(): void {
     const own = this.#storing?.sign === this.#seen.sign ? this.#storing : undefined
     if (own === undefined || own.at >= (this.#unstored ?? 0)) this.#unstored = undefined
@@ -152,11 +151,11 @@ class UsedLease {
       return
     }
     this.#storing = { at, sign }
-    // What is stored is heard of by `review`, which ends this wait. An answer that does not come is not waited for.
+    // `review` sees the stored write and ends this wait, so a lost response does not block it.
     const patience = this.#storeAfter(this.#patienceMs())
     writes.use(lease, at).then(
       (stored) => {
-        // Both of the same second: only the answer tells whose it is.
+        // Within the same second, only the response shows who wrote it.
         if (!stored && !this.#closed) this.#pause('other')
       },
       (error: unknown) => {

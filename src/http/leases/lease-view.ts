@@ -47,7 +47,7 @@ export interface WaitingView {
   estimate_basis?: NonNullable<LeaseSummary['estimate_basis']>
 }
 
-/** Why a Pending lease waits, as the operator last said; a lease it has not looked at yet says so. */
+/** The last reported reason why a Pending lease is waiting. */
 export function waitingOf(lease: ClusterLease): WaitingView {
   const { status } = lease
   if (phaseOf(lease) !== 'Pending') return field('message', status?.message)
@@ -56,7 +56,7 @@ export function waitingOf(lease: ClusterLease): WaitingView {
   const condition = satisfiable?.status === 'False' ? satisfiable : bound
   return {
     reason: condition?.reason ?? 'NotObserved',
-    message: status?.message ?? condition?.message ?? 'the request is accepted and not looked at yet',
+    message: status?.message ?? condition?.message ?? 'the request is accepted and not processed yet',
   }
 }
 

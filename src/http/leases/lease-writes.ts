@@ -1,6 +1,6 @@
 /**
- * What a requester may do to its lease: release, extend, give a sign of life. Each reads, decides and writes under the
- * resourceVersion it has read; when another writer was first it starts again, so a caller never sees such a conflict.
+ * A requester's writes to its lease: release, extend, heartbeat. Each is a read-modify-write that retries on conflict, so
+ * callers do not see conflicts.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -19,14 +19,14 @@ import { decideExtension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {
-  /** Nothing is written for a lease that is over. Throws `lease_not_found` when it is really absent. */
+  /** A no-op for an ended lease. Throws `lease_not_found` if it does not exist. */
   release(lease: ClusterLease): Promise<void>
-  /** Answers the lease with its new expiry. */
+  /** Returns the lease with its new expiry. */
   extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
   /**
-   * Stores that the cluster was used, at `at` (epoch milliseconds, default now). Answers `false`, and writes nothing, when
-   * another sign of life was stored after `lease` was looked at.
+   * Records use at `at` (epoch milliseconds, default now). Returns false without writing if other activity was stored since
+   * `lease` was read.
    */
   use(lease: ClusterLease, at?: number): Promise<boolean>
 }
@@ -61,7 +61,7 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       change(deps, lease, (now) => {
         if (isOver(now)) throw new ApiError('lease_ended')
         const last = parseTimestamp(now.status?.lastHeartbeat) ?? 0
-        // Objects hold whole seconds: a second sign of life within one changes nothing. One of the future is of another clock.
+        // Timestamps have whole seconds, so a second heartbeat within one is a no-op. A future timestamp is clock skew.
         return Math.abs(clock.now() - last) < 1000 ? undefined : { lastHeartbeat: formatTimestamp(clock.now()) }
       }),
     async use(lease, at = clock.now()) {
@@ -81,7 +81,7 @@ async function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change
   const name = lease.metadata.name
   let current: ClusterLease | undefined = lease
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    // A lease of the same name with another UID is somebody else's.
+    // A different UID means a different lease.
     if (current === undefined || current.metadata.uid !== lease.metadata.uid) throw new ApiError('lease_not_found')
     const status = decide(current)
     if (status === undefined) return current
@@ -90,18 +90,18 @@ async function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change
     current = await readAgain(deps, name)
   }
   throw new ApiError('conflict_retryable', {
-    detail: `${ATTEMPTS} attempts were overtaken by other writers; send the request again`,
+    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
   })
 }
 
-/** Newer than the cache, as an own write is: whoever looks next is to know it too. */
+/** The result is newer than the cache, so it is recorded like an own write. */
 async function readAgain({ store }: LeaseWritesDeps, name: string): Promise<ClusterLease | undefined> {
   const lease = await store.read(name)
   if (lease !== undefined) store.wrote(lease)
   return lease
 }
 
-/** `undefined`: another writer was first. */
+/** Undefined on a write conflict. */
 async function tryWrite(
   deps: LeaseWritesDeps,
   lease: ClusterLease,

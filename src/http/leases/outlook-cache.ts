@@ -3,12 +3,12 @@ import { type Outlook, type OutlookInput, outlookOf } from '../../core/lease/est
 import type { Clock } from '../../kube/clock.ts'
 
 export interface Outlooks {
-  /** May be as old as `OUTLOOK_MS`: a burst of requests costs a few looks at the pool, not one for each. */
+  /** Up to `OUTLOOK_MS` old, so that a burst of requests shares one computation. */
   of(pool: string): Outlook
 }
 
 const OUTLOOK_MS = 250
-/** Names come from requests: those that were asked about long ago are let go. */
+/** Pool names come from requests, so old entries must be evicted. */
 const MANY_POOLS = 1_000
 
 export function createOutlooks(

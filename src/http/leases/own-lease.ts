@@ -1,4 +1,4 @@
-/** A lease of the caller by id. A missing one and somebody else's get the same answer. */
+/** Looks up the caller's lease by ID. Someone else's lease is indistinguishable from a missing one. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -7,11 +7,11 @@ import { OBJECT_NAME } from '../server/read-object.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export async function ownLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
-  // What no object can be called is not asked for.
+  // Skip the lookup for an invalid object name.
   return requireOwn(OBJECT_NAME.test(id) ? await store.find(id) : undefined, principal)
 }
 
-/** The same without asking the API server. */
+/** Like `visibleOperation`, from the cache only. */
 export function ownLeaseNow(store: LeaseStore, principal: Principal, id: string): ClusterLease {
   return requireOwn(store.peek(id), principal)
 }

@@ -1,7 +1,4 @@
-/**
- * What was measured of each pool: how long its clusters took to become Ready, and how long leases were held. Read off the objects
- * as they change, so every replica measures the same from its start on; nothing is written for it.
- */
+/** Per-pool samples of creation times and lease durations. Each replica derives them from cache events; nothing is stored. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -16,7 +13,7 @@ export interface WaitTimes {
   close(): void
 }
 
-/** As many of the last ones count: enough for a mean, few enough to follow a change. */
+/** Samples to keep: enough for a mean, few enough to follow a change. */
 const KEPT = 50
 
 interface Measured {
@@ -31,7 +28,7 @@ export function createWaitTimes(
   namespace: string,
 ): WaitTimes {
   const pools = new Map<string, Measured>()
-  // Of objects that are there: each is measured once.
+  // Existing objects that were already sampled.
   const counted = new Set<string>()
   const isOurs = isSameNamespace(namespace)
   const measured = (pool: string): Measured => {

@@ -1,4 +1,4 @@
-/** What a waiting lease tells its requester: why, how long it may take, and what that is based on. */
+/** What a pending lease reports: reason, estimate and queue timeout. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { estimateWait } from '../../core/lease/estimate.ts'

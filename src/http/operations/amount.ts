@@ -3,7 +3,7 @@ import { ApiError } from '../errors.ts'
 
 const AMOUNT = /^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$/
 
-/** A number in text is one all the same. @throws ApiError `invalid_request` */
+/** Also accepts a numeric string. @throws ApiError `invalid_request` */
 export function amountOf(value: number | string | undefined): number | string | undefined {
   if (value === undefined) return undefined
   const text = String(value)

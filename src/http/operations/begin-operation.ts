@@ -1,4 +1,4 @@
-/** Sees an operation that was created through its beginning, until it works by itself or has been refused. */
+/** Drives a new operation until it runs on its own or is rejected. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
@@ -9,7 +9,7 @@ import { holds, refusalOf, untilDecided, untilEnded } from './await-operation.ts
 import type { Stores } from './create-operation.ts'
 import { cancelOperation, confirmSettings, endedAlready } from './operation-writes.ts'
 
-/** Answers the operation as it is then. @throws ApiError: it was refused, or its settings were not stored and it is cancelled */
+/** Returns the started operation. @throws ApiError if it was rejected, or cancelled because its settings were not stored */
 export async function beginOperation(
   services: Stores,
   created: NodeOperation,
@@ -32,11 +32,11 @@ export async function beginOperation(
 
 const notStarted = ({ limits }: Stores): ApiError =>
   new ApiError('operation_not_started', {
-    detail: `The operation has not taken the cluster within ${limits.operationStartMs / 1000} s and is cancelled: is an operator leading?`,
+    detail: `The operation did not acquire the cluster within ${limits.operationStartMs / 1000} s and was cancelled: is an operator leading?`,
     retryAfterSeconds: 5,
   })
 
-/** Only while it is this operation that holds the cluster, and the settings are not fixed yet. */
+/** Stores only while this operation holds the cluster and its settings are unconfirmed. */
 async function storeFor(services: Stores, operation: NodeOperation, settings: AskedSettings): Promise<void> {
   const { name, uid } = operation.metadata
   const cluster = services.clusters.peek(operation.spec.clusterRef.name)
@@ -48,13 +48,13 @@ async function storeFor(services: Stores, operation: NodeOperation, settings: As
   })
 }
 
-/** Causes of other kinds may tell what is nobody's business. */
+/** Other errors may contain internal details. */
 const reasonFor = (error: unknown): string =>
   error instanceof ApiError
     ? [error.message, error.details.detail].filter(Boolean).join(': ')
     : 'the settings could not be stored'
 
-/** Nothing was begun: the cluster goes back to the state it had. What cannot be cancelled gives up by itself. */
+/** Cancels before any node is touched, restoring the cluster's state. If that fails, the operation times out on its own. */
 async function giveUp(services: Stores, operation: NodeOperation, why: string): Promise<void> {
   const { deps, limits } = services
   try {

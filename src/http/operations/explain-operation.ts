@@ -1,4 +1,4 @@
-/** Why an operation does, waits for, or refuses what it does now, out of its status and that of its cluster. */
+/** Explains an operation's current state from its status and its cluster's. */
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-operation.ts'
@@ -9,11 +9,11 @@ import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import { nodesOf, reasonOf } from './operation-view.ts'
 
-/** `cluster` absent: it is gone. */
+/** `cluster` is absent if it was deleted. */
 export function explainOperation(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {
   const { status } = operation
   const level = status?.phase === OperationPhase.Failed ? 'Warning' : 'Info'
-  const message = status?.message ?? 'no operator has looked at it yet'
+  const message = status?.message ?? 'no operator has processed it yet'
   return [
     { reason: reasonOf(operation) ?? OperationPhase.Pending, message, level },
     ...cancelNote(operation),
@@ -25,7 +25,7 @@ export function explainOperation(operation: NodeOperation, cluster: ManagedClust
 function cancelNote(operation: NodeOperation): NoteView[] {
   if (!operation.spec.cancel) return []
   const reason = operation.metadata.annotations?.[Annotation.cancelReason]
-  const message = hasEnded(operation) ? 'it was cancelled' : 'it ends after the nodes that are being worked on'
+  const message = hasEnded(operation) ? 'it was cancelled' : 'it stops after the nodes in progress'
   return [note('Cancelled', reason === undefined ? message : `${message}: ${reason}`)]
 }
 

@@ -1,7 +1,4 @@
-/**
- * What the operator has said about operations: its Events, read from the host. One watch serves all who follow an operation, and
- * is there only while somebody does.
- */
+/** The Events of operations. All followers share one watch, which runs only while there are any. */
 import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -12,19 +9,19 @@ import type { NoteView } from '../server/note-schema.ts'
 type Deps = Pick<HttpDeps, 'client' | 'namespace' | 'clock' | 'log'>
 
 export interface NoteFeed {
-  /** Those that were not taken yet, oldest first; at the beginning what was said already. */
+  /** Returns the notes not yet taken, oldest first, starting with the history. */
   take(): NoteView[]
   close(): void
 }
 
 export interface OperationNotes {
-  /** All that is still known, oldest first. */
+  /** All known notes, oldest first. */
   of(operation: NodeOperation): Promise<NoteView[]>
   /** `onNote` is called for each new one. */
   follow(operation: NodeOperation, onNote: () => void): Promise<NoteFeed>
 }
 
-/** A host that is slow to tell what was said does not keep the operation itself from being shown. */
+/** A slow list of Events must not delay showing the operation. */
 const FIRST_NOTES_MS = 1_000
 
 export function createOperationNotes(deps: Deps): OperationNotes {
@@ -42,7 +39,7 @@ export function createOperationNotes(deps: Deps): OperationNotes {
       const { informer, filled, release } = watch.use()
       const unsubscribe = informer.on(({ type, object }) => {
         const { uid } = object.metadata
-        // Repetitions count up in the same Event: the sentence was told.
+        // A repeat only increments the Event's count, and was already delivered.
         if (type === 'DELETED' || object.involvedObject.uid !== metadata.uid || told.has(uid)) return
         told.add(uid)
         waiting.push(object)

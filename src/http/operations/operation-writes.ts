@@ -1,4 +1,4 @@
-/** The two fields of an operation that may change: each only ever becomes true, so writing it again is no harm. */
+/** Writes an operation's two mutable fields. Each only changes to true, so the writes are idempotent. */
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -16,7 +16,7 @@ type Stores = Pick<ClusterServices, 'deps' | 'operations'>
 const ATTEMPTS = 8
 const MAX_REASON = 1_000
 
-/** `why` stays with the operation, for whoever looks at it later. @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
+/** `why` is recorded on the operation. @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
 export const cancelOperation = (services: Stores, operation: NodeOperation, why: string): Promise<NodeOperation> =>
   setTrue(services, operation, {
     field: 'cancel',
@@ -40,7 +40,7 @@ async function setTrue(
   const { name, uid } = operation.metadata
   let current: NodeOperation | undefined = operation
   for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    // An operation of the same name with another UID is another one.
+    // A different UID means a different operation.
     if (current === undefined || current.metadata.uid !== uid) throw new ApiError('operation_not_found')
     if (hasEnded(current)) throw endedAlready(current)
     if (current.spec[what]) return current
@@ -50,7 +50,7 @@ async function setTrue(
   }
   throw new ApiError('conflict_retryable', {
     error: 'The operation is changing too fast',
-    detail: `${ATTEMPTS} attempts were overtaken by other writers; send the request again`,
+    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
   })
 }
 
@@ -62,7 +62,7 @@ export function endedAlready({ metadata, status }: NodeOperation): ApiError {
   })
 }
 
-/** Undefined: another writer was first. */
+/** Undefined on a write conflict. */
 async function tryWrite(
   { deps, operations }: Stores,
   current: NodeOperation,

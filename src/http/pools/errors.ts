@@ -15,7 +15,7 @@ export const POOL_ERRORS = {
   pool_exhausted: define(
     503,
     'Pool cannot satisfy a new lease',
-    'The pool fails to make clusters and none is Ready. Carries `Retry-After`.',
+    'The pool is failing to create clusters and none is Ready. Sets `Retry-After`.',
   ),
   capacity_blocked: define(
     503,

@@ -1,4 +1,4 @@
-/** A pool by name. It may have been applied a moment ago: the API server is asked before a name is called unknown. */
+/** Looks up a pool. A cache miss falls back to the API server, because the pool may be brand new. */
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import type { HttpDeps } from '../deps.ts'

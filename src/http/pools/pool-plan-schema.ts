@@ -1,4 +1,4 @@
-/** Answer of `GET /v1/pools/:name/plan`. */
+/** Response schema of `GET /v1/pools/:name/plan`. */
 import { type Static, Type } from '@sinclair/typebox'
 import { NoteView } from '../server/note-schema.ts'
 
@@ -18,7 +18,7 @@ const ActionView = Type.Object(
     kind: Type.Unsafe<(typeof PLAN_ACTIONS)[number]>({
       type: 'string',
       enum: [...PLAN_ACTIONS],
-      description: 'What is done.',
+      description: 'The action.',
     }),
     member: Type.Optional(text('Name of the member; absent: the pool itself.')),
     reason: Type.Optional(text('Why a member is recycled, such as `spec_drift` or `scale_down`.')),
@@ -30,10 +30,10 @@ const ActionView = Type.Object(
 const UpgradeView = Type.Object(
   {
     remaining: count('Outdated members that are in use or usable, leased ones included.'),
-    floor: count('Least number of Ready members during the upgrade.'),
-    maxRecycling: count('Most members recycled for it at a time; 0 pauses it.'),
-    maxSurge: count('Most members above the warm target meanwhile, as far as the ceiling leaves room.'),
-    startedAt: Type.Optional(text('When it began (RFC 3339); absent before its first pass.')),
+    floor: count('Minimum number of Ready members during the upgrade.'),
+    maxRecycling: count('Maximum number of members recycled at once; 0 pauses the upgrade.'),
+    maxSurge: count('Maximum number of extra members during the upgrade, within the ceiling.'),
+    startedAt: Type.Optional(text('When it started (RFC 3339); absent before its first reconcile.')),
   },
   { description: 'The change of the template that is being rolled out; absent when no member is outdated.' },
 )
@@ -41,14 +41,14 @@ const UpgradeView = Type.Object(
 export const PoolPlan = Type.Object(
   {
     name: text('Name of the pool.'),
-    at: text('The moment it was planned for (RFC 3339).'),
-    actions: Type.Array(ActionView, { description: 'What the next pass does, in order; empty: nothing.' }),
-    notes: Type.Array(NoteView, { description: 'Why it does that, and why it does nothing else.' }),
+    at: text('When the plan was computed (RFC 3339).'),
+    actions: Type.Array(ActionView, { description: 'Actions of the next reconcile, in order.' }),
+    notes: Type.Array(NoteView, { description: 'Reasons for the steps taken and skipped.' }),
     nextLookSeconds: Type.Optional(
-      count('When the pool is looked at again without an event; absent: only an event can change anything.'),
+      count('Seconds until the next scheduled reconcile; absent if only an event triggers one.'),
     ),
     upgrade: Type.Optional(UpgradeView),
   },
-  { description: 'What the operator would do for the pool now. Nothing is done by asking.' },
+  { description: "A read-only preview of the pool's next reconcile." },
 )
 export type PoolPlan = Static<typeof PoolPlan>

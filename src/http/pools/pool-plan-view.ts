@@ -1,4 +1,4 @@
-/** The plan of a pool as the operator would make it now, in words. */
+/** Renders the current plan of a pool. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { assertNever } from '../../base/assert-never.ts'
@@ -25,7 +25,7 @@ export function poolPlan(observed: PoolObserved, now: number): PoolPlan {
   })
 }
 
-/** The notes of the next pass: what a reader of the present state wants explained. */
+/** The notes of the next reconcile. */
 export const poolNotes = (observed: PoolObserved, now: number): NoteView[] =>
   planPool(observed, now).notes.map(noteView)
 
@@ -35,15 +35,15 @@ function actionView(action: PoolAction): ActionView {
   const { kind } = action
   switch (kind) {
     case 'AddFinalizer':
-      return { kind, message: 'the pool is marked, so that its members are cleaned up before it goes' }
+      return { kind, message: 'add a finalizer, so that members are cleaned up before the pool is deleted' }
     case 'RemoveFinalizer':
-      return { kind, message: 'nothing of the pool is left: it goes' }
+      return { kind, message: 'no members are left: remove the finalizer' }
     case 'CreateInstance':
-      return { kind, member: action.name, message: `a member is created with spec hash ${action.specHash}` }
+      return { kind, member: action.name, message: `create a member with spec hash ${action.specHash}` }
     case 'RecycleInstance':
       return { kind, member: action.name, reason: action.reason, message: action.message }
     case 'StampInstance':
-      return { kind, member: action.name, message: `spec hash ${action.specHash} is recorded on the member` }
+      return { kind, member: action.name, message: `record spec hash ${action.specHash} on the member` }
     default:
       return assertNever(action)
   }

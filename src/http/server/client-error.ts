@@ -1,4 +1,4 @@
-/** What cannot be read as a request never reaches a route; it is answered in the same shape as every other error. */
+/** Unparseable requests never reach a route; this gives them the standard error body. */
 import { type Server, STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
@@ -10,7 +10,7 @@ const REASONS: Readonly<Record<string, ApiErrorReason>> = {
 }
 
 export function answerClientErrors(server: Server): void {
-  // An answer that has begun must not have another one written into it.
+  // Never write into a response that has already started.
   const busy = new WeakSet<Duplex>()
   server.on('request', ({ socket }, response) => {
     busy.add(socket)

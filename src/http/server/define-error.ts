@@ -2,7 +2,7 @@ export interface ErrorDefinition {
   readonly status: number
   /** The default of `error`. */
   readonly error: string
-  /** When it is answered and what a caller does about it; a line of the reference. */
+  /** When it occurs and what to do; shown in the reference. */
   readonly meaning: string
 }
 

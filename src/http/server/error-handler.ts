@@ -1,10 +1,10 @@
-/** The one place that turns a failure into an answer, and the one that reports it. */
+/** The only place that turns a failure into a response and logs it. */
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
 import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
 
-/** Failures of the framework before a handler runs, by its codes. */
+/** Fastify errors raised before a handler runs, by code. */
 const FRAMEWORK: Readonly<Record<string, ApiErrorReason>> = {
   FST_ERR_CTP_BODY_TOO_LARGE: 'body_too_large',
   FST_ERR_CTP_INVALID_MEDIA_TYPE: 'unsupported_media_type',
@@ -36,10 +36,10 @@ export function answer(error: unknown, request: FastifyRequest, reply: FastifyRe
   return reply.status(apiError.status).header('x-request-id', request.id).send(errorBody(apiError))
 }
 
-/** A full disk under the host cluster is the one infrastructure failure that whoever reads the answer may be able to mend. */
+/** A full host disk is the one infrastructure failure that the caller may be able to fix. */
 function withStorageHint(error: ApiError): ApiError {
   if (!isKubeError(error.cause) || error.cause.details.status !== INSUFFICIENT_STORAGE) return error
-  const detail = 'The host cluster cannot store anything: its disk is full. Free some space there, then ask again'
+  const detail = 'The host cluster cannot store anything: its disk is full. Free some space and retry'
   return new ApiError(error.reason, { ...error.details, detail, cause: error.cause })
 }
 
@@ -48,7 +48,7 @@ const INSUFFICIENT_STORAGE = 507
 function toApiError(error: unknown): ApiError {
   if (error instanceof ApiError) return error
   if (isKubeError(error)) {
-    const detail = 'The request was not carried out, or its outcome is unknown; send it again'
+    const detail = 'The request failed, or its outcome is unknown; retry it'
     return new ApiError('kubernetes_unavailable', { detail, retryAfterSeconds: 1, cause: error })
   }
   const reason = frameworkReason(error)
@@ -63,7 +63,7 @@ function frameworkReason(error: unknown): ApiErrorReason | undefined {
   return FRAMEWORK[String(error.code)]
 }
 
-/** The first finding of the schema check, naming the field by its dotted path. */
+/** The first schema violation, with the field's dotted path. */
 function shapeProblem(error: unknown): ApiError | undefined {
   if (!(error instanceof Error) || !('validation' in error) || !Array.isArray(error.validation)) return undefined
   const [finding] = error.validation

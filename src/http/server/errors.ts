@@ -4,7 +4,7 @@ export const SERVER_ERRORS = {
   invalid_json: define(
     400,
     'The body is not valid JSON',
-    'The request body cannot be parsed as JSON, or could be read in two ways: a key stands twice, a number cannot be kept exactly, or it is nested deeper than 64 levels.',
+    'The body is not valid JSON, has a duplicate key or a number that would lose precision, or is nested deeper than 64 levels.',
   ),
   bad_request: define(
     400,
@@ -53,22 +53,18 @@ export const SERVER_ERRORS = {
   rate_limited: define(
     429,
     'Too many requests',
-    'The caller sends more requests than one principal may. Carries `Retry-After`. Looking at leases and pools, waiting, extending, heartbeats and releases are never refused for this.',
+    'The caller exceeded its rate limit. Sets `Retry-After`. Reading leases and pools, waiting, extending, heartbeats and releases are exempt.',
   ),
   headers_too_large: define(
     431,
     'The headers are too large',
     'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS.',
   ),
-  internal: define(500, 'Internal error', 'A defect. The log has the cause under the same request id.'),
-  starting: define(
-    503,
-    'The server is starting',
-    'Its caches are not filled yet, so it knows neither policies nor leases. Carries `Retry-After`.',
-  ),
+  internal: define(500, 'Internal error', 'A bug. The log has the cause under the same request ID.'),
+  starting: define(503, 'The server is starting', "The server's caches have not synced yet. Sets `Retry-After`."),
   kubernetes_unavailable: define(
     503,
     'The Kubernetes API cannot be reached',
-    'The request needs the host API server, which does not answer. Carries `Retry-After`.',
+    'The host API server is unreachable. Sets `Retry-After`.',
   ),
 }

@@ -1,4 +1,4 @@
-/** Server-sent events about one object: what they all have in common. */
+/** Shared plumbing for server-sent event streams about one object. */
 import type { FastifyReply, FastifyRequest } from 'fastify'
 import type { RouteDeps } from './route-deps.ts'
 
@@ -12,18 +12,18 @@ export interface Follower {
 }
 
 export interface StreamedEvents {
-  /** Called after each change of what the stream is about. Answers the unsubscribe function. */
+  /** Subscribes to changes of the object. Returns the unsubscribe function. */
   onChange(listener: () => void): () => void
-  /** The events as they are sent; asks the follower for the next change. The stream ends with it. */
+  /** Yields the events to send, awaiting changes from the follower. The stream ends when it returns. */
   events(follower: Follower): AsyncGenerator<string>
 }
 
-/** One event. `id` is what a client that comes again sends as `Last-Event-ID`. */
+/** Formats one event. A reconnecting client sends `id` as `Last-Event-ID`. */
 export function eventText(event: string, data: unknown, id?: string): string {
   return `${id === undefined ? '' : `id: ${id}\n`}event: ${event}\ndata: ${JSON.stringify(data)}\n\n`
 }
 
-/** Takes the answer over, and resolves when it has ended. */
+/** Hijacks the response and resolves when it ends. */
 export async function streamEvents(
   services: RouteDeps,
   request: FastifyRequest,
@@ -36,7 +36,7 @@ export async function streamEvents(
   raw.flushHeaders()
   const follower = follow(onChange)
   raw.once('close', follower.stop)
-  // The client has hung up while the first look was taken.
+  // The client disconnected during the initial read.
   if (raw.destroyed) follower.stop()
   services.closing.addEventListener('abort', follower.stop, { once: true })
   const cancelPing = ping(services, () => raw.write(': ping\n\n'))
@@ -45,7 +45,7 @@ export async function streamEvents(
       if (!raw.write(event)) await drained(raw, follower)
     }
   } catch (error) {
-    // The status line is sent: all that is left is to end the stream, and to say why in the log.
+    // The headers are already sent, so just end the stream and log the cause.
     services.deps.log.warn({ requestId: request.id, err: error }, 'event stream failed')
   } finally {
     cancelPing()
@@ -55,12 +55,12 @@ export async function streamEvents(
   }
 }
 
-/** What the policies said at the beginning may not hold any more: undefined when the caller is none now. */
+/** Authenticates again, because policies may have changed. Undefined if access was revoked. */
 export async function stillAllowed({ sessions }: RouteDeps, request: FastifyRequest) {
   return (await sessions.find(request))?.principal
 }
 
-/** Several changes while the reader is busy are one. */
+/** Coalesces changes that arrive while the reader is busy. */
 function follow(onChange: StreamedEvents['onChange']): Follower {
   let changed = false
   let stopped = false
@@ -96,7 +96,7 @@ function ping({ deps }: RouteDeps, send: () => void): () => void {
   return () => cancel()
 }
 
-/** A reader that does not keep up is waited for, not buffered for. */
+/** Applies backpressure instead of buffering for a slow reader. */
 function drained(raw: FastifyReply['raw'], follower: Follower): Promise<void> {
   return new Promise((resolve) => {
     raw.once('drain', resolve)

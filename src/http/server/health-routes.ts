@@ -2,7 +2,7 @@
 import type { FastifyInstance } from 'fastify'
 import type { RouteDeps } from './route-deps.ts'
 
-/** A probe that waits longer has failed in the eyes of whoever asks. */
+/** The prober would have timed out by then. */
 const READY_TIMEOUT_MS = 3_000
 
 const health = (operationId: string, summary: string, response: object) => ({
@@ -21,14 +21,14 @@ const READY_QUERY = {
     },
   },
 }
-const ALIVE = { 200: text('Empty: the process answers. Depends on nothing else.') }
+const ALIVE = { 200: text('Empty body. Depends on nothing but the process.') }
 
 export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
   const { deps } = services
-  app.get('/livez', { schema: health('getLive', 'Whether the process lives', ALIVE) }, async (_request, reply) =>
+  app.get('/livez', { schema: health('getLive', 'Liveness probe', ALIVE) }, async (_request, reply) =>
     reply.type('text/plain').send(''),
   )
-  app.get('/healthz', { schema: health('getHealth', 'The same as /livez', ALIVE) }, async (_request, reply) =>
+  app.get('/healthz', { schema: health('getHealth', 'Alias of /livez', ALIVE) }, async (_request, reply) =>
     reply.type('text/plain').send(''),
   )
   app.get<{ Querystring: { exclude?: string } }>(
@@ -36,7 +36,7 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
     {
       schema: {
         querystring: READY_QUERY,
-        ...health('getReady', 'Whether requests can be served', {
+        ...health('getReady', 'Readiness probe', {
           200: text('`ok`'),
           503: text('What is missing, as `part: why`.'),
         }),

@@ -21,13 +21,13 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
   return {
     requests: new Counter({
       name: 'kobe_http_requests_total',
-      help: 'Answered API requests, by route pattern and status.',
+      help: 'API requests, by route pattern and status.',
       labelNames: ['method', 'route', 'status'],
       registers,
     }),
     requestSeconds: new Histogram({
       name: 'kobe_http_request_duration_seconds',
-      help: 'Time to answer an API request. Long polls count with the time they waited.',
+      help: 'API request duration, including the wait of long polls.',
       labelNames: ['method', 'route'],
       buckets: REQUEST_BUCKETS,
       registers,
@@ -49,7 +49,7 @@ export function createHttpMetrics(registry: Registry): HttpMetrics {
   }
 }
 
-/** The operator counts further events of the same series (`bound`, `released`, `expired`): whoever comes first makes it. */
+/** Shared with the controllers, which count `bound`, `released` and `expired`. Whichever starts first registers it. */
 function claims(registry: Registry): Counter<'profile' | 'event'> {
   const name = 'kobe_claims_total'
   const existing = registry.getSingleMetric(name)
@@ -74,14 +74,14 @@ function connectMetrics(registry: Registry) {
     }),
     connectSeconds: new Histogram({
       name: 'kobe_connect_proxy_request_duration_seconds',
-      help: 'Time until the leased cluster has answered (headers, or the handshake of a tunnel).',
+      help: 'Time until the leased cluster sends response headers or completes a tunnel handshake.',
       labelNames: ['kind'],
       buckets: CONNECT_BUCKETS,
       registers,
     }),
     connectOpen: new Gauge({
       name: 'kobe_connect_proxy_open',
-      help: 'Requests (watches among them) and tunnels that are open now.',
+      help: 'Open requests (including watches) and tunnels.',
       labelNames: ['kind'],
       registers,
     }),

@@ -1,4 +1,4 @@
-/** Who wants to hear of which object, by its name. */
+/** Change subscriptions by object name. */
 export interface NameSignals {
   on(name: string, listener: () => void): () => void
   onAny(listener: (name: string) => void): () => void

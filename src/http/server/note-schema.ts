@@ -6,13 +6,13 @@ const text = (description: string) => Type.String({ description })
 export const NoteView = Type.Object(
   {
     reason: text('Stable code.'),
-    message: text('A sentence with the numbers in it.'),
+    message: text('Human-readable explanation.'),
     level: Type.Unsafe<'Info' | 'Warning' | 'Debug'>({
       type: 'string',
       enum: ['Info', 'Warning', 'Debug'],
-      description: '`Warning`: something a person should look at. `Debug`: detail.',
+      description: '`Warning` needs attention; `Debug` is detail.',
     }),
-    about: Type.Optional(text('Name of the member it is about; absent: the pool itself.')),
+    about: Type.Optional(text('The affected member; absent for the pool itself.')),
   },
   { description: 'One decision, or one decision not to act, and why.' },
 )

@@ -10,6 +10,6 @@ export const noteView = ({ reason, message, level, about }: Note): NoteView =>
     about: about?.name,
   })
 
-/** Whole seconds; undefined: only an event can change anything. */
+/** Whole seconds; undefined if only an event triggers a reconcile. */
 export const nextLookSeconds = (requeueAfterMs: number | undefined): number | undefined =>
   requeueAfterMs === undefined ? undefined : Math.ceil(requeueAfterMs / 1000)

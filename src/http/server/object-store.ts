@@ -1,6 +1,6 @@
 /**
- * Objects of one kind as this replica knows them: the informer cache, plus what it wrote itself and the cache has not shown yet.
- * Without the second part a client that creates an object and asks for it at once would be told that it does not exist.
+ * The informer cache plus this replica's own writes that it has not shown yet, so that a client can read an object right
+ * after creating it.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient } from '../../kube/client.ts'
@@ -13,14 +13,14 @@ import { readObject } from './read-object.ts'
 export interface ObjectStore<T extends KubeObject> {
   /** Newest state known here, without asking the API server. */
   peek(name: string): Readonly<T> | undefined
-  /** `peek`, and the API server's answer when nothing is known. */
+  /** `peek`, falling back to the API server. */
   find(name: string): Promise<Readonly<T> | undefined>
-  /** The API server's answer. */
+  /** Reads from the API server. */
   read(name: string): Promise<T | undefined>
   list(): Readonly<T>[]
-  /** Takes note of an own write. */
+  /** Records an own write. */
   wrote(object: T): void
-  /** Called after each change of that object, its end included. */
+  /** Called after each change of the object, including deletion. */
   onChange(name: string, listener: () => void): () => void
   /** Called with the name of every object that changes. */
   onAnyChange(listener: (name: string) => void): () => void
@@ -35,16 +35,16 @@ export interface ObjectStoreDeps<T extends KubeObject> {
   readonly namespace: string
 }
 
-/** For indexes over what is known. */
+/** Hooks for maintaining indexes. */
 export interface ObjectStoreHooks<T> {
-  /** It is known from now on, or was already. */
+  /** The object was added or updated. */
   appeared(object: Readonly<T>): void
   vanished(object: Readonly<T>): void
 }
 
 const NO_HOOKS = { appeared: () => undefined, vanished: () => undefined }
 
-/** An own write that the cache never shows (the object was gone before) is forgotten after this time. */
+/** Expires an own write that never reaches the cache because the object was deleted first. */
 const OWN_WRITE_TTL_MS = 5_000
 
 interface OwnWrite<T> {
@@ -98,7 +98,7 @@ export function createObjectStore<T extends KubeObject>(
       const known = peek(name)
       if (known !== undefined) return known
       const object = await read(name)
-      // Newer than the cache, as an own write is: a wait that follows must know it too.
+      // Newer than the cache, so record it like an own write for any wait that follows.
       if (object !== undefined) wrote(object)
       return object
     },
@@ -123,7 +123,7 @@ function newer<T extends Versioned>(own: T | undefined, cached: T | undefined): 
   return isOlder(cached, own) ? own : cached
 }
 
-/** Unordered versions count as newer: the cache is the authority in doubt. */
+/** Versions that cannot be compared count as newer, so the cache wins. */
 function isOlder(object: Versioned, than: Versioned | undefined): boolean {
   if (than === undefined) return false
   const order = compareResourceVersions(object.metadata.resourceVersion, than.metadata.resourceVersion)

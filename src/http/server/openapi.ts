@@ -13,15 +13,15 @@ export function installOpenApi(app: FastifyInstance, version: string): void {
         title: 'Kobe',
         version,
         description:
-          'Lease warm Kubernetes clusters, and change the nodes of standing ones. Every answer carries `x-request-id`. Every error under /v1 has the shape `Error`. The proxy to leased clusters, `/connect/{lease}/...`, speaks the Kubernetes API and is not described here.',
+          'Lease warm Kubernetes clusters and roll the nodes of managed ones. Every response carries `x-request-id`. Errors under /v1 use the `Error` schema. The proxy to leased clusters, `/connect/{lease}/...`, serves the Kubernetes API and is not described here.',
         license: { name: 'Apache-2.0', identifier: 'Apache-2.0' },
       },
       tags: [
-        { name: 'leases', description: 'Ask for a cluster, use it, give it back.' },
-        { name: 'pools', description: 'What there is to lease.' },
-        { name: 'clusters', description: 'Standing clusters and the settings of their nodes.' },
-        { name: 'operations', description: 'Runs over the nodes of standing clusters.' },
-        { name: 'status', description: 'What this server is.' },
+        { name: 'leases', description: 'Request, extend and release clusters.' },
+        { name: 'pools', description: 'Pools to lease from.' },
+        { name: 'clusters', description: 'Managed clusters and their node settings.' },
+        { name: 'operations', description: 'Operations on the nodes of managed clusters.' },
+        { name: 'status', description: 'Server information.' },
         { name: 'health', description: 'For probes and monitoring.' },
       ],
       components: {
@@ -45,7 +45,7 @@ const OPENAPI_SCHEMA: FastifySchema = {
   response: { 200: { description: 'OpenAPI 3.1.', type: 'object', additionalProperties: true } },
 }
 
-/** The error answers of a route: one entry per status, naming the reasons. Every authenticated route can answer 401 and 503. */
+/** A route's error responses: one entry per status, listing the reasons. Every authenticated route can return 401 and 503. */
 export function errorResponses(...reasons: ApiErrorReason[]): Record<number, object> {
   const byStatus = new Map<number, ApiErrorReason[]>()
   for (const reason of reasons) {

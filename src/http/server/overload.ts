@@ -1,13 +1,10 @@
-/** Protection against too much at once and against clients that never finish. */
+/** Protection against overload and slow clients. */
 import type { IncomingHttpHeaders, ServerResponse } from 'node:http'
 import type { FastifyInstance } from 'fastify'
 import type { HttpLimits } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 
-/**
- * Lease requests above the limit are turned away at once, before any work. Only these: reads, extensions, heartbeats and
- * releases stay possible however many want a cluster.
- */
+/** Sheds lease requests above the limit before doing any work. Reads, extensions, heartbeats and releases are never shed. */
 export function createLeaseRequestGate(limit: number): (response: ServerResponse) => void {
   let inFlight = 0
   return (response) => {
@@ -21,18 +18,18 @@ export function createLeaseRequestGate(limit: number): (response: ServerResponse
       if (!left) inFlight -= 1
       left = true
     }
-    // `close` alone when the client hangs up, both when all goes well.
+    // A disconnect emits only `close`; a normal end emits both events.
     response.once('finish', leave)
     response.once('close', leave)
   }
 }
 
-/** Ends a request whose body does not arrive in time. The answer is 408, and the connection is closed after it. */
+/** Responds with 408 and closes the connection if the body does not arrive in time. */
 export function installBodyDeadline(app: FastifyInstance, { bodyTimeoutMs }: HttpLimits): void {
   app.addHook('preParsing', async (request, reply, payload) => {
     if (!announcesBody(request.headers)) return payload
     const timer = setTimeout(() => {
-      // A body that is complete has nobody left who listens for errors.
+      // A complete body has no error listener left.
       if (request.raw.complete) return
       reply.header('connection', 'close')
       payload.emit('error', new ApiError('request_timeout', { field: 'body' }))

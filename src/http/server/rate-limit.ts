@@ -1,14 +1,14 @@
-/** How many requests one principal may send: a bucket that fills at a steady rate and holds a burst. */
+/** Per-principal rate limiting with a token bucket. */
 import type { Clock } from '../../kube/clock.ts'
 import type { HttpLimits } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 
 export interface RateLimit {
-  /** Counts one request of the principal. Throws `ApiError` `rate_limited` when there was no room for it; it costs nothing then. */
+  /** Takes one token. Throws `ApiError` `rate_limited`, without charging, if there is none. */
   take(principal: string): void
 }
 
-/** Full buckets are those of a principal nobody has heard of: from this many on they are forgotten. */
+/** Above this many buckets, full ones are dropped; they are the same as new ones. */
 const SWEEP_AT = 4096
 
 interface Bucket {

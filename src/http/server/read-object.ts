@@ -1,12 +1,12 @@
-/** One object of the API server, by a name that a caller gave. */
+/** Reads an object by a caller-supplied name. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 
-/** What no object can be called is not asked for. */
+/** Invalid names are never sent to the API server. */
 export const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
 
-/** Undefined: there is none. */
+/** Undefined if it does not exist. */
 export async function readObject<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

@@ -1,8 +1,8 @@
-/** An object that the API server refuses, as an answer to whoever asked for it. */
+/** Turns an API server's validation error into an API error. */
 import { isKubeError } from '../../kube/errors.ts'
 import { ApiError } from '../errors.ts'
 
-/** `invalid_request`, naming the field as the body has it; any other error as it is. */
+/** Returns `invalid_request` with the request's field name; other errors pass through. */
 export function refusedByServer(error: unknown, what: string): unknown {
   if (!isKubeError(error, 'Invalid', 'BadRequest')) return error
   const [cause] = error.details.causes ?? []

@@ -1,4 +1,4 @@
-/** `/v1/status`: what this server is, and who the caller is to it. Serves strangers too, with less. */
+/** `/v1/status`: server information and the caller's identity. Anonymous callers get a subset. */
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Authenticator } from '../auth/authenticator.ts'
@@ -13,8 +13,8 @@ import type { RouteDeps } from './route-deps.ts'
 const STATUS_SCHEMA = {
   tags: ['status'],
   operationId: 'getStatus',
-  summary: 'What this server is',
-  description: 'Without a credential, or with one that is not accepted: version and ways to authenticate only.',
+  summary: 'Get the server status',
+  description: 'Without a valid credential, returns only the version and the authentication methods.',
   response: { 200: StatusView, ...errorResponses('internal', 'kubernetes_unavailable') },
 }
 const DISCOVERY_SCHEMA = {

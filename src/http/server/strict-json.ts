@@ -1,13 +1,10 @@
-/**
- * JSON of a request body, without what `JSON.parse` quietly swallows: of a key that stands twice it keeps the last, a number
- * that is too large or too exact becomes another one. Both would make something else of what was sent.
- */
+/** Parses a JSON body, rejecting what `JSON.parse` would silently alter: duplicate keys and numbers that lose precision. */
 import { ApiError } from '../errors.ts'
 
-/** Deeper than this no body of ours goes; what works on parsed bodies goes down them step by step. */
+/** No valid body is deeper, and later processing is recursive. */
 const DEEPEST = 64
 
-/** Throws `ApiError` `invalid_json` that names the place. */
+/** Throws `ApiError` `invalid_json` with the location. */
 export function parseStrictJson(text: string): unknown {
   let value: unknown
   try {
@@ -28,7 +25,7 @@ interface Level {
   expectsKey: boolean
 }
 
-/** Goes over a text that is known to be JSON. */
+/** Scans text that is already known to be valid JSON. */
 function checkText(text: string): void {
   const levels: Level[] = []
   let place = 0
@@ -58,7 +55,7 @@ function enter(char: '{' | '[', levels: Level[]): void {
   levels.push(char === '{' ? { keys: new Set(), at: '', expectsKey: true } : { at: '0', expectsKey: false })
 }
 
-/** Answers where the text goes on. */
+/** Returns the index after the string. */
 function readString(text: string, start: number, levels: Level[]): number {
   let end = start + 1
   while (text[end] !== '"') end += text[end] === '\\' ? 2 : 1

@@ -1,6 +1,6 @@
 /**
- * Fields of a request body that no schema knows. Clients of other versions send some, so they are ignored; a slip of the pen must
- * not go unseen, so the answer names them in a `Warning` header, and with `?fieldValidation=Strict` they are refused.
+ * Unknown body fields are ignored, because other client versions send some. To expose typos, they are listed in a `Warning`
+ * header, or rejected with `?fieldValidation=Strict`.
  */
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
@@ -13,7 +13,7 @@ export const FieldValidation = Type.Object({
       type: 'string',
       enum: ['Ignore', 'Warn', 'Strict'],
       description:
-        'What becomes of unknown fields of the body: nothing, a `Warning` header that names them, or a refusal. Default `Warn`.',
+        'How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.',
     }),
   ),
 })

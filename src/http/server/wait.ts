@@ -6,7 +6,7 @@ import { ApiError } from '../errors.ts'
 
 export interface WaitDeps<T> {
   readonly store: {
-    /** Undefined: it is gone. */
+    /** Undefined if it was deleted. */
     peek(name: string): T | undefined
     onChange(name: string, listener: () => void): () => void
   }
@@ -38,7 +38,7 @@ export function waitForObject<T>(
   })
 }
 
-/** `0` or nothing: no wait. A longer wait than allowed is cut, as a proxy in between would do it less politely. */
+/** `0` or absent means no wait. Longer waits are capped, before an intermediate proxy cuts them off. */
 export function waitMs(text: string | undefined, longest: number): number {
   if (text === undefined || text === '' || /^0+[hms]?$/.test(text)) return 0
   const ms = parseDuration(text)
@@ -54,7 +54,7 @@ export function waitMs(text: string | undefined, longest: number): number {
 /** Aborts when the client hangs up, or when `closing` does. */
 export function untilClosed(response: ServerResponse, closing: AbortSignal): AbortSignal {
   const gone = new AbortController()
-  // With a reason: without one a DOMException and its stack trace are made for every answer.
+  // Without a reason, every response would construct a DOMException and its stack trace.
   response.once('close', () => gone.abort('closed'))
   return AbortSignal.any([closing, gone.signal])
 }

@@ -1,4 +1,4 @@
-/** `/v1/clusters/{name}`: one cluster and its nodes, the settings that are kept for them, and what a rollout would do. */
+/** `/v1/clusters/{name}`: one cluster, its nodes, its stored settings and rollout previews. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
@@ -32,8 +32,8 @@ const cluster = (operationId: string, summary: string, description: string) => (
 const GET_SCHEMA = {
   ...cluster(
     'getCluster',
-    'Look at a cluster and its nodes',
-    'The nodes are read for the answer. What does not answer is absent from them.',
+    'Get a cluster and its nodes',
+    'Nodes are read live. Fields whose source is unreachable are omitted.',
   ),
   response: { 200: ClusterDetail, ...errorResponses('rate_limited', ...COMMON) },
 }
@@ -41,7 +41,7 @@ const GET_SCHEMA = {
 const PlanQuery = Type.Object({
   maxUnavailable: Type.Optional(
     Type.String({
-      description: 'Most workers of a group at a time: a number or a percentage. Default: as the group says.',
+      description: "Maximum unavailable workers per group: a number or a percentage. Default: the group's setting.",
     }),
   ),
   allowLastWorker: Type.Optional(
@@ -56,8 +56,8 @@ const PLAN_ERRORS = ['invalid_request', 'rate_limited', ...COMMON] as const
 const PLAN_SCHEMA = {
   ...cluster(
     'planRollout',
-    'Say what a rollout would do now, and why',
-    'Which nodes, in which order, for which reason, what their drains would meet, and how long it would take. Evictions are asked for as dry runs; nothing is done.',
+    'Preview a rollout',
+    'Lists the nodes in order, with reasons, drain obstacles and estimates. Evictions are dry runs; nothing is changed.',
   ),
   querystring: PlanQuery,
   response: { 200: RolloutPlanView, ...errorResponses(...PLAN_ERRORS) },
@@ -65,8 +65,8 @@ const PLAN_SCHEMA = {
 const PLAN_SETTINGS_SCHEMA = {
   ...cluster(
     'planRolloutOfSettings',
-    'Say what a rollout of other settings would do',
-    'The same with settings that are not stored. Nothing is stored and nothing is done.',
+    'Preview a rollout with other settings',
+    'Uses the given settings without storing them. Nothing is changed.',
   ),
   querystring: FieldValidation,
   body: PlanBody,
@@ -80,7 +80,7 @@ const STORE_SCHEMA = {
   ...cluster(
     'setClusterSettings',
     'Store settings without touching a node',
-    'What is left out stays as it is. Refused while an operation holds the cluster, and while it is being destroyed. Needs the verb `set`.',
+    'Omitted settings are unchanged. Rejected while an operation holds the cluster or it is being destroyed. Requires the verb `set`.',
   ),
   querystring: FieldValidation,
   body: StoreSettingsBody,

@@ -1,4 +1,4 @@
-/** `/v1/clusters`: the standing clusters, and describing one more. */
+/** `/v1/clusters`: lists and registers managed clusters. */
 import type { FastifyInstance } from 'fastify'
 import { requireVerbs } from '../../auth/cluster-access.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
@@ -21,9 +21,9 @@ const LIST_SCHEMA = {
 const CREATE_SCHEMA = {
   tags: ['clusters'],
   operationId: 'createCluster',
-  summary: 'Describe a cluster that exists',
+  summary: 'Register an existing cluster',
   description:
-    'Makes a ManagedCluster. A kubeconfig that is sent is kept in a Secret that goes with it, and is never shown again. Needs the verb `create`.',
+    'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`.',
   security: BEARER,
   querystring: FieldValidation,
   body: CreateClusterBody,

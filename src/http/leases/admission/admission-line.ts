@@ -1,14 +1,12 @@
 /**
- * What a replica knows of the admissions of one principal, and what it may decide from.
+ * A replica's view of one principal's admissions. A decision uses one of two readings:
  *
- *   known   -> the record as this replica wrote it last, and its leases as the cache shows them. Nobody else has admitted
- *              anything since, or the replace of the record fails; and the cache has caught up with the list that was read
- *              when this began, so a lease that it does not show is in the record or is gone.
- *   fresh   -> record and leases read from the API server, in this order (admission-record.ts says why)
+ * - known: the record this replica last wrote, plus cached leases. If another replica has admitted since, the replace fails.
+ * The cache has caught up with the initial list, so a lease it lacks is in the record or deleted.
+ * - fresh: the record and then the leases, read from the API server (see admission-record.ts).
  *
- * An entry leaves the record when its lease was seen, or was refused, or is gone: from the cache that is known once the cache
- * is past the version that the lease was created with. What is known may count a lease that is over already, never miss one:
- * enough to admit, not enough to refuse.
+ * An entry leaves the record once its lease was seen, rejected or deleted; the cache proves deletion once it passes the
+ * lease's creation version. A known reading can overcount but never undercount, so it can admit but not reject.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -31,14 +29,14 @@ export interface Reading {
   readonly leases: readonly ClusterLease[]
   /** Entries of the record that may stand for a lease that `leases` does not show. */
   readonly open: readonly AdmissionEntry[]
-  /** resourceVersion of the list of leases with which this replica began to know. */
+  /** resourceVersion of the initial list of leases. */
   readonly listedAt: string
 }
 
 export interface AdmissionLine {
-  /** From the record of this replica; undefined when something has to be read first. */
+  /** A reading from this replica's own record; undefined if a fresh one is needed. */
   known(cached: { readonly leases: readonly ClusterLease[]; readonly upTo: string }, now: number): Reading | undefined
-  /** From what was read. `settledBefore`: `settledNow()` from before the list. */
+  /** A reading from the API server. `settledBefore` is `settledNow()` from before the list. */
   fresh(
     record: AdmissionRecord,
     list: { readonly items: readonly ClusterLease[]; readonly resourceVersion: string },
@@ -46,11 +44,11 @@ export interface AdmissionLine {
   ): Reading
   /** The record was written after this reading. */
   wrote(record: AdmissionRecord, reading: Reading): void
-  /** Another replica was faster. */
+  /** Another replica won the write. */
   lost(): void
   settle(entry: string, settled: Settled): void
   settledNow(): ReadonlySet<string>
-  /** Whether nothing here is of use any more. */
+  /** Whether this state can be discarded. */
   isSpent(now: number): boolean
 }
 
@@ -64,7 +62,7 @@ export function createAdmissionLine(): AdmissionLine {
         const end = settled.get(id)
         return end !== undefined && (end.version === undefined || isPast(upTo, end.version))
       }
-      // What only an own write shows may be forgotten before the cache shows it: its entry stays until then.
+      // An own write may expire before the cache shows the lease, so keep its entry until then.
       const shown = leases.filter(({ metadata }) => isPast(upTo, metadata.resourceVersion))
       return { ...mine, leases, open: openEntries(mine.record, shown, { now, isOver }) }
     },
@@ -74,7 +72,7 @@ export function createAdmissionLine(): AdmissionLine {
     },
     wrote(record, { record: before, listedAt }) {
       mine = { record, listedAt }
-      // What is out of the record is never asked for again.
+      // Entries that left the record are never looked up again.
       const kept = new Set(record.entries.map(({ id }) => id))
       for (const { id } of before.entries) if (!kept.has(id)) settled.delete(id)
     },

@@ -33,7 +33,7 @@ export interface AdmissionRecords {
   ): Promise<AdmissionRecord | undefined>
 }
 
-/** A creation takes at most this long (`CREATE_TIMEOUT_MS`) plus what clocks may differ; then its entry is void. */
+/** `CREATE_TIMEOUT_MS` plus clock skew; older entries are ignored. */
 export const ENTRY_TTL_MS = 60_000
 /** How long the API server may take for the creation of an admitted lease. */
 export const CREATE_TIMEOUT_MS = 15_000
@@ -75,7 +75,7 @@ function metadataOf(principalKey: string, namespace: string) {
   return { name: recordName(principalKey), namespace, labels: { [Label.managedBy]: OPERATOR_NAME } }
 }
 
-/** A record that somebody has damaged is an empty one: the leases themselves still count. */
+/** A corrupt record is treated as empty; the leases themselves still count. */
 function parseEntries(text: string | undefined): AdmissionEntry[] {
   try {
     const parsed: unknown = JSON.parse(text ?? '[]')

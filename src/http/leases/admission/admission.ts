@@ -1,6 +1,6 @@
 /**
- * Admission of new leases, exact across replicas. Requests of one principal that arrive while another is being decided wait
- * and are decided together: a burst costs one write of the admission record, plus one per lease; refusals cost none.
+ * Admits new leases, with exact quotas across replicas. Concurrent requests of one principal are batched: a burst costs one
+ * write of the admission record plus one per lease, and rejections cost none.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -22,7 +22,7 @@ import { createLeaseWriter, type LeaseWriter } from './create-lease.ts'
 
 export interface Admitted {
   readonly lease: ClusterLease
-  /** False: an earlier request with the same idempotency key made it. */
+  /** False if an earlier request with the same idempotency key created it. */
   readonly created: boolean
 }
 
@@ -54,7 +54,7 @@ interface Round {
   readonly line: Line
 }
 
-/** Principals remembered before those with nothing to remember are let go. */
+/** Above this many principals, idle ones are evicted. */
 const MANY_LINES = 1_000
 
 function sweep(lines: Map<string, Line>, now: number): void {
@@ -64,7 +64,7 @@ function sweep(lines: Map<string, Line>, now: number): void {
   }
 }
 
-/** Attempts against other replicas before a request is told to come back. */
+/** Write conflicts to tolerate before asking the client to retry. */
 const CONTENTION_LIMIT = 8
 
 export function createAdmission(deps: Deps): Admission {
@@ -111,7 +111,7 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
   }
 }
 
-/** Settles every member of the batch sooner or later, or throws before any was settled. Does not wait for the leases. */
+/** Eventually settles every request in the batch, or throws before settling any. Does not wait for the leases. */
 async function admitBatch(round: Round, key: string, batch: readonly Waiting[]): Promise<void> {
   const decisions = await reserve(round, key, batch)
   if (decisions === undefined) {
@@ -128,7 +128,7 @@ async function admitBatch(round: Round, key: string, batch: readonly Waiting[]):
   }
 }
 
-/** Decides and writes the record, again and again while other replicas get in first. */
+/** Decides and writes the record, retrying on conflicts with other replicas. */
 async function reserve(round: Round, key: string, batch: readonly Waiting[]): Promise<Decision[] | undefined> {
   const { deps, line } = round
   const { store, clock } = deps
@@ -145,7 +145,7 @@ async function reserve(round: Round, key: string, batch: readonly Waiting[]): Pr
   return undefined
 }
 
-/** Any other decision may rest on a lease that is over, or an entry that is not needed any more. */
+/** Any other decision may rest on an ended lease or a stale entry. */
 const needsNoReading = ({ kind }: Decision): boolean => kind === 'admitted' || kind === 'existing'
 
 function decideFrom({ deps }: Round, { leases, open }: Reading, batch: readonly Waiting[]): Decision[] {
@@ -153,7 +153,7 @@ function decideFrom({ deps }: Round, { leases, open }: Reading, batch: readonly 
   return decide(candidates, { leases, pending: open, now: deps.clock.now() })
 }
 
-/** Writes down what was admitted. False when another replica wrote in between. */
+/** Records the admissions. False on a conflict with another replica. */
 async function record(round: Round, key: string, reading: Reading, decisions: readonly Decision[]): Promise<boolean> {
   const { records, line } = round
   const admitted = decisions.flatMap((decision) => (decision.kind === 'admitted' ? [decision.entry] : []))
@@ -180,7 +180,7 @@ async function leasesOf(deps: Deps, key: string, batch: readonly Waiting[]) {
     namespace: deps.namespace,
     labelSelector,
   })
-  // What was made with kubectl in the name of a policy counts too, and has no such label.
+  // Leases created with kubectl under a policy's name count too, and lack the label.
   const others = deps.store.ofRequester(key).filter(({ metadata }) => metadata.labels?.[Label.requesterHash] !== hash)
   return { items: [...items.filter((lease) => ownerOf(lease) === key), ...others], resourceVersion }
 }
@@ -201,8 +201,8 @@ async function outcomeOf(round: Round, candidate: Candidate, decision: Decision)
 }
 
 /**
- * The replica that admitted the same request has not created the lease: it is gone, or slow. The place is taken for this very
- * name, so creating it here is safe: if both do, the API server keeps one, and both answer with that.
+ * The replica that admitted this request is dead or slow. The slot is reserved for this name, so creating the lease here is
+ * safe: if both do, the API server keeps one and both return it.
  */
 async function takeOver(
   round: Round,

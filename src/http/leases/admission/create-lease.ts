@@ -11,14 +11,14 @@ import { ApiError, toApiError } from '../../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
 import { CREATE_TIMEOUT_MS } from './admission-record.ts'
 
-/** `certain`: it is known whether the API server has the lease. After a lost answer it is not. */
+/** `certain` is false after a lost response, when the lease may or may not exist. */
 export type CreateOutcome =
   | { readonly kind: 'there'; readonly lease: ClusterLease; readonly created: boolean; readonly certain: true }
   | { readonly kind: 'failed'; readonly error: ApiError; readonly certain: boolean }
 
 export interface LeaseWriter {
   create(lease: NewLease): Promise<CreateOutcome>
-  /** A lease that another request with the same key is creating at this moment; undefined when it does not come. */
+  /** Waits for a lease that a concurrent request with the same key is creating; undefined on timeout. */
   waitFor(name: string, request: LeaseRequest): Promise<ClusterLease | undefined>
 }
 
@@ -36,7 +36,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
     async create(lease) {
       const signal = AbortSignal.timeout(CREATE_TIMEOUT_MS)
       try {
-        // The API server fills the defaults; what it answers is a whole ClusterLease.
+        // The API server applies the defaults and returns a complete ClusterLease.
         const created = await client.create(CLUSTER_LEASES, newLease(lease) as ClusterLease, { signal })
         store.wrote(created)
         return { kind: 'there', lease: created, created: true, certain: true }
@@ -92,7 +92,7 @@ function refused(error: KubeError): CreateOutcome {
 function unavailable(cause: unknown): ApiError {
   return new ApiError('kubernetes_unavailable', {
     error: 'Failed to create lease',
-    detail: 'The Kubernetes API did not take the lease; repeat the request with the same idempotency key',
+    detail: 'The Kubernetes API did not accept the lease; repeat the request with the same idempotency key',
     retryAfterSeconds: 1,
     cause,
   })

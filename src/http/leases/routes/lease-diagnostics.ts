@@ -26,9 +26,9 @@ const COMMON = [
 const VIEW_SCHEMA = {
   tags: ['leases'],
   operationId: 'getLeaseDiagnostics',
-  summary: 'Whether diagnostics of a lease are kept, and where',
+  summary: 'Get the diagnostics summary of a lease',
   description:
-    'Made when the lease ends, where the request (`diagnostics`) or the pool asks for it. Answered also after the lease is gone, until the bundle is pruned.',
+    'Diagnostics are captured when the lease ends, if the request or the pool enables them. They stay available after the lease is deleted, until they expire.',
   security: BEARER,
   params: LeaseParams,
   response: { 200: DiagnosticsView, ...errorResponses(...COMMON) },

@@ -14,7 +14,7 @@ const SCHEMA = {
   operationId: 'watchLease',
   summary: 'Follow a lease',
   description:
-    'Server-sent events. `lease` carries the same object as `GET /v1/leases/{id}`, first as it is and then after each change. `gone` is the last event: the lease is over or no longer there. A comment line every 15 s keeps the connection.',
+    'Server-sent events. `lease` carries the same object as `GET /v1/leases/{id}`, initially and after each change. The final event, `gone`, means that the lease ended or was deleted. A keep-alive comment is sent every 15 s.',
   security: BEARER,
   params: LeaseParams,
   response: {

@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}/plan` and `/explain`: what the operator would do for a lease now, and why it is as it is. */
+/** `/v1/leases/{id}/plan` and `/explain`. */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { LeaseObserved } from '../../../core/lease/observed.ts'
@@ -24,8 +24,8 @@ const ERRORS = errorResponses(
 const PLAN_SCHEMA = {
   tags: ['leases'],
   operationId: 'planLease',
-  summary: 'Say what the operator would do for a lease now, and why',
-  description: 'The plan of the next pass over the lease, made from what is observed at this moment. Nothing is done.',
+  summary: 'Preview the next reconcile of a lease',
+  description: 'Computed from the current state. Nothing is changed.',
   security: BEARER,
   params: LeaseParams,
   response: { 200: LeasePlan, ...ERRORS },
@@ -33,8 +33,8 @@ const PLAN_SCHEMA = {
 const EXPLAIN_SCHEMA = {
   tags: ['leases'],
   operationId: 'explainLease',
-  summary: 'Say why a lease waits, is bound or has ended, and what is ahead of it',
-  description: 'From the notes of the planner, as it would plan now. Carries no credential.',
+  summary: 'Explain the state of a lease',
+  description: "Based on the planner's current notes. Contains no credential.",
   security: BEARER,
   params: LeaseParams,
   response: { 200: LeaseExplanation, ...ERRORS },
@@ -52,7 +52,7 @@ export function leasePlanRoutes(app: FastifyInstance, services: LeaseServices): 
   })
 }
 
-/** Only the caller's own. One that was requested a moment ago is not in the cache yet: whoever asks again finds it there. */
+/** Only the caller's own leases. A new one may not be cached yet, in which case the caller retries. */
 async function observe(
   { deps, sessions, store }: LeaseServices,
   request: FastifyRequest<{ Params: Params }>,
@@ -61,6 +61,6 @@ async function observe(
   const { uid } = (await ownLease(store, sessions.principalOf(request), id)).metadata
   const observed = await deps.observeLease(id)
   if (observed !== undefined && observed.lease.metadata.uid === uid) return observed
-  const detail = `Lease ${id} was requested a moment ago and nobody has looked at it yet`
+  const detail = `Lease ${id} was just requested and is not processed yet`
   throw new ApiError('starting', { detail, retryAfterSeconds: 1 })
 }

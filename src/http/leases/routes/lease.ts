@@ -1,4 +1,4 @@
-/** `/v1/leases/{id}`: look, wait, extend, give a sign of life, give back. */
+/** `/v1/leases/{id}`: get, wait, extend, heartbeat, release. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -19,8 +19,7 @@ type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
   wait: Type.Optional(
     Type.String({
-      description:
-        'Answer only when the lease is no longer Pending, or after this long, such as `60s` (which is the longest).',
+      description: 'Wait up to this long (at most `60s`) for the lease to leave Pending.',
     }),
   ),
 })
@@ -38,8 +37,8 @@ const lease = (operationId: string, summary: string, description: string) => ({
 const GET_SCHEMA = {
   ...lease(
     'getLease',
-    'Look at a lease',
-    'With `wait` a long poll that an event ends, not a timer. While Pending the answer carries `Retry-After`; once Bound it carries the kubeconfig.',
+    'Get a lease',
+    'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig.',
   ),
   querystring: WaitQuery,
   response: { 200: LeaseDetail, ...errorResponses('invalid_wait', 'invalid_request', ...COMMON) },
@@ -73,16 +72,16 @@ const EXTEND_SCHEMA = {
 const RELEASE_SCHEMA = {
   ...lease(
     'releaseLease',
-    'Give a cluster back',
-    'Also cancels a lease that waits. Releasing a lease that is over already is not an error.',
+    'Release a lease',
+    'Also cancels a pending lease. Releasing an ended lease is not an error.',
   ),
   response: { 204: { type: 'null', description: 'Released.' }, ...errorResponses('conflict_retryable', ...COMMON) },
 }
 const HEARTBEAT_SCHEMA = {
   ...lease(
     'heartbeatLease',
-    'Give a sign of life',
-    'Keeps a lease with `idle_timeout` from being released early, as use of its cluster does. Does not move the expiry.',
+    'Send a heartbeat',
+    'Resets `idle_timeout`, as using the cluster does. Does not change the expiry.',
   ),
   response: { 200: HeartbeatTaken, ...errorResponses('lease_ended', 'conflict_retryable', ...COMMON) },
 }
@@ -141,7 +140,7 @@ async function getLease(
   if (ms > 0 && phaseOf(current) === 'Pending') {
     const signal = untilClosed(reply.raw, services.closing)
     await waitForObject({ store, clock: deps.clock }, id, { ms, signal, done: (lease) => phaseOf(lease) !== 'Pending' })
-    // What the policies said at the beginning of the wait may not hold any more.
+    // The policies may have changed during the wait.
     await sessions.require(request)
     current = ownLeaseNow(store, sessions.principalOf(request), id)
   }

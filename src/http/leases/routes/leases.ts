@@ -1,4 +1,4 @@
-/** `/v1/leases`: ask for a cluster, list one's own. */
+/** `/v1/leases`: create and list. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -17,7 +17,7 @@ import { leaseSummary } from '../lease-view.ts'
 import { waitingView } from '../waiting-view.ts'
 
 const CreateHeaders = Type.Object({
-  'idempotency-key': Type.Optional(Type.String({ description: 'Another place for `idempotencyKey`.' })),
+  'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
 })
 const ListQuery = Type.Object({
   alias: Type.Optional(Type.String({ description: 'Only the leases with this alias.' })),
@@ -26,9 +26,9 @@ const ListQuery = Type.Object({
 const CREATE_SCHEMA = {
   tags: ['leases'],
   operationId: 'createLease',
-  summary: 'Ask for a cluster',
+  summary: 'Request a cluster',
   description:
-    'Answers at once; the lease is Pending until a cluster is bound to it. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in this order: credential, shape, `profile`, policy, `alias`, `ttl`, quota, alias in use, pool.',
+    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `profile`, policy, `alias`, `ttl`, quota, alias in use, pool.',
   security: BEARER,
   headers: CreateHeaders,
   querystring: FieldValidation,
@@ -70,7 +70,7 @@ const LIST_SCHEMA = {
   tags: ['leases'],
   operationId: 'listLeases',
   summary: 'List your leases',
-  description: 'All leases of the caller, ended ones included while they are still there.',
+  description: "All of the caller's leases, including ended ones that are not deleted yet.",
   security: BEARER,
   querystring: ListQuery,
   response: {

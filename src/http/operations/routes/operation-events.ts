@@ -1,4 +1,4 @@
-/** `/v1/operations/{name}/events`: the operation after each of its changes and what is said about it, as server-sent events. */
+/** `/v1/operations/{name}/events`: an operation's changes and notes, as server-sent events. */
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
@@ -17,7 +17,7 @@ const SCHEMA = {
   operationId: 'watchOperation',
   summary: 'Follow an operation',
   description:
-    'Server-sent events. `operation` carries the same object as `GET /v1/operations/{name}`, first as it is and then after each change; `note` something that the operator said about it, from the beginning on. `end` is the last event: it has ended, or is no longer there. With `Last-Event-ID` the operation is not told again unless it has changed. A comment line every 15 s keeps the connection.',
+    "Server-sent events. `operation` carries the same object as `GET /v1/operations/{name}`, initially and after each change. `note` carries the operator's notes, including earlier ones. The final event, `end`, means that it ended or was deleted. With `Last-Event-ID`, an unchanged operation is not resent. A keep-alive comment is sent every 15 s.",
   security: BEARER,
   params: OperationParams,
   response: {

@@ -1,4 +1,4 @@
-/** `/v1/operations/{name}`: look, wait for the end, be told why. */
+/** `/v1/operations/{name}`: get, wait, explain, cancel. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
@@ -19,8 +19,7 @@ type Params = Static<typeof OperationParams>
 const WaitQuery = Type.Object({
   wait: Type.Optional(
     Type.String({
-      description:
-        'Answer only when the operation has ended, or after this long, such as `30s` (`60s` is the longest).',
+      description: 'Wait up to this long (at most `60s`) for the operation to end.',
     }),
   ),
 })
@@ -36,7 +35,7 @@ const operation = (operationId: string, summary: string, description: string) =>
 })
 
 const GET_SCHEMA = {
-  ...operation('getOperation', 'Look at an operation', 'With `wait` a long poll that an event ends, not a timer.'),
+  ...operation('getOperation', 'Get an operation', 'With `wait`, long-polls until the operation ends.'),
   querystring: WaitQuery,
   response: { 200: OperationView, ...errorResponses('invalid_wait', 'invalid_request', ...COMMON) },
 }
@@ -44,16 +43,16 @@ const GET_SCHEMA = {
 const EXPLAIN_SCHEMA = {
   ...operation(
     'explainOperation',
-    'Say why an operation does what it does',
-    'What it does, waits for or refuses now, node by node, and what was said about it before, oldest first.',
+    'Explain the state of an operation',
+    "What each node is doing or waiting for, and the operation's earlier notes, oldest first.",
   ),
   response: { 200: OperationExplanation, ...errorResponses('rate_limited', ...COMMON) },
 }
 const CANCEL_SCHEMA = {
   ...operation(
     'cancelOperation',
-    'End an operation after the nodes that are being worked on',
-    'Needs the verb that it takes to ask for such an operation. Cancelling twice is no error.',
+    'Cancel an operation after the nodes in progress',
+    'Requires the same verb as starting the operation. Idempotent.',
   ),
   response: {
     202: OperationView,
@@ -111,7 +110,7 @@ async function getOperation(services: ClusterServices, request: OperationRequest
   if (ms > 0 && !hasEnded(current)) {
     const signal = untilClosed(reply.raw, services.closing)
     await waitForObject({ store: operations, clock: deps.clock }, name, { ms, signal, done: hasEnded })
-    // What the policies said at the beginning of the wait may not hold any more.
+    // The policies may have changed during the wait.
     await sessions.require(request)
     current = visibleOperationNow(services, sessions.principalOf(request), name)
   }

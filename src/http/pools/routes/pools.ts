@@ -1,4 +1,4 @@
-/** `/v1/pools`: what there is to lease. */
+/** The `/v1/pools` routes. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
@@ -38,7 +38,7 @@ const LIST_SCHEMA = {
     ...errorResponses('unauthorized', 'internal', 'starting'),
   },
 }
-/** What can go wrong when one pool is asked for. */
+/** Errors of the single-pool routes. */
 const ONE_POOL_ERRORS = errorResponses(
   'unauthorized',
   'pool_forbidden',
@@ -48,17 +48,17 @@ const ONE_POOL_ERRORS = errorResponses(
   'starting',
 )
 const GET_SCHEMA = {
-  ...pools('getPool', 'Look at a pool'),
+  ...pools('getPool', 'Get a pool'),
   params: PoolParams,
   response: {
     200: PoolView,
     ...ONE_POOL_ERRORS,
   },
 }
-/** What it takes a plan to answer is counted. */
+/** Routes that compute a plan are rate limited. */
 const PLAN_ERRORS = { ...ONE_POOL_ERRORS, ...errorResponses('rate_limited') }
 const EXPLAIN_SCHEMA = {
-  ...pools('explainPool', 'Say what shapes the members of a pool, and which are outdated by what'),
+  ...pools('explainPool', 'Explain the state of a pool'),
   description:
     'Sources of the spec hash: `spec` of the pool, `operator` configuration, content of `bootstraps`, `workload` that the backend makes. Values that may hold secrets are left out.',
   params: PoolParams,
@@ -68,8 +68,8 @@ const EXPLAIN_SCHEMA = {
   },
 }
 const PLAN_SCHEMA = {
-  ...pools('planPool', 'Say what the operator would do for a pool now, and why'),
-  description: 'The plan of the next pass over the pool, made from what is observed at this moment. Nothing is done.',
+  ...pools('planPool', 'Preview the next reconcile of a pool'),
+  description: 'Computed from the current state. Nothing is changed.',
   params: PoolParams,
   response: {
     200: PoolPlan,
@@ -78,7 +78,7 @@ const PLAN_SCHEMA = {
 }
 const LEASES_SCHEMA = {
   ...pools('listPoolLeases', 'List the active leases of a pool'),
-  description: 'Whoever holds them; alias, metadata and requester only of your own.',
+  description: "Includes everyone's leases, but alias, metadata and requester only for your own.",
   params: PoolParams,
   response: {
     200: Type.Array(LeaseSummary, { description: 'Oldest first.' }),
@@ -124,7 +124,7 @@ export function usablePools({ deps }: RouteDeps, principal: Principal): ClusterP
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 }
 
-/** A pool of the same name that was deleted and made again does not own the members of the old one. */
+/** A recreated pool does not own its predecessor's members. */
 const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly ClusterInstance[] =>
   deps.caches.instances
     .list()
@@ -133,15 +133,15 @@ const membersOf = ({ deps }: RouteDeps, { metadata }: ClusterPool): readonly Clu
       ({ spec: { poolRef } }) => poolRef?.name === metadata.name && (poolRef?.uid ?? metadata.uid) === metadata.uid,
     )
 
-/** A pool that was applied a moment ago is not in the cache yet: whoever asks again finds it there. */
+/** A new pool may not be cached yet, in which case the caller retries. */
 function observe({ deps }: RouteDeps, { metadata: { name } }: ClusterPool): PoolObserved {
   const observed = deps.observePool(name)
   if (observed !== undefined) return observed
-  const detail = `Pool ${name} was created a moment ago and nobody has looked at it yet`
+  const detail = `Pool ${name} was just created and is not processed yet`
   throw new ApiError('starting', { detail, retryAfterSeconds: 1 })
 }
 
-/** Permission first: a caller learns of no pool that it may not use, not even that it is missing. */
+/** Checks permission first, so that callers cannot probe which pools exist. */
 async function usablePool(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest<{ Params: Params }>,
