@@ -4,7 +4,7 @@
  */
 import { homedir } from 'node:os'
 
-/** What Kobe takes from the environment. Absent means: not set. */
+/** Settings from the environment. Unset variables are absent. */
 export interface Environment {
   /** `KOBE_ENDPOINT`: base URL of the HTTP API. */
   readonly endpoint?: string
@@ -14,15 +14,15 @@ export interface Environment {
   readonly ca?: string
   /** `KOBE_TARGET`: name of a configured target of the CLI. */
   readonly target?: string
-  /** `HOME`, else `USERPROFILE`, else what the system knows of the user: where `.kube/` is. */
+  /** `HOME`, else `USERPROFILE`, else the system's home directory for the user. */
   readonly home: string
   /** `XDG_CONFIG_HOME`, default `<home>/.config`. */
   readonly configHome: string
-  /** `VISUAL`, else `EDITOR`: what `kobe config edit` opens a file with. */
+  /** `VISUAL`, else `EDITOR`; used by `kobe config edit`. */
   readonly editor?: string
   /** `NO_COLOR` is set (to anything but the empty string). */
   readonly noColor: boolean
-  /** `NO_COLOR` or `CI` is set, or `TERM` is `dumb`: nothing is drawn in place, what goes on is told line by line. */
+  /** `NO_COLOR` or `CI` is set, or `TERM` is `dumb`: print lines instead of redrawing. */
   readonly plainTerminal: boolean
   /** `OPERATOR_NAMESPACE`, default `kobe-system`. */
   readonly namespace: string
@@ -32,7 +32,7 @@ export interface Environment {
   readonly kubeconfig?: string
   /** `KOBE_SYNC_IMAGE`: shapes vkobe members, so it is part of their spec hash. */
   readonly syncImage?: string
-  /** `KOBE_NODE_NAME`: Node that this process runs on (downward API, `spec.nodeName`); runs over nodes take it last. */
+  /** `KOBE_NODE_NAME`: the Node this process runs on (downward API, `spec.nodeName`). Node operations handle it last. */
   readonly nodeName?: string
   /** `KOBE_STATE_DIR`, default `.kobe` in the working directory. */
   readonly stateDir: string
@@ -77,7 +77,7 @@ export function readEnvironment(env: Variables): Environment {
 
 const isSet = (value: string | undefined): boolean => (value ?? '') !== ''
 
-/** Fails where the user has no entry in the system's list, as in some containers: then nothing but this folder is known. */
+/** `homedir` throws if the user has no passwd entry, as in some containers. */
 function systemHome(): string {
   try {
     return homedir() || '.'

@@ -21,12 +21,12 @@ for (const signal of ENDING_SIGNALS) {
     process.exit(interruptCode(interrupt.signal))
   })
 }
-// `kobe list | head` closes the pipe early: that is the reader's right, not a failure.
+// `kobe list | head` closes the pipe early, which is not an error.
 process.stdout.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code === 'EPIPE') process.exit(0)
   throw error
 })
-// Nobody reads what is said on the side: that must not end what is done.
+// A closed stderr must not abort the command.
 process.stderr.on('error', (error: NodeJS.ErrnoException) => {
   if (error.code !== 'EPIPE' && error.code !== 'EIO') throw error
 })
@@ -52,7 +52,7 @@ process.exit(
   }),
 )
 
-/** A person can be asked only where both the question and the answer go through a terminal. */
+/** Prompts need a terminal on both stdin and stderr. */
 function terminal(): Pick<CliIo, 'ask'> {
   if (process.stdin.isTTY !== true || process.stderr.isTTY !== true) return {}
   return {

@@ -1,20 +1,20 @@
-/** From the data of a command to its parser. */
+/** Builds a commander parser from a command definition. */
 import { Argument, type Command, Option } from 'commander'
 import type { ArgumentDefinition, CommandDefinition, CommandInput, OptionDefinition } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 
-/** Called with what was typed, once it is known to be well-formed. */
+/** Called with the parsed, valid input. */
 export type Invoke = (command: Command, definition: CommandDefinition, input: CommandInput) => Promise<void>
 
 /** Gives a bare command its arguments, options, help and subcommands. */
 export async function fillCommand(command: Command, definition: CommandDefinition, invoke: Invoke): Promise<void> {
   const { args = [], options = [], offline = false, subcommands = [] } = definition
   for (const argument of args) command.addArgument(toArgument(argument))
-  // What belongs to another program stands behind two dashes.
+  // Arguments for another program follow `--`.
   if (args.some(({ rest }) => rest === true)) command.usage(`[options] ${args.map(usageOf).join(' ')}`)
   for (const option of options) command.addOption(toOption(option))
   for (const option of [...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS]) {
-    command.addOption(toOption(option).helpGroup('Options of every command:'))
+    command.addOption(toOption(option).helpGroup('Global options:'))
   }
   const more = [definition.details, examplesText(definition, programName(command))].filter((text) => text !== undefined)
   if (more.length > 0) command.addHelpText('after', `\n${more.join('\n\n')}`)

@@ -1,4 +1,4 @@
-/** The pool when nobody says which: the only one, or the one a person chooses. */
+/** Picks the pool when none is given: the only one, or the one the user selects. */
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -7,7 +7,7 @@ export async function choosePool(context: CommandContext): Promise<string> {
   const pools = await (await context.api()).call('listPools', {}, { signal: context.signal })
   const [only, ...others] = pools
   if (only === undefined) {
-    throw new UserError('there is no pool that you may lease from', {
+    throw new UserError('no pool is available to you', {
       fix: 'apply a ClusterPool, or ask for an AccessPolicy that names one',
       exitCode: EXIT.notFound,
     })

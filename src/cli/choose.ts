@@ -1,9 +1,9 @@
-/** Lets a person choose by number. Where nobody sits at a terminal nothing is chosen: a script must say what it means. */
+/** A numbered prompt. Without a terminal nothing is selected: scripts must be explicit. */
 import type { CommandContext } from './define-command.ts'
 import { renderTable } from './output.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-/** The first cell of the chosen row; undefined without a terminal, or with an output for programs. */
+/** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */
 export async function choose(
   { ask, format, output }: CommandContext,
   question: string,
@@ -15,10 +15,10 @@ export async function choose(
   const answer = (await ask(`${question} [1-${rows.length}] `)).trim()
   const row = /^\d+$/.test(answer) ? rows[Number(answer) - 1] : undefined
   if (row !== undefined) return row[0]
-  throw new UserError(`${answer === '' ? 'nothing' : answer} is none of these`, { exitCode: EXIT.usage })
+  throw new UserError(`${answer === '' ? 'an empty answer' : answer} is not a valid choice`, { exitCode: EXIT.usage })
 }
 
-/** Whether a person says yes; false without one. */
+/** A yes/no prompt; false without a terminal. */
 export async function confirm({ ask }: CommandContext, question: string): Promise<boolean> {
   return /^y(es)?$/i.test((await ask?.(`${question} [y/N] `))?.trim() ?? '')
 }

@@ -11,6 +11,6 @@ export interface CliIo {
   /** What the user typed to get here: `kobe`, or `kubectl kobe` for the plugin. */
   readonly program?: string
   readonly onSignal?: (listener: (signal: EndingSignal) => void) => () => void
-  /** Asks a person on the terminal; absent: nobody is there. */
+  /** Prompts the user; absent without a terminal. */
   readonly ask?: (question: string) => Promise<string>
 }

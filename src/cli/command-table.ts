@@ -4,12 +4,12 @@ import type { CommandEntry } from './define-command.ts'
 export const COMMANDS: readonly CommandEntry[] = [
   {
     name: 'up',
-    summary: 'Run everything here: host API, operator, HTTP API and a first pool',
+    summary: 'Run Kobe on this machine, with a first pool',
     load: async () => (await import('./commands/up.ts')).upCommand,
   },
   {
     name: 'down',
-    summary: 'Stop what `kobe up` started here',
+    summary: 'Stop Kobe on this machine',
     load: async () => (await import('./commands/down.ts')).downCommand,
   },
   {
@@ -19,7 +19,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'pools',
-    summary: 'List the pools you may lease from',
+    summary: 'List the pools available to you',
     load: async () => (await import('./commands/pools.ts')).poolsCommand,
   },
   {
@@ -29,7 +29,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'with-lease',
-    summary: 'Run a command with a leased cluster, and give it back however that ends',
+    summary: 'Run a command with a leased cluster, then release it',
     load: async () => (await import('./commands/with-lease.ts')).withLeaseCommand,
   },
   {
@@ -44,12 +44,12 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'extend',
-    summary: 'Keep a leased cluster longer',
+    summary: 'Extend a lease',
     load: async () => (await import('./commands/extend.ts')).extendCommand,
   },
   {
     name: 'release',
-    summary: 'Give a leased cluster back',
+    summary: 'Release a leased cluster',
     load: async () => (await import('./commands/release.ts')).releaseCommand,
   },
   {
@@ -59,32 +59,32 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'explain',
-    summary: 'Say why a pool or a lease is as it is',
+    summary: 'Explain the state of a pool or a lease',
     load: async () => (await import('./commands/explain.ts')).explainCommand,
   },
   {
     name: 'plan',
-    summary: 'Show what the operator would do for a pool or a lease now',
+    summary: "Show the operator's next steps for a pool or a lease",
     load: async () => (await import('./commands/plan.ts')).planCommand,
   },
   {
     name: 'diagnostics',
-    summary: 'Show and download what was kept of the cluster of an ended lease',
+    summary: 'Show or download the diagnostics of an ended lease',
     load: async () => (await import('./commands/diagnostics.ts')).diagnosticsCommand,
   },
   {
     name: 'cluster',
-    summary: 'Show, describe, start, stop and destroy standing clusters',
+    summary: 'Register, inspect, start, stop and destroy managed clusters',
     load: async () => (await import('./commands/cluster.ts')).clusterCommand,
   },
   {
     name: 'node',
-    summary: 'Roll the nodes of a standing cluster, and watch',
+    summary: 'Roll out changes to the nodes of a managed cluster',
     load: async () => (await import('./commands/node.ts')).nodeCommand,
   },
   {
     name: 'config',
-    summary: 'Name endpoints and choose between them',
+    summary: 'Manage named endpoints (targets)',
     load: async () => (await import('./commands/config.ts')).configCommand,
   },
   {
@@ -99,7 +99,7 @@ export const COMMANDS: readonly CommandEntry[] = [
   },
   {
     name: 'version',
-    summary: 'Print the version of the CLI and of the endpoint',
+    summary: 'Print the client and server versions',
     load: async () => (await import('./commands/version.ts')).versionCommand,
   },
 ]

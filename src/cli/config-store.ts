@@ -1,4 +1,4 @@
-/** Writes the files of named targets; reading them is the client's. Both may hold tokens: mode 0600. */
+/** Writes the config files that src/client reads. They may contain tokens, hence mode 0600. */
 import { join } from 'node:path'
 import {
   type ConfigFile,
@@ -18,12 +18,12 @@ export interface StoredConfig {
   readonly targets: Readonly<Record<string, TargetConfig>>
 }
 
-/** The user's file as it is; empty when there is none. */
+/** Empty if the file does not exist. */
 export function readUserConfig({ env }: Place): StoredConfig {
   return readGlobalConfig(env.configHome) ?? { targets: {} }
 }
 
-/** The file of this folder or one above it; empty when there is none. */
+/** The nearest .kobe.toml; empty if there is none. */
 export async function readProjectConfig({ cwd }: Place): Promise<StoredConfig & { readonly path: string }> {
   return (await readLocalConfig(cwd)) ?? { path: join(cwd, LOCAL_CONFIG), targets: {} }
 }
@@ -43,12 +43,12 @@ export async function writeProjectConfig(place: Place, config: StoredConfig): Pr
   return path
 }
 
-/** The present names of the fields. */
+/** Uses the current field names. */
 function shapeOf({ currentTarget, targets }: StoredConfig) {
   return { ...(currentTarget === undefined ? {} : { current_target: currentTarget }), targets }
 }
 
-/** What other clients keep in the same file stays; the older names of our fields are replaced by the present ones. */
+/** Preserves the fields of other clients, and drops the legacy names of ours. */
 function othersOf(file: ConfigFile | undefined): Record<string, unknown> {
   const ours = new Set(['current_target', 'current_context', 'targets', 'contexts', 'endpoint', 'auth', 'token'])
   return Object.fromEntries(Object.entries(file?.raw ?? {}).filter(([name]) => !ours.has(name)))

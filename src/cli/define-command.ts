@@ -16,22 +16,25 @@ export interface CommandEntry {
 }
 
 export interface CommandDefinition {
-  /** More for `kobe <name> --help`: what it does, defaults, what is left behind. */
+  /** Long description for `kobe <name> --help`. */
   readonly details?: string
   readonly examples?: readonly Example[]
   readonly args?: readonly ArgumentDefinition[]
   readonly options?: readonly OptionDefinition[]
-  /** Talks to no endpoint, so the options that choose one are left out. */
+  /** Uses no endpoint, so it takes no endpoint options. */
   readonly offline?: boolean
   readonly subcommands?: readonly CommandEntry[]
-  /** Absent: the command is only a name for its subcommands. */
+  /** Absent for a command that only groups subcommands. */
   run?(context: CommandContext, input: CommandInput): Promise<number>
 }
 
 /** A whole command line and what it does. */
 export type Example = readonly [command: string, does: string]
 
-/** What completion offers for a value; `any-lease`: ended ones too, `operation`: clusters too, `group`: of the cluster that is named before. */
+/**
+ * What to complete a value with. `any-lease` includes ended leases, `operation` includes clusters, and `group` uses the
+ * cluster named earlier.
+ */
 export const VALUE_KINDS = ['pool', 'lease', 'any-lease', 'target', 'cluster', 'operation', 'group', 'file'] as const
 export type ValueKind = (typeof VALUE_KINDS)[number]
 
@@ -39,7 +42,7 @@ export interface ArgumentDefinition {
   readonly name: string
   readonly description: string
   readonly required: boolean
-  /** Takes all that is left. */
+  /** Takes all remaining arguments. */
   readonly rest?: boolean
   readonly choices?: readonly string[]
   readonly complete?: ValueKind
@@ -72,13 +75,13 @@ export interface CommandContext {
   readonly format: OutputFormat
   /** `--quiet`. */
   readonly quiet: boolean
-  /** Stdout, where a person looks at it and it can be drawn on; absent for pipes, for `-o json` and for plain terminals. */
+  /** Stdout, if it can be redrawn in place; absent for pipes, `-o json` and plain terminals. */
   readonly terminal: Sink | undefined
   /** Aborted by Ctrl-C, SIGTERM or SIGHUP. */
   readonly signal: AbortSignal
-  /** Each of these signals, the first included; answers how to stop listening. */
+  /** Subscribes to every such signal, including the first. Returns the unsubscribe function. */
   onSignal(listener: (signal: EndingSignal) => void): () => void
-  /** Asks a person; undefined when there is no terminal to ask on. */
+  /** Prompts the user; undefined without a terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined
   /** Client of the chosen endpoint; throws a `KobeError` when none is known. */
   api(): Promise<KobeApi>

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import type { LeaseDetail } from '../client/api.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 
-/** What commands that use the cluster find in their environment. */
+/** Environment variables for commands that use the cluster. */
 export function leaseVariables(
   lease: Pick<LeaseDetail, 'id' | 'profile' | 'cluster_name' | 'expires_at'>,
   kubeconfigPath: string,
@@ -18,7 +18,7 @@ export function leaseVariables(
   }
 }
 
-/** Lines of other variables stay as they are; ours are replaced. Throws `KobeError` `file`. */
+/** Replaces our variables and preserves all other lines. Throws `KobeError` `file`. */
 export function writeDotenv(cwd: string, file: string, variables: Readonly<Record<string, string>>): string {
   const path = resolve(cwd, file)
   const before = existsSync(path) ? readFileSync(path, 'utf8').split('\n') : []

@@ -11,7 +11,7 @@ export function durationOption(input: CommandInput, name: string): number | unde
   if (ms !== undefined) return ms
   const flag = `--${name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`)}`
   throw new UserError(`${flag} ${text} is not a duration`, {
-    fix: 'write it like 90s, 30m or 1h30m',
+    fix: 'use a value such as 90s, 30m or 1h30m',
     exitCode: EXIT.usage,
   })
 }

@@ -1,4 +1,4 @@
-/** `kobe lease --ensure`: the lease of that name is taken as it is, and kept longer where that is asked for and allowed. */
+/** `kobe lease --ensure`: reuses the lease with that alias, and extends it if requested and allowed. */
 import type { LeaseSummary } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
 import type { CommandContext } from './define-command.ts'
@@ -18,7 +18,7 @@ export async function findByAlias(
   })
 }
 
-/** A lease that may not be extended is still there: that is said, and it is used. */
+/** A rejected extension is only a warning: the lease is still usable. */
 export async function extendIfAsked(
   context: CommandContext,
   lease: LeaseSummary,
@@ -31,7 +31,7 @@ export async function extendIfAsked(
     return { ...lease, expires_at }
   } catch (error) {
     if (!(error instanceof KobeError) || error.status !== 400) throw error
-    context.output.note(`${lease.id} is not extended: ${error.message}`)
+    context.output.note(`${lease.id} was not extended: ${error.message}`)
     return lease
   }
 }

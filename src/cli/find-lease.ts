@@ -1,4 +1,4 @@
-/** Which lease a user means: an id, an alias, a pool with one active lease, or nothing at all. */
+/** Resolves a lease argument: an ID, an alias, a pool with one active lease, or nothing. */
 
 import type { LeaseSummary } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
@@ -10,7 +10,7 @@ const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])
 
 export const isActive = (lease: LeaseSummary): boolean => ACTIVE.has(lease.phase)
 
-/** The caller's leases that are not over. */
+/** The caller's pending and bound leases. */
 export async function activeLeases(context: CommandContext): Promise<readonly LeaseSummary[]> {
   return (await allLeases(context)).filter(isActive)
 }
@@ -19,7 +19,7 @@ async function allLeases({ api, signal }: CommandContext): Promise<readonly Leas
   return await (await api()).call('listLeases', {}, { signal })
 }
 
-/** Which leases count: those that are not over; or, where none of the first sort fits, also the others that are still listed. */
+/** Which leases to search, and in which order. */
 export type Among = 'active' | 'active first' | 'ended first'
 
 export async function findLease(
@@ -38,17 +38,17 @@ export async function findLease(
   if (only === undefined) {
     // An ended lease may no longer be listed; the server decides whether the ID exists.
     if (target?.startsWith('lease-')) return target
-    throw new UserError(
-      target === undefined ? `you have no ${kind}` : `no ${kind} is called ${target} or comes from such a pool`,
-      { fix: '`kobe list` shows your leases', exitCode: EXIT.notFound },
-    )
+    throw new UserError(target === undefined ? `you have no ${kind}` : `no ${kind} has the alias or pool ${target}`, {
+      fix: '`kobe list` shows your leases',
+      exitCode: EXIT.notFound,
+    })
   }
   if (others.length === 0) return only.id
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
   const chosen = await choose(context, 'Which lease?', rows)
   if (chosen !== undefined) return chosen
-  throw new UserError(`${named.length} ${kind}s fit: ${named.map(({ id }) => id).join(', ')}`, {
-    fix: 'name one of these ids',
+  throw new UserError(`${named.length} ${kind}s match: ${named.map(({ id }) => id).join(', ')}`, {
+    fix: 'pass one of these IDs',
     exitCode: EXIT.usage,
   })
 }

@@ -7,9 +7,13 @@ export const OUTPUT_OPTIONS: readonly OptionDefinition[] = [
   { flags: '-q, --quiet', description: 'print only results, warnings and errors' },
 ]
 
-/** Which endpoint, and with which token. */
+/** Options that select the endpoint and its credentials. */
 export const TARGET_OPTIONS: readonly OptionDefinition[] = [
-  { flags: '--target <name>', description: 'a target of `kobe config` (default: KOBE_TARGET)', complete: 'target' },
+  {
+    flags: '--target <name>',
+    description: 'named endpoint from `kobe config` (default: KOBE_TARGET)',
+    complete: 'target',
+  },
   {
     flags: '--endpoint <url>',
     description: 'base URL of the Kobe API (default: KOBE_ENDPOINT, else the target in use, else the local `kobe up`)',

@@ -11,7 +11,7 @@ export interface ErrorPlace {
   readonly signal: AbortSignal
 }
 
-/** Prints the error and answers the exit code. */
+/** Prints the error and returns the exit code. */
 export function handleError(error: unknown, { format, stderr, signal }: ErrorPlace): number {
   const known = asUserError(error)
   if (known !== undefined) return report(known, format, stderr)
@@ -20,11 +20,11 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorPla
     return interruptCode(signal)
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-  stderr.write(`kobe: this is a defect in Kobe, please report it with the lines below.\n${stack}\n`)
+  stderr.write(`kobe: this is a bug in Kobe; please report it with the lines below.\n${stack}\n`)
   return EXIT.failure
 }
 
-/** Undefined for what is not an error of the user or of the server. */
+/** Undefined for unexpected errors, which are bugs. */
 export function asUserError(error: unknown): UserError | undefined {
   if (error instanceof UserError) return error
   if (error instanceof KobeError) return userErrorOf(error)

@@ -15,14 +15,14 @@ export interface HeldLease {
   readonly idleTimeout: string | undefined
 }
 
-/** Answers the exit code: that of the signal, or that of a lease which ended by itself. */
+/** Returns the exit code for the signal, or `unavailable` if the lease ended first. */
 export async function holdLease(
   context: CommandContext,
   api: KobeApi,
   { lease, idleTimeout }: HeldLease,
 ): Promise<number> {
   const { output, signal } = context
-  output.hint(`${lease.id} is kept alive; Ctrl-C releases it`)
+  output.hint(`holding ${lease.id}; Ctrl-C releases it`)
   let onEnded: ((error: KobeError) => void) | undefined
   // Not Promise.withResolvers: client commands run on Node 20.
   const ended = new Promise<KobeError>((resolve) => {
@@ -45,13 +45,13 @@ export async function holdLease(
     await releaseLease(api, lease.id)
     output.hint(`${lease.id} released`)
   } else {
-    output.note(`${lease.id} is over: ${over.message}`)
+    output.note(`${lease.id} ended: ${over.message}`)
   }
   await files.remove(lease.id)
   return over === undefined ? interruptCode(signal) : EXIT.unavailable
 }
 
-/** Keeps the process alive meanwhile: the timers of the heartbeats do not. */
+/** Also keeps the process alive, because the heartbeat timers are unref'd. */
 function aborted(signal: AbortSignal): Promise<undefined> {
   if (signal.aborted) return Promise.resolve(undefined)
   const hold = setInterval(() => undefined, 2 ** 30)

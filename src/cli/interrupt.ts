@@ -1,4 +1,4 @@
-/** Signals that end a command, and the exit codes that say so. */
+/** Signals that end a command, and their exit codes. */
 import { EXIT, type ExitCode } from './user-error.ts'
 
 export const ENDING_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
@@ -13,7 +13,7 @@ const EXIT_CODES: Readonly<Record<EndingSignal, ExitCode>> = {
   SIGHUP: EXIT.hangup,
 }
 
-/** The reason of the abort that a signal causes. */
+/** The abort reason for a signal. */
 export class Interrupt extends Error {
   override readonly name = 'Interrupt'
   readonly signalName: EndingSignal
@@ -24,7 +24,7 @@ export class Interrupt extends Error {
   }
 }
 
-/** An abort without a signal of the system counts as Ctrl-C. */
+/** An abort that no signal caused counts as Ctrl-C. */
 export function interruptCode(signal: AbortSignal): ExitCode {
   return signal.reason instanceof Interrupt ? EXIT_CODES[signal.reason.signalName] : EXIT.interrupted
 }

@@ -17,13 +17,13 @@ export interface LeaseFile {
 }
 
 export interface LeaseFiles {
-  /** Writes the kubeconfig, renames its context to `kobe-<pool>-<short id>`, answers the path. */
+  /** Writes the kubeconfig with its context renamed to `kobe-<pool>-<short id>`, and returns the path. */
   write(lease: { id: string; pool: string; kubeconfig: string }, path?: string): Promise<string>
-  /** Removes the file written for a lease, if there is one; answers its path. */
+  /** Removes the lease's file, if any, and returns its path. */
   remove(leaseId: string): Promise<string | undefined>
-  /** What was written for this endpoint and not removed again. */
+  /** The files recorded for this endpoint. */
   tracked(): readonly LeaseFile[]
-  /** Files of our making in `~/.kube` that nothing remembers: a lost state file, another client. */
+  /** Kobe kubeconfigs in `~/.kube` that the state file does not list. */
   untracked(): readonly LeaseFile[]
 }
 
@@ -37,7 +37,7 @@ export function createLeaseFiles(env: Environment, endpoint: string): LeaseFiles
       const stem = `kobe-${pool}-${shortId(id)}`
       const target = resolve(path === undefined ? join(folder, `${stem}.yaml`) : expandHome(path, env.home))
       const content = await renameContext(kubeconfig, stem)
-      // Remembered first: a file that nobody knows of would never be removed.
+      // Record it first: an untracked file would never be removed.
       await change(statePath, (artifacts) => {
         artifacts[keyOf(id)] = { kubeconfig_path: target }
       })
@@ -73,7 +73,7 @@ function filesIn(state: StateFile, prefix: string): LeaseFile[] {
     )
 }
 
-/** By name and by content: a file that only looks like ours is left alone. */
+/** Matches on name and content, so that a similarly named file is left alone. */
 function kubeconfigsIn(folder: string): LeaseFile[] {
   if (!existsSync(folder)) return []
   return readdirSync(folder)
@@ -90,7 +90,7 @@ function readState(path: string): StateFile {
   try {
     return JSON.parse(readFileSync(path, 'utf8'))
   } catch (cause) {
-    throw new UserError(`${path} is not readable JSON`, {
+    throw new UserError(`${path} is not valid JSON`, {
       fix: 'repair or remove that file; it only lists kubeconfig files',
       cause,
     })
@@ -113,7 +113,7 @@ async function change(
   }
 }
 
-/** A holder needs milliseconds: a lock this old is that of a process that died. */
+/** The lock is held for milliseconds, so one this old belongs to a dead process. */
 const STALE_LOCK_MS = 5_000
 const LOCK_RETRY_MS = 10
 
@@ -133,7 +133,7 @@ function tryLock(path: string): boolean {
   } catch (cause) {
     if (isTaken(cause)) return false
     const why = cause instanceof Error ? cause.message : String(cause)
-    const fix = 'make it writable, or set XDG_CONFIG_HOME or HOME to a folder that is'
+    const fix = 'make it writable, or point XDG_CONFIG_HOME or HOME to a writable directory'
     throw new UserError(`cannot write to ${dirname(path)}`, { why, fix, cause })
   }
 }

@@ -1,4 +1,4 @@
-/** What the CLI prints: data on stdout, everything else on stderr; colour and padding only where a person looks. */
+/** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. */
 import {
   createJsonProgress,
   createLogProgress,
@@ -14,13 +14,13 @@ export type OutputFormat = (typeof OUTPUT_FORMATS)[number]
 export type { Sink }
 
 export interface Output {
-  /** A line of data for a person (stdout). */
+  /** A line of text (stdout). */
   line(text?: string): void
   /** An aligned table (stdout). */
   table(header: readonly string[], rows: readonly (readonly string[])[]): void
-  /** A value for a program (stdout), as JSON or YAML. */
+  /** A value as JSON or YAML (stdout). */
   data(value: unknown, format: OutputFormat): Promise<void>
-  /** One of several values for a program (stdout), as one line of JSON. */
+  /** One line of a JSON stream (stdout). */
   event(value: object): void
   /** A warning (stderr); a line of JSON with `-o json`. */
   note(text: string): void
@@ -120,7 +120,7 @@ const WORD_COLORS: Readonly<Record<string, number>> = {
   Expired: RED,
 }
 
-/** States in the colour of their meaning, the header dim. Padding is outside of it, so columns stay aligned. */
+/** Colours states and dims the header. Padding is added afterwards, so columns stay aligned. */
 function paintCell(cell: string, row: number): string {
   const code = row === 0 ? 2 : WORD_COLORS[cell.split(' ')[0] ?? '']
   return code === undefined ? cell : `\u001b[${code}m${cell}\u001b[0m`

@@ -1,4 +1,4 @@
-/** Decisions of a planner, and decisions not to act, as lines. */
+/** Prints a planner's notes. */
 
 import { shortDuration } from '../base/short-duration.ts'
 import type { Answer } from '../client/api.ts'
@@ -17,7 +17,7 @@ export function printNotes(output: Output, notes: readonly PlannerNote[], detail
   )
 }
 
-/** What is ahead of a lease. */
+/** Prints the upcoming deadlines of a lease. */
 export function printMoments(
   output: Output,
   { at: now, upcoming }: Pick<Answer<'planLease'>, 'at' | 'upcoming'>,

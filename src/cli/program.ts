@@ -1,4 +1,4 @@
-/** Turns the command table into a parser, runs one command, answers the exit code. Never exits the process. */
+/** Builds the parser from the command table, runs one command and returns the exit code. Never exits the process. */
 import { Command, CommanderError } from 'commander'
 import type { KobeApi } from '../client/api.ts'
 import { type Environment, readEnvironment } from '../config.ts'
@@ -13,7 +13,7 @@ import { createOutput, OUTPUT_FORMATS, type OutputFormat, type Sink } from './ou
 import { EXIT, UserError } from './user-error.ts'
 
 export async function runCli(io: CliIo): Promise<number> {
-  // A shell that asks what could be typed next must not wait for a parser, nor see its errors.
+  // Completion skips the parser: it must be fast and must not print parse errors.
   if (io.argv[0] === '__complete') return await (await import('./completion/answer.ts')).answerCompletion(io)
   let exitCode: number = EXIT.ok
   const format = formatIn(io.argv)
@@ -37,7 +37,7 @@ function helpLast(argv: readonly string[]): string[] {
   return argv[0] === 'help' ? [...argv.slice(1), '--help'] : [...argv]
 }
 
-/** The table comes in as an argument where a test or a generator wants to see the parser. */
+/** Tests and generators can pass their own command table. */
 export function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
   const program = new Command(io.program ?? 'kobe')
   program
@@ -51,7 +51,7 @@ export function createProgram(io: CliIo, invoke: Invoke, entries: readonly Comma
       writeErr: (text) => io.stdout.write(text),
       outputError: () => undefined,
     })
-    .addHelpText('after', `\n\`${program.name()} <command> --help\` has examples and all options of one command.`)
+    .addHelpText('after', `\nRun \`${program.name()} <command> --help\` for a command's options and examples.`)
   for (const option of [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]) program.addOption(toOption(option))
   for (const { name, summary, hidden = false } of entries) {
     program.command(name, { hidden }).description(summary).copyInheritedSettings(program)
@@ -104,14 +104,14 @@ interface GlobalOptions {
   readonly quiet?: boolean
 }
 
-/** Options may stand before or after the name of the command; the later one wins. */
+/** Global options may come before or after the command name; the last one wins. */
 function globalsOf(command: Command): GlobalOptions {
   const outer: GlobalOptions = command.parent === null ? {} : globalsOf(command.parent)
   const own: GlobalOptions = command.opts()
   return { ...outer, ...own }
 }
 
-/** The format of an error is needed even where the command line cannot be parsed. */
+/** Errors need the output format even if the command line does not parse. */
 function formatIn(argv: readonly string[]): OutputFormat {
   const own = argv.slice(0, argv.includes('--') ? argv.indexOf('--') : argv.length)
   const at = own.findLastIndex((word) => /^(-o|--output)(=|$)/.test(word) || /^-o[a-z]+$/.test(word))
@@ -125,7 +125,7 @@ function usageError(error: CommanderError, { argv, program = 'kobe' }: CliIo): U
   const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
   return new UserError(message, {
     why: hint?.replace(/^\((.*)\)$/, '$1'),
-    fix: `\`${named === undefined ? program : `${program} ${named.name}`} --help\` shows how it is written`,
+    fix: `\`${named === undefined ? program : `${program} ${named.name}`} --help\` shows the usage`,
     exitCode: EXIT.usage,
   })
 }

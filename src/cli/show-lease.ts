@@ -1,11 +1,11 @@
-/** One lease on the screen, or as data: never with its credential. */
+/** Prints one lease, never including its credential. */
 
 import type { LeaseDetail } from '../client/api.ts'
 import { describeWait } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { describeTimeLeft } from './progress.ts'
 
-/** What `POST /v1/leases` answers is shown the same way. */
+/** Also covers the response of `POST /v1/leases`. */
 export type ShownLease = Pick<LeaseDetail, 'id' | 'phase' | 'profile'> & Partial<LeaseDetail>
 
 export async function showLease(context: CommandContext, lease: ShownLease, kubeconfigPath?: string): Promise<void> {
@@ -40,7 +40,7 @@ export function printFields(
   for (const [name, value] of rows) if (value) output.line(`${output.dim(name.padEnd(12))}${value}`)
 }
 
-/** A path that a shell would split is quoted, others stay as they are. */
+/** Quotes a path for the shell if necessary. */
 export function quoted(path: string): string {
   return /^[\w./@:+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`
 }

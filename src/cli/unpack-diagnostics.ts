@@ -1,6 +1,6 @@
 /**
- * A bundle of diagnostics as files. What is in it comes from a cluster that somebody else had in hand: names of pods and
- * containers become plain file names, and nothing is ever written outside the folder, through a link, or over another file.
+ * Unpacks a diagnostics bundle. Its content is untrusted: pod and container names are sanitized, and nothing is written
+ * outside the directory, through a symlink or over an existing file.
  */
 import { closeSync, lstatSync, openSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -22,7 +22,7 @@ interface Log {
   readonly text?: unknown
 }
 
-/** The bundle as it came, each kind of resource, each log. What has another shape stays in the bundle alone. */
+/** The whole bundle, plus one file per resource kind and per log. Malformed entries appear only in the bundle. */
 export function bundleFiles(bundle: Readonly<Record<string, unknown>>): readonly BundleFile[] {
   const { resources, logs } = bundle
   const files = [
@@ -46,13 +46,13 @@ const jsonText = (value: unknown): string => `${JSON.stringify(value, null, 2)}\
 
 const LONGEST_PART = 80
 
-/** Letters, digits, dashes, and dots one at a time that do not lead: `..` and `a/b` name no folder. */
+/** Keeps letters, digits, dashes and single non-leading dots, so that `..` and `a/b` cannot traverse directories. */
 export function plainName(name: unknown): string {
   const plain = String(name ?? '').replaceAll(/[^A-Za-z0-9.-]|\.{2,}/g, '_')
   return plain.replace(/^[.-]+/, '_').slice(0, LONGEST_PART) || '_'
 }
 
-/** Names that were different before may be equal now, also to a filesystem that ignores case. */
+/** Sanitized names can collide, including on case-insensitive file systems. */
 function withoutClashes(files: readonly BundleFile[]): readonly BundleFile[] {
   const taken = new Set<string>()
   return files.map(({ path, content }) => {
@@ -63,7 +63,7 @@ function withoutClashes(files: readonly BundleFile[]): readonly BundleFile[] {
   })
 }
 
-/** Mode 0600, in folders of mode 0700. Without `force` nothing is written when one of the files is there. Answers their paths. */
+/** Writes the files (mode 0600, directories 0700) and returns their paths. Without `force`, writes nothing if any exists. */
 export function writeBundle(folder: string, files: readonly BundleFile[], force: boolean): readonly string[] {
   const targets = files.map(({ path, content }) => ({ path: join(folder, path), content }))
   const standing = force ? undefined : targets.find(({ path }) => lstatOf(path) !== undefined)
@@ -73,28 +73,28 @@ export function writeBundle(folder: string, files: readonly BundleFile[], force:
   return targets.map(({ path }) => path)
 }
 
-/** Folders of ours are no links, wherever they would lead. */
+/** Rejects symlinks, wherever they point. */
 function makeOwnFolder(folder: string): void {
   if (lstatOf(folder)?.isSymbolicLink() === true) {
-    throw new UserError(`${folder} is a link`, { fix: 'remove it, or name another --output-dir' })
+    throw new UserError(`${folder} is a link`, { fix: 'remove it, or choose another --output-dir' })
   }
   try {
     makeFolder(folder)
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new UserError(`cannot make ${folder}`, { why, fix: 'name another --output-dir', cause })
+    throw new UserError(`cannot create ${folder}`, { why, fix: 'choose another --output-dir', cause })
   }
 }
 
 function writeNew(path: string, content: string): void {
   let handle: number
   try {
-    // Fails where anything is, a link included.
+    // Fails if the path exists, even as a symlink.
     handle = openSync(path, 'wx', 0o600)
   } catch (cause) {
     if (lstatOf(path) !== undefined) throw alreadyThere(path)
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new UserError(`cannot write ${path}`, { why, fix: 'name another --output-dir', cause })
+    throw new UserError(`cannot write ${path}`, { why, fix: 'choose another --output-dir', cause })
   }
   try {
     writeFileSync(handle, content)
@@ -107,6 +107,6 @@ const lstatOf = (path: string) => lstatSync(path, { throwIfNoEntry: false })
 
 const alreadyThere = (path: string): UserError =>
   new UserError(`${path} exists already`, {
-    fix: 'name another --output-dir, or write over it with --force',
+    fix: 'choose another --output-dir, or overwrite it with --force',
     exitCode: EXIT.failure,
   })

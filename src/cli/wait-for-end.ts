@@ -1,4 +1,4 @@
-/** Waits until a lease is over. */
+/** Waits until a lease has ended. */
 
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KobeApi } from '../client/api.ts'
@@ -12,11 +12,11 @@ const LOOK_EVERY_MS = 1_000
 export interface EndWait {
   readonly id: string
   readonly timeoutMs: number | undefined
-  /** Being bound is enough. */
+  /** Also stop waiting once it is bound. */
   readonly orBound: boolean
 }
 
-/** Throws `KobeError`: `timeout`, or what the API says. A lease that is not there any more is over. */
+/** Throws `KobeError`: `timeout` or an API error. A deleted lease counts as ended. */
 export async function waitForEnd(
   { output, signal }: CommandContext,
   api: KobeApi,
@@ -40,7 +40,10 @@ const goesOn = ({ phase }: ShownLease, orBound: boolean): boolean =>
   phase === 'Pending' || (phase === 'Bound' && !orBound)
 
 function timedOut({ id, phase }: ShownLease): KobeError {
-  return new KobeError('timeout', `${id} is not over`, { why: `it is ${phase}`, fix: `\`kobe release ${id}\` ends it` })
+  return new KobeError('timeout', `${id} did not end in time`, {
+    why: `it is ${phase}`,
+    fix: `\`kobe release ${id}\` ends it`,
+  })
 }
 
 function nothingIfGone(error: unknown): undefined {

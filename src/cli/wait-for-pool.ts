@@ -1,4 +1,4 @@
-/** Waits until a pool is as somebody needs it, looking once a second; a stalled pool ends the wait. */
+/** Polls a pool once a second until it reaches a goal or stalls. */
 
 import { setTimeout as pause } from 'node:timers/promises'
 import type { KobeApi, PoolView } from '../client/api.ts'
@@ -26,7 +26,7 @@ export function parsePoolGoal(text: string): PoolGoal {
         pool.ready + pool.leased + pool.creating + pool.recycling + pool.unhealthy + pool.quarantined === 0,
     }
   }
-  throw new UserError(`a pool is never ${text}`, {
+  throw new UserError(`unknown pool state: ${text}`, {
     fix: 'use healthy, ready, ready=<n> or empty',
     exitCode: EXIT.usage,
   })
@@ -39,7 +39,7 @@ export interface PoolWait {
   readonly timeoutMs: number | undefined
 }
 
-/** Throws `KobeError`: `stalled`, `timeout`, or what the API says. */
+/** Throws `KobeError`: `stalled`, `timeout` or an API error. */
 export async function waitForPool(
   { output, signal }: CommandContext,
   api: KobeApi,
@@ -54,7 +54,7 @@ export async function waitForPool(
     if (performance.now() > deadline) {
       throw new KobeError('timeout', `pool ${name} did not become ${wanted} in time`, {
         why: describePool(pool),
-        fix: `\`kobe explain pool ${name}\` and \`kobe plan pool ${name}\` say more`,
+        fix: `see \`kobe explain pool ${name}\` and \`kobe plan pool ${name}\``,
       })
     }
     output.progress(`${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(deadline)}`, { pool })

@@ -1,4 +1,4 @@
-/** Calls of the HTTP API, each by the name and with the types of its operation in the OpenAPI document. */
+/** Typed calls to the HTTP API, by OpenAPI operation ID. */
 import { KobeError } from './errors.ts'
 import { createEventParser, type ServerEvent } from './event-parser.ts'
 import type { Operations } from './generated/api.ts'
@@ -6,9 +6,9 @@ import { ROUTES } from './generated/routes.ts'
 import { type ApiRequest, type ApiResponse, type ApiTarget, exchange, exchangeStream } from './transport.ts'
 
 export type OperationId = keyof Operations
-/** What an operation takes: `params` of its path, `query`, `body`, each only where it has them. */
+/** An operation's input: path `params`, `query` and `body`, as applicable. */
 export type Input<Id extends OperationId> = Omit<Operations[Id], 'answer'>
-/** What an operation answers; undefined where the answer has no JSON body. */
+/** An operation's response; undefined if it has no JSON body. */
 export type Answer<Id extends OperationId> = Operations[Id] extends { answer: infer A } ? A : undefined
 
 export type LeaseSummary = Answer<'listLeases'>[number]
@@ -17,22 +17,22 @@ export type PoolView = Answer<'getPool'>
 
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds without a sign of life; default 90 s. */
+  /** Inactivity timeout; default 90 s. */
   readonly timeoutMs?: number | undefined
 }
 
 export interface EventOptions {
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds without a sign of life after which the connection counts as broken; default 90 s. */
+  /** Inactivity timeout; default 90 s. */
   readonly timeoutMs?: number | undefined
-  /** Id of the last event that was heard: the stream goes on after it, where the server can. */
+  /** ID of the last event received. The server resumes after it if it can. */
   readonly lastEventId?: string | undefined
   onEvent(event: ServerEvent): void
 }
 
 export interface KobeApi {
   readonly target: ApiTarget
-  /** Throws `KobeError`: `refused` for a status of 400 or more, `unreachable` without an answer. */
+  /** Throws `KobeError`: `refused` for status 400 and above, `unreachable` if there is no response. */
   call<Id extends OperationId>(id: Id, input: Input<Id>, options?: CallOptions): Promise<Answer<Id>>
   /** Server-sent events, one after the other, until the server ends the stream. Throws as `call` does. */
   events<Id extends OperationId>(id: Id, input: Input<Id>, options: EventOptions): Promise<void>
@@ -55,7 +55,7 @@ export function createApi(target: ApiTarget): KobeApi {
         ...(lastEventId === undefined ? {} : { 'last-event-id': lastEventId }),
       }
       const parser = createEventParser()
-      // What a listener throws is no fault of the connection.
+      // An error thrown by the listener must not be reported as a connection error.
       let failure: { readonly error: unknown } | undefined
       const tell = (event: ServerEvent): void => {
         try {
@@ -92,7 +92,7 @@ function pathOf(template: string, params: Parts['params'] = {}, query: Parts['qu
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`
 }
 
-/** What the API says of an error, see docs/reference/errors.md. */
+/** The API's error body; see docs/reference/errors.md. */
 interface ErrorBody {
   readonly error?: string
   readonly detail?: string
@@ -103,9 +103,9 @@ function refusal(response: ApiResponse, target: ApiTarget): KobeError {
   const { status, headers } = response
   const body: ErrorBody = typeof response.body === 'object' && response.body !== null ? response.body : {}
   const retryAfter = Number(headers['retry-after'])
-  return new KobeError('refused', body.error ?? `the server answered ${status}`, {
+  return new KobeError('refused', body.error ?? `the server returned ${status}`, {
     status,
-    why: body.detail ?? (body.error === undefined ? `${target.endpoint} does not answer like Kobe` : undefined),
+    why: body.detail ?? (body.error === undefined ? `${target.endpoint} does not look like a Kobe server` : undefined),
     reason: body.reason,
     fix: status === 401 ? tokenFix(target) : undefined,
     retryAfterSeconds: Number.isFinite(retryAfter) && retryAfter > 0 ? retryAfter : undefined,
@@ -114,6 +114,6 @@ function refusal(response: ApiResponse, target: ApiTarget): KobeError {
 
 function tokenFix({ token, source }: ApiTarget): string {
   return token === undefined
-    ? `no token is known for this endpoint (from ${source}); set KOBE_TOKEN or --token-file`
-    : 'the token is not accepted: it is wrong, or its AccessPolicy is gone; set KOBE_TOKEN or --token-file'
+    ? `no token is configured for this endpoint (from ${source}); set KOBE_TOKEN or --token-file`
+    : 'the token is wrong, or its AccessPolicy was removed; set KOBE_TOKEN or --token-file'
 }

@@ -1,7 +1,6 @@
 /**
- * Named targets. `<config>/kobe/config.json` holds those of the user, `.kobe.toml` in a folder those of a project; both have
- * the same shape. A target of the project hides the one of the user as a whole, never field by field: a checked-out file
- * must not redirect a token that the user keeps for another endpoint.
+ * Named targets: the user's in `<config>/kobe/config.json`, a project's in `.kobe.toml`. A project target replaces the
+ * user's entirely instead of merging, so that a checked-out file cannot redirect the user's token.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
@@ -13,7 +12,7 @@ export const LOCAL_CONFIG = '.kobe.toml'
 
 export interface TargetConfig {
   readonly endpoint: string
-  /** `none`, `token`, or a method of other clients (`oidc`, `ssh`) that this one cannot use. Default: as the fields say. */
+  /** `none`, `token`, or a method that only other clients support (`oidc`, `ssh`). Default: `token` if one is set. */
   readonly auth?: string
   readonly token?: string
   /** File with the CA of an https endpoint, PEM. */
@@ -27,7 +26,7 @@ export interface ConfigFile {
   readonly path: string
   readonly currentTarget?: string
   readonly targets: Readonly<Record<string, TargetConfig>>
-  /** The file as it is, for those who write it again. */
+  /** The whole parsed file, so that a rewrite can preserve unknown fields. */
   readonly raw: Readonly<Record<string, unknown>>
 }
 
@@ -41,7 +40,7 @@ export function readGlobalConfig(configHome: string): ConfigFile | undefined {
   return existsSync(path) ? parseConfig(path, readText(path), JSON.parse) : undefined
 }
 
-/** Looks in the folder and upwards, as git does for its own. */
+/** Searches the directory and its parents, as git does. */
 export async function readLocalConfig(cwd: string): Promise<ConfigFile | undefined> {
   const path = findUpwards(cwd, LOCAL_CONFIG)
   if (path === undefined) return undefined
@@ -52,7 +51,7 @@ export async function readLocalConfig(cwd: string): Promise<ConfigFile | undefin
 export function parseConfig(path: string, text: string, parse: (text: string) => unknown): ConfigFile {
   const raw = parsed(path, text, parse)
   const targets = isRecord(raw['targets']) ? raw['targets'] : isRecord(raw['contexts']) ? raw['contexts'] : {}
-  // The oldest shape of the file: one endpoint without a name.
+  // Legacy format: a single unnamed endpoint.
   const flat = typeof raw['endpoint'] === 'string' ? { default: raw } : {}
   const current = raw['current_target'] ?? raw['current_context'] ?? ('default' in flat ? 'default' : undefined)
   return omitUndefined({
@@ -71,15 +70,15 @@ function parsed(path: string, text: string, parse: (text: string) => unknown): R
     if (isRecord(value)) return value
   } catch (cause) {
     const why = cause instanceof Error ? cause.message.split('\n')[0] : undefined
-    throw new KobeError('config', `${path} cannot be parsed`, { why, fix: 'repair or remove that file', cause })
+    throw new KobeError('config', `${path} cannot be parsed`, { why, fix: 'fix or remove that file', cause })
   }
-  throw new KobeError('config', `${path} does not hold an object`, { fix: 'repair or remove that file' })
+  throw new KobeError('config', `${path} does not contain an object`, { fix: 'fix or remove that file' })
 }
 
 function checked(path: string, name: string, target: unknown): TargetConfig {
   if (isRecord(target) && typeof target['endpoint'] === 'string') return target as TargetConfig & typeof target
   throw new KobeError('config', `target ${name} in ${path} has no endpoint`, {
-    fix: `\`kobe config set ${name} --endpoint <url>\` writes one`,
+    fix: `set one with \`kobe config set ${name} --endpoint <url>\``,
   })
 }
 

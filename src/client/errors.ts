@@ -1,20 +1,20 @@
-/** The one error of the client: what happened, why, and what to do, with a code to decide by. */
+/** The client's error type: message, cause, suggested fix, and a code to branch on. */
 
-/** What went wrong, in the coarse. `reason` has the exact code of the API where the server answered. */
+/** Error categories. If the server responded, `reason` has the exact API code. */
 export const CLIENT_ERROR_CODES = [
-  /** Endpoint, token or a file with them is missing or cannot be used. */
+  /** The endpoint, token or config file is missing or invalid. */
   'config',
   /** A file cannot be written. */
   'file',
-  /** No answer: nothing listens, the certificate is not trusted, the connection broke, or time ran out. */
+  /** No response: connection refused or broken, untrusted certificate, or timeout. */
   'unreachable',
-  /** The server refused the request; `status` and `reason` say how. */
+  /** The server rejected the request; see `status` and `reason`. */
   'refused',
-  /** Waited for as long as asked. */
+  /** The wait timed out. */
   'timeout',
-  /** The lease ended before it could be used, or while it was. */
+  /** The lease ended before or during use. */
   'ended',
-  /** What is waited for cannot come true without a person. */
+  /** No progress is possible until someone fixes the cause. */
   'stalled',
 ] as const
 export type ClientErrorCode = (typeof CLIENT_ERROR_CODES)[number]
@@ -31,15 +31,15 @@ export interface ClientErrorDetails {
 export class KobeError extends Error {
   override readonly name = 'KobeError'
   readonly code: ClientErrorCode
-  /** Why it happened, where that is not plain from the message. */
+  /** The cause, if the message does not make it obvious. */
   readonly why: string | undefined
   /** What to do about it. */
   readonly fix: string | undefined
-  /** HTTP status; absent without an answer. */
+  /** HTTP status; absent if there was no response. */
   readonly status: number | undefined
   /** Stable code of the API, see docs/reference/errors.md. */
   readonly reason: string | undefined
-  /** How long the server asks to wait before the same request is sent again. */
+  /** The server's Retry-After value. */
   readonly retryAfterSeconds: number | undefined
 
   constructor(code: ClientErrorCode, message: string, details: ClientErrorDetails = {}) {

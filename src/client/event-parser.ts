@@ -1,4 +1,4 @@
-/** Server-sent events out of the text of a stream, cut anywhere. [WHATWG HTML 9.2.6] */
+/** Incremental parser for server-sent events (WHATWG HTML, section 9.2.6). */
 import { createParser } from 'eventsource-parser'
 
 export interface ServerEvent {
@@ -10,11 +10,11 @@ export interface ServerEvent {
 }
 
 export interface EventParser {
-  /** The next piece of the stream; answers the events that are complete with it. @throws Error when one is too large */
+  /** Feeds a chunk and returns the events it completes. @throws Error if an event is too large */
   push(text: string): readonly ServerEvent[]
 }
 
-/** An event larger than this is not one of Kobe. */
+/** Far larger than any event Kobe sends. */
 const MAX_EVENT_CHARS = 16 * 1024 * 1024
 
 export function createEventParser(): EventParser {
@@ -35,7 +35,7 @@ export function createEventParser(): EventParser {
     push(text) {
       complete = []
       parser.feed(text)
-      if (isTooLarge) throw new Error('an event is too large to be one of Kobe')
+      if (isTooLarge) throw new Error('the event is too large')
       return complete
     },
   }

@@ -1,6 +1,6 @@
 /**
- * Follows an operation over the nodes of a cluster until it ends. The stream breaks when an operator restarts or hands over, as
- * it may when the run takes down the very node that it runs on: it is opened again, and goes on after what was heard last.
+ * Follows a node operation until it ends. The stream breaks when the operator restarts, for example when its own node is
+ * rolled, so it reconnects and resumes from the last event.
  */
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Answer, KobeApi } from './api.ts'
@@ -14,22 +14,22 @@ export interface FollowOptions {
   readonly signal?: AbortSignal | undefined
   /** Milliseconds to follow it; absent: until it ends. */
   readonly timeoutMs?: number | undefined
-  /** Milliseconds without any answer after which this gives up; default 10 minutes: a server may be rolled with its node. */
+  /** How long to retry an unreachable server. Default 10 minutes, because its own node may be restarting. */
   readonly patienceMs?: number | undefined
-  /** The operation as it is, then after each change; the same one is never told twice in a row. */
+  /** Called with the current state, then after each change. */
   readonly onOperation?: ((operation: OperationView) => void) | undefined
   readonly onNote?: ((note: OperationNote) => void) | undefined
-  /** The connection is lost and tried again; undefined when it is back. */
+  /** Called when the connection is lost, and with undefined when it is restored. */
   readonly onTrouble?: ((error: KobeError | undefined) => void) | undefined
 }
 
 const PATIENCE_MS = 10 * 60_000
-/** The server says something every 15 s. */
+/** The server sends a keep-alive every 15 s. */
 const SILENCE_MS = 45_000
 const FIRST_PAUSE_MS = 250
 const LONGEST_PAUSE_MS = 5_000
 
-/** The operation as it ended. Throws `KobeError`: `timeout`, `refused` (404: no such operation), `unreachable` for too long. */
+/** Returns the final state. Throws `KobeError`: `timeout`, `refused` (404: no such operation) or `unreachable`. */
 export async function followOperation(api: KobeApi, name: string, options: FollowOptions = {}): Promise<OperationView> {
   const { signal, timeoutMs } = options
   const timeout = timeoutMs === undefined ? undefined : AbortSignal.timeout(timeoutMs)
@@ -41,7 +41,7 @@ export async function followOperation(api: KobeApi, name: string, options: Follo
     if (timeout?.aborted !== true || signal?.aborted === true) throw error
     throw new KobeError('timeout', `${name} has not ended within ${(timeoutMs ?? 0) / 1000} s`, {
       why: listener.last()?.message,
-      fix: 'it goes on without being watched',
+      fix: 'the operation continues in the background',
     })
   }
 }
@@ -75,11 +75,11 @@ async function follow(api: KobeApi, { name, listener, options, signal }: Followi
   }
 }
 
-/** Spread, as many clients lose their server at once. */
+/** Jittered, because many clients lose their server at once. */
 const pauseMs = (attempt: number): number =>
   Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(attempt, 10)) * (0.5 + Math.random() / 2)
 
-/** One connection until it breaks, or until the server lets go of it. Answers what broke it. */
+/** Reads one connection until it closes. Returns the retryable error that broke it, if any. */
 async function listen(
   api: KobeApi,
   name: string,
@@ -96,7 +96,7 @@ async function listen(
   }
 }
 
-/** What another try may cure. A token is looked up on the host API, which may be away for a moment as well. */
+/** Includes 5xx, because authentication needs the host API, which may also be down briefly. */
 function passes(error: unknown): error is KobeError {
   if (!(error instanceof KobeError)) return false
   return error.code === 'unreachable' || error.status === 429 || (error.status ?? 0) >= 500
@@ -105,10 +105,10 @@ function passes(error: unknown): error is KobeError {
 interface Listener {
   onEvent(event: ServerEvent): void
   lastEventId(): string | undefined
-  /** How many events were heard. */
+  /** Number of events received. */
   heard(): number
   last(): OperationView | undefined
-  /** The operation, once the server said that this is the end. */
+  /** The final state, once the server has sent `end`. */
   ended(): OperationView | undefined
 }
 
@@ -120,7 +120,7 @@ function createListener({ onOperation, onNote, onTrouble }: FollowOptions): List
   let over = false
   const told = new Set<string>()
   const note = (data: string): void => {
-    // A stream that is opened again may begin with what was said before.
+    // A reconnected stream may replay earlier notes.
     if (told.has(data)) return
     told.add(data)
     onNote?.(JSON.parse(data))
@@ -143,7 +143,7 @@ function createListener({ onOperation, onNote, onTrouble }: FollowOptions): List
     lastEventId: () => id,
     heard: () => heard,
     last: () => last,
-    // An end without one is that of an operation that was deleted: the next try says that it is not there.
+    // `end` without a final state means the operation was deleted; the next attempt gets a 404.
     ended: () => (over && last?.ended === true ? last : undefined),
   }
 }

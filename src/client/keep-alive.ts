@@ -1,6 +1,6 @@
 /**
- * Keeps a lease while somebody uses it: a heartbeat several times per idle timeout, and an extension when the end comes near.
- * A heartbeat that fails is sent again; the idle timeout leaves room for two that were lost.
+ * Keeps a lease alive: sends several heartbeats per idle timeout, so that two can be lost, and extends the lease before it
+ * expires.
  */
 import type { KobeApi } from './api.ts'
 import { KobeError } from './errors.ts'
@@ -11,32 +11,32 @@ export interface KeepAliveOptions {
   readonly idleTimeoutMs?: number | undefined
   /** When the lease ends unless it is extended (RFC 3339). */
   readonly expiresAt: string | undefined
-  /** By how much the lease is extended when its end comes near, such as `30m`; absent: it is not. */
+  /** How much to extend by before expiry, such as `30m`. Absent: never extend. */
   readonly extendBy?: string | undefined
   /** Length of `extendBy`, milliseconds. */
   readonly extendByMs?: number | undefined
-  /** The lease is over: nothing is sent any more. */
+  /** The lease ended; heartbeats have stopped. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
-  /** Something failed that is tried again, or an extension was refused. */
+  /** A request failed and will be retried, or an extension was rejected. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   readonly onExtended?: ((expiresAt: string) => void) | undefined
 }
 
 export interface KeepAlive {
-  /** When the lease ends, as far as is known (RFC 3339). */
+  /** Last known expiry (RFC 3339). */
   readonly expiresAt: string | undefined
-  /** Sends nothing more; resolves when what was under way is over. */
+  /** Resolves once the request in flight has finished. */
   stop(): Promise<void>
 }
 
 const BEATS_PER_TIMEOUT = 4
 const SHORTEST_PAUSE_MS = 500
 const RETRY_MS = 1_000
-/** Timers of Node overflow above this: 24 days. */
+/** Node's timers overflow at about 24 days. */
 const LONGEST_PAUSE_MS = 2_000_000_000
-/** Time for an extension that the server cannot take at once. */
+/** Leaves time to retry an extension. */
 const SHORTEST_MARGIN_MS = 5_000
-/** Answers that mean: this lease is no more. */
+/** API reasons that mean the lease has ended. */
 const OVER = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
 
 export function keepAlive(api: KobeApi, options: KeepAliveOptions): KeepAlive {
@@ -73,7 +73,7 @@ class Keeper implements KeepAlive {
         (error: unknown) => this.fail(error),
       )
     }, ms)
-    // A program that has nothing else to do may end: the lease ends with its heartbeats, unless somebody else uses it.
+    // Do not keep the process alive; once it exits, the idle timeout ends the lease.
     this.timer.unref()
   }
 
@@ -115,7 +115,7 @@ class Keeper implements KeepAlive {
       this.expiresAt = (await this.api.call('extendLease', input, { signal: this.abort.signal })).expires_at
       onExtended?.(this.expiresAt)
     } catch (error) {
-      // The policy allows no more, and asking again changes nothing. The lease lives on until its end.
+      // The policy allows no more extensions, so retrying is pointless. The lease runs until it expires.
       if (!(error instanceof KobeError) || error.status !== 400 || OVER.has(error.reason ?? '')) throw error
       this.extending = false
       onTrouble?.(error)
@@ -135,7 +135,7 @@ class Keeper implements KeepAlive {
       this.options.onEnded?.(known)
       return
     }
-    // A row of failures is one trouble.
+    // Report consecutive failures once.
     if (!this.inTrouble) this.options.onTrouble?.(known)
     this.inTrouble = true
     this.schedule(Math.min(RETRY_MS, this.beatMs ?? RETRY_MS))

@@ -1,15 +1,15 @@
-/** Files with a credential in them: mode 0600 from the first byte, and never half a file. */
+/** Writes credential files atomically, with mode 0600 from the start. */
 import { chmodSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { KobeError } from './errors.ts'
 import { makeFolder } from './make-folder.ts'
 
-/** What places come from: options first, then these. */
+/** Explains where the paths come from. */
 const PLACES =
-  'choose a place that you can write to: kubeconfigs go below HOME unless --kubeconfig says where, settings below XDG_CONFIG_HOME or HOME'
+  'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'
 
-/** Written under another name first, then put in place. Makes the folder, mode 0700. Throws `KobeError` `file`. */
+/** Writes a temporary file and renames it. Creates the directory with mode 0700. Throws `KobeError` `file`. */
 export function writePrivate(path: string, content: string): void {
   const temporary = `${path}.${process.pid}.tmp`
   try {
@@ -29,14 +29,18 @@ export interface TemporaryFile {
   remove(): void
 }
 
-/** In a folder of its own that nobody else can look into. */
+/** Writes into a new private temporary directory. */
 export function writeTemporary(name: string, content: string): TemporaryFile {
   let folder: string
   try {
     folder = mkdtempSync(join(tmpdir(), 'kobe-'))
   } catch (cause) {
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KobeError('file', `cannot write to ${tmpdir()}`, { why, fix: 'set TMPDIR to a writable folder', cause })
+    throw new KobeError('file', `cannot write to ${tmpdir()}`, {
+      why,
+      fix: 'set TMPDIR to a writable directory',
+      cause,
+    })
   }
   const path = join(folder, name)
   writePrivate(path, content)

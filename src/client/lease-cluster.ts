@@ -1,4 +1,4 @@
-/** A leased cluster for as long as a scope lasts: asked for, waited for, kept alive, given back. */
+/** A scoped lease: request, wait, keep alive, release. */
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../api/duration.ts'
@@ -15,37 +15,37 @@ import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 export interface LeaseClusterOptions {
   /** Pool to lease from. */
   readonly pool: string
-  /** How long the cluster is kept once bound, such as `30m`. Default: the TTL of the pool. Cut to `maxTtl` of your policy. */
+  /** Lease duration once bound, such as `30m`. Default: the pool's TTL. Capped by your policy's `maxTtl`. */
   readonly ttl?: string | undefined
-  /** A name of your own, unique among your active leases; a DNS label. */
+  /** An alias (a DNS label), unique among your active leases. */
   readonly name?: string | undefined
-  /** Free data that the lease carries, such as repository, commit and job. */
+  /** Arbitrary data to attach, such as repository, commit and job. */
   readonly metadata?: Readonly<Record<string, unknown>> | undefined
-  /** Refuse clusters that were made from an earlier template of the pool. Default: they will do. */
+  /** Accept only clusters built from the pool's current template. Default false. */
   readonly fresh?: boolean | undefined
-  /** Only a cluster whose end can be proven. Default: no proof. */
+  /** Require proof that the cluster is destroyed afterwards. Default false. */
   readonly verified?: boolean | undefined
-  /** Whether events, resources and logs of the cluster are kept when the lease ends. Default: what the pool says. */
+  /** Capture events, resources and logs when the lease ends. Default: the pool's setting. */
   readonly diagnostics?: boolean | undefined
-  /** The server ends the lease when for so long this program gives no sign of life and nobody uses the cluster. Default `2m`. */
+  /** The server ends the lease after this long without heartbeats or use. Default `2m`. */
   readonly idleTimeout?: string | undefined
-  /** Extend the lease when its end comes near, as long as your policy allows. Default true. */
+  /** Extend the lease before it expires, as far as your policy allows. Default true. */
   readonly extend?: boolean | undefined
-  /** Milliseconds to wait for a cluster; then the lease is given up. Default: as long as the pool lets a lease wait. */
+  /** Cancels the request after waiting this long. Default: the pool's queue timeout. */
   readonly waitTimeoutMs?: number | undefined
-  /** Gives up waiting, and the lease with it. Once the cluster is there it has no effect. */
+  /** Cancels the request. Has no effect once the cluster is bound. */
   readonly signal?: AbortSignal | undefined
-  /** Base URL. Default: as the `kobe` command finds it, from `KOBE_ENDPOINT` to the local `kobe up`. */
+  /** Base URL. Default: resolved the same way as by the `kobe` command. */
   readonly endpoint?: string | undefined
   /** Bearer token. Default: that of the endpoint, or `KOBE_TOKEN`. */
   readonly token?: string | undefined
   /** PEM of the CA behind an https endpoint. Default: the system's. */
   readonly ca?: string | undefined
-  /** The lease after each look at it while it waits: place, reason, estimate. */
+  /** Called on each poll while waiting, with queue position, reason and estimate. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
-  /** A heartbeat failed and is tried again, or an extension was refused. Default: nothing is said. */
+  /** A heartbeat failed and will be retried, or an extension was rejected. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
-  /** The lease is over before it was released: its cluster is gone. Default: nothing is said. */
+  /** The lease ended before `release`, so the cluster is gone. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 
@@ -57,19 +57,19 @@ export interface LeasedCluster extends AsyncDisposable {
   readonly clusterName: string
   /** The kubeconfig itself. It is a credential. */
   readonly kubeconfig: string
-  /** A file with it, mode 0600; removed by `release`. */
+  /** Path of the kubeconfig file (mode 0600); removed by `release`. */
   readonly kubeconfigPath: string
   /** When the lease ends unless it is extended (RFC 3339). */
   readonly expiresAt: string | undefined
-  /** Gives the cluster back. Doing it twice is doing it once; a lease that is over already is no error. */
+  /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
   release(): Promise<void>
 }
 
 const DEFAULT_IDLE_TIMEOUT = '2m'
 
 /**
- * Resolves once the cluster can be used. Throws `KobeError`; whatever went wrong, no lease is left behind: it is released, or
- * ends by itself for want of heartbeats.
+ * Resolves once the cluster is usable. Throws `KobeError`. A failure never leaks a lease: it is released, or ends at its
+ * idle timeout.
  */
 export async function leaseCluster(options: LeaseClusterOptions): Promise<LeasedCluster> {
   const api = await apiOf(options, readEnvironment(processEnv()))
@@ -81,12 +81,14 @@ async function apiOf({ endpoint, token, ca }: LeaseClusterOptions, env: Environm
   return createApi({ ...target, ...(token === undefined ? {} : { token }), ...(ca === undefined ? {} : { ca }) })
 }
 
-/** The same on a client that is there already. */
+/** Like `leaseCluster`, with an existing client. */
 export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Promise<LeasedCluster> {
   const idleTimeout = options.idleTimeout ?? DEFAULT_IDLE_TIMEOUT
   const idleTimeoutMs = parseDuration(idleTimeout)
   if (idleTimeoutMs === undefined) {
-    throw new KobeError('config', `idle timeout ${idleTimeout} is not a duration`, { fix: 'write it like 90s or 2m' })
+    throw new KobeError('config', `idle timeout ${idleTimeout} is not a duration`, {
+      fix: 'use a value such as 90s or 2m',
+    })
   }
   const lease = await acquire(api, options, idleTimeout)
   try {
@@ -126,7 +128,7 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
   }
 }
 
-/** The error that led here is the one to tell; a lease that cannot be released now ends by itself. */
+/** Ignores failure so as not to mask the original error; the idle timeout ends the lease anyway. */
 async function giveUp(api: KobeApi, id: string): Promise<void> {
   await releaseLease(api, id).catch(() => undefined)
 }
@@ -160,7 +162,7 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: Held): LeasedClus
   }
 }
 
-/** The TTL that was granted is the step of an extension as well. */
+/** Each extension adds the granted TTL. */
 export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
   const { onTrouble, onEnded } = options
   const granted = lease.ttl
@@ -184,7 +186,7 @@ async function endOf(
 
 const RELEASE_ATTEMPTS = 5
 
-/** Answers whether there was a lease to release. Tries again where that helps; throws the last `KobeError`. */
+/** Returns whether the lease existed. Retries transient errors, then throws the last `KobeError`. */
 export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal): Promise<boolean> {
   for (let attempt = 1; attempt < RELEASE_ATTEMPTS; attempt += 1) {
     try {

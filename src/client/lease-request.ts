@@ -1,10 +1,10 @@
-/** Asks for a cluster, and asks again where the server says that this helps: the idempotency key makes it one lease. */
+/** Creates a lease, with retries. The idempotency key prevents duplicates. */
 import type { Answer, Input, KobeApi } from './api.ts'
 import { type RetryOptions, retryRequest } from './retry-request.ts'
 
 export type LeaseBody = Input<'createLease'>['body']
 
-/** Throws `KobeError`: whatever a repetition does not cure, and the last error once the budget is used up. */
+/** Throws `KobeError` on a permanent error, or when the retry budget runs out. */
 export function requestLease(
   api: KobeApi,
   body: LeaseBody & { readonly idempotencyKey: string },

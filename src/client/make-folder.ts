@@ -1,11 +1,10 @@
-/** Folders that a user names, by an option, by HOME or by XDG_CONFIG_HOME. */
+/** Creates directories at user-supplied paths. */
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 
 /**
- * Makes a folder and those above it that are missing, mode 0700; one that is there stays as it is. One level at a time: where a
- * filesystem lets nobody make anything, such as `/proc`, the first level fails, while `mkdir` with `recursive` goes on trying
- * without an end. Throws the system's error.
+ * Like `mkdir -p` with mode 0700. Creates one level at a time, because Node's recursive `mkdir` loops forever on file
+ * systems such as `/proc`. Throws the system error.
  */
 export function makeFolder(path: string): void {
   const missing: string[] = []
@@ -13,7 +12,7 @@ export function makeFolder(path: string): void {
   for (const folder of missing) makeOne(folder)
 }
 
-/** A parent that is a file, or that nobody may look into, is left for `mkdir` to tell. */
+/** If a parent is a file or is inaccessible, `mkdir` reports it. */
 const isFolder = (path: string): boolean => path === dirname(path) || statOf(path)?.isDirectory() === true
 
 const NOT_TO_BE_SEEN = new Set(['EACCES', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'])
@@ -31,7 +30,7 @@ function makeOne(folder: string): void {
   try {
     mkdirSync(folder, { mode: 0o700 })
   } catch (error) {
-    // Somebody else made it meanwhile.
+    // Created concurrently.
     if (codeOf(error) !== 'EEXIST' || statOf(folder)?.isDirectory() !== true) throw error
   }
 }

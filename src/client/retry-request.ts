@@ -1,4 +1,4 @@
-/** Asks again where the server says that this helps, or where one broken connection does not tell whether it was heard. */
+/** Retries an idempotent request when the server is busy or the connection breaks. */
 import { setTimeout as pause } from 'node:timers/promises'
 import { KobeError } from './errors.ts'
 
@@ -6,7 +6,7 @@ export interface RetryOptions {
   readonly signal?: AbortSignal | undefined
   /** Milliseconds for all attempts together; default 120 s. */
   readonly budgetMs?: number | undefined
-  /** Told before each pause. */
+  /** Called before each retry delay. */
   readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
 }
 
@@ -14,7 +14,7 @@ const BUDGET_MS = 120_000
 const LONGEST_PAUSE_MS = 10_000
 const PASSES = new Set(['admission_busy', 'server_busy', 'starting', 'kubernetes_unavailable'])
 
-/** `ask` carries a key that makes its repetition the same request. Throws whatever a repetition does not cure, and the last error once the budget is used up. */
+/** The request must carry an idempotency key. Throws on a permanent error, or when the budget runs out. */
 export async function retryRequest<T>(
   ask: (signal: AbortSignal | undefined) => Promise<T>,
   options: RetryOptions = {},
@@ -33,10 +33,10 @@ export async function retryRequest<T>(
   }
 }
 
-/** Milliseconds; undefined where asking again does not help. Spread, as many clients hear the same advice at once. */
+/** The retry delay in milliseconds, with jitter; undefined if the error is permanent. */
 function pauseAfter(error: unknown, attempt: number): number | undefined {
   if (!(error instanceof KobeError)) return undefined
-  // A connection that broke may have carried the request: the key finds the lease then. One retry tells that from a server that is down.
+  // The request may have arrived before the connection broke. One retry finds out, without hanging on a server that is down.
   const passes = error.code === 'unreachable' ? attempt === 0 : PASSES.has(error.reason ?? '')
   if (!passes) return undefined
   const advised = Math.min((error.retryAfterSeconds ?? 0.5) * 1000, LONGEST_PAUSE_MS)
@@ -45,7 +45,7 @@ function pauseAfter(error: unknown, attempt: number): number | undefined {
 
 const GRACE_MS = 3_000
 
-/** A request under way may have made the lease already: its answer is worth a moment, as only that names what was made. */
+/** Delays the abort: a request in flight may have created the lease, and only its response has the ID. */
 function afterGrace(signal: AbortSignal): AbortSignal {
   const late = new AbortController()
   const abort = () => setTimeout(() => late.abort(signal.reason), GRACE_MS).unref()

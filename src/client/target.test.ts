@@ -92,7 +92,7 @@ describe('the token', () => {
 
   test('that no header can carry is refused without being shown', async () => {
     const failure = resolve({ endpoint: 'http://x' }, { KOBE_TOKEN: 'secret\ntoken' })
-    await expect(failure).rejects.toThrow('cannot be sent')
+    await expect(failure).rejects.toThrow('invalid characters')
     await expect(failure).rejects.not.toThrow('secret')
   })
 })

@@ -22,7 +22,7 @@ export interface TargetFlags {
   readonly ca?: string
 }
 
-/** What `kobe up` leaves for clients, mode 0600. */
+/** Written by `kobe up` for local clients, with mode 0600. */
 export interface ClientFile {
   readonly endpoint: string
   readonly token: string
@@ -41,7 +41,7 @@ interface Found extends Pick<ClientFile, 'httpsEndpoint'> {
   /** Belongs to this endpoint and is sent nowhere else. */
   readonly token?: string
   readonly ca?: string
-  /** Chosen by a flag: its own token goes before that of the environment. */
+  /** Selected by a flag, so its token takes precedence over KOBE_TOKEN. */
   readonly explicit?: boolean
 }
 
@@ -72,8 +72,8 @@ async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<
   const current = readGlobalConfig(env.configHome)
   if (current?.currentTarget !== undefined) return await named(current.currentTarget, env, cwd, current.path)
   throw new KobeError('config', 'no endpoint is known', {
-    why: `neither --endpoint, --target, KOBE_ENDPOINT nor KOBE_TARGET is set, no target is in use, and there is no ${join(env.stateDir, CLIENT_FILE)} here or in a parent folder`,
-    fix: 'start Kobe here with `npm start` (or `kobe up`), or name an endpoint: `kobe config set <name> --endpoint <url>`, then `kobe config use <name>`',
+    why: `none of --endpoint, --target, KOBE_ENDPOINT and KOBE_TARGET is set, there is no current target, and there is no ${join(env.stateDir, CLIENT_FILE)} here or in a parent directory`,
+    fix: 'start Kobe here with `kobe up` (`npm start` in a clone), or run `kobe config set <name> --endpoint <url>` and `kobe config use <name>`',
   })
 }
 
@@ -101,12 +101,12 @@ async function named(name: string, env: Environment, cwd: string, chosenBy: stri
   if (file !== undefined && target !== undefined) return ofTarget(name, target, file.path)
   const known = [...new Set(files.flatMap(({ targets }) => Object.keys(targets)))]
   throw new KobeError('config', `there is no target ${name}`, {
-    why: `${chosenBy} names it; known: ${known.length === 0 ? 'none' : known.join(', ')}`,
-    fix: `\`kobe config set ${name} --endpoint <url>\` makes it`,
+    why: `selected by ${chosenBy}; known: ${known.length === 0 ? 'none' : known.join(', ')}`,
+    fix: `create it with \`kobe config set ${name} --endpoint <url>\``,
   })
 }
 
-/** The project's file first: it hides the user's. */
+/** The project's file comes first, because it takes precedence. */
 export async function configFiles(env: Environment, cwd: string): Promise<readonly ConfigFile[]> {
   const files = [await readLocalConfig(cwd), readGlobalConfig(env.configHome)]
   return files.filter((file) => file !== undefined)
@@ -116,7 +116,7 @@ function ofTarget(name: string, target: TargetConfig, path: string): Found {
   const { auth, token, ca } = target
   if (auth !== undefined && auth !== 'none' && auth !== 'token') {
     throw new KobeError('config', `target ${name} signs in with ${auth}`, {
-      why: `this client knows tokens only (${path})`,
+      why: `this client supports only tokens (${path})`,
       fix: `\`kobe config set ${name} --endpoint ${target.endpoint} --token-file <path>\`, or another target`,
     })
   }
@@ -138,7 +138,7 @@ function clientFile(env: Environment, cwd: string): Found | undefined {
     return { ...content, source: path }
   } catch (cause) {
     throw new KobeError('config', `${path} cannot be read`, {
-      fix: 'restart `kobe up`: it writes the file anew',
+      fix: 'restart `kobe up` to rewrite it',
       cause,
     })
   }
@@ -151,7 +151,7 @@ function readText(path: string, flag: string): string {
     const why = cause instanceof Error ? cause.message : undefined
     throw new KobeError('config', `${flag} ${path} cannot be read`, {
       why,
-      fix: 'name a file that you can read',
+      fix: 'check the path and its permissions',
       cause,
     })
   }
@@ -161,19 +161,15 @@ function checkedUrl(text: string, source: string): string {
   if (URL.canParse(text) && /^https?:$/.test(new URL(text).protocol)) return text
   throw new KobeError('config', `${text} is not an http or https URL`, {
     why: `it comes from ${source}`,
-    fix: 'write it like http://127.0.0.1:7080',
+    fix: 'use a value such as http://127.0.0.1:7080',
   })
 }
 
-/** What a header cannot carry would fail deep inside, with the token in the message. */
+/** An invalid header value would fail later, with the token in the error message. */
 function checkedToken(text: string): string {
   const token = text.trim()
   if (/^[\x21-\x7e]+$/.test(token)) return token
-  throw new KobeError(
-    'config',
-    'the token cannot be sent: it is empty, or has blanks or other characters no token has',
-    {
-      fix: 'look at KOBE_TOKEN, --token-file, or the token of the target',
-    },
-  )
+  throw new KobeError('config', 'the token is empty or contains invalid characters', {
+    fix: "check KOBE_TOKEN, --token-file or the target's token",
+  })
 }

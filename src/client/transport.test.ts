@@ -40,7 +40,7 @@ test('https spoken to a port of plain http says so', async () => {
   const http = await server()
   await expect(statusOf(http.url.replace('http:', 'https:'))).rejects.toMatchObject({
     code: 'unreachable',
-    fix: expect.stringContaining('compare http:// and https://'),
+    fix: expect.stringContaining('check http:// or https://'),
   })
   await http.close()
 })
@@ -50,7 +50,7 @@ test('something else that listens there is told from Kobe', async () => {
   await expect(statusOf(other.url)).rejects.toMatchObject({
     code: 'refused',
     status: 502,
-    why: expect.stringContaining('does not answer like Kobe'),
+    why: expect.stringContaining('does not look like a Kobe server'),
   })
   await other.close()
 })

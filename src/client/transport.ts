@@ -1,7 +1,4 @@
-/**
- * One HTTP exchange over plain `node:http(s)`: it starts faster than `fetch` by a third of the time of a whole command, and
- * it can trust a CA of its own.
- */
+/** One HTTP request over `node:http(s)`. Loading `fetch` would make each command a third slower, and it takes no custom CA. */
 
 import type { IncomingMessage } from 'node:http'
 import { ProxyError } from '../net/proxy.ts'
@@ -26,10 +23,10 @@ export interface ApiRequest {
   readonly path: string
   /** Sent as JSON. */
   readonly body?: unknown
-  /** Instead of, or beside, those that every request has. */
+  /** Added to the default headers, overriding them. */
   readonly headers?: Readonly<Record<string, string>>
   readonly signal?: AbortSignal | undefined
-  /** Milliseconds without a sign of life before the exchange is given up; default 90 s. */
+  /** Inactivity timeout; default 90 s. */
   readonly timeoutMs?: number | undefined
 }
 
@@ -40,18 +37,18 @@ export interface ApiResponse {
   readonly headers: Readonly<Record<string, string | string[] | undefined>>
 }
 
-/** Longer than the longest wait a request may ask of the server (60 s). */
+/** Longer than the longest long poll (60 s). */
 const ANSWER_TIMEOUT_MS = 90_000
-/** An answer larger than this is not one of Kobe. */
+/** Far larger than any response Kobe sends. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
-/** Any status is an answer; none at all is a `KobeError` `unreachable`. Rejects with the reason of `signal` once it aborts. */
+/** Resolves for any status. Throws `KobeError` `unreachable` if there is no response, or the signal's reason on abort. */
 export const exchange = (target: ApiTarget, request: ApiRequest): Promise<ApiResponse> =>
   transfer(target, request, readAnswer)
 
 /**
- * The same for an answer that is read while it arrives: `onText` is given each piece of the body of a good answer, in order,
- * and the body of the result is empty then. Resolves when the server ends the answer; a connection that breaks is `unreachable`.
+ * Like `exchange`, but streams a successful body to `onText`. Resolves when the server ends the response; a broken
+ * connection is `unreachable`.
  */
 export const exchangeStream = (
   target: ApiTarget,
@@ -76,7 +73,7 @@ async function transfer(
         read(incoming).then(resolve, reject)
       })
       outgoing.on('timeout', () => {
-        outgoing.destroy(new Error(`no answer within ${timeoutMs / 1000} s`))
+        outgoing.destroy(new Error(`no response within ${timeoutMs / 1000} s`))
       })
       outgoing.on('error', reject)
       outgoing.end(payload)
@@ -93,7 +90,7 @@ async function readAnswer(incoming: IncomingMessage): Promise<ApiResponse> {
   for await (const chunk of incoming as AsyncIterable<Buffer>) {
     chunks.push(chunk)
     size += chunk.length
-    if (size > MAX_ANSWER_BYTES) throw new Error('the answer is too large to be one of Kobe')
+    if (size > MAX_ANSWER_BYTES) throw new Error('the response is too large')
   }
   return { ...headOf(incoming), body: parse(Buffer.concat(chunks).toString('utf8')) }
 }
@@ -143,14 +140,15 @@ const NOT_TRUSTED = new Set([
   'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
   'CERT_SIGNATURE_FAILURE',
 ])
-const START_IT = 'start it with `npm start` (or `kobe up`), or name another one with --endpoint or KOBE_ENDPOINT'
+const START_IT = 'start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT'
 const FIX_BY_CODE: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED:
     'renew the certificate of the server, or of the CA given with --ca; `kobe up` renews its own when it is restarted',
   CERT_NOT_YET_VALID: 'compare the clocks of this machine and of the server',
-  ERR_TLS_CERT_ALTNAME_INVALID: 'use the host name that the certificate is made for',
-  EPROTO: 'the server speaks another protocol on this port: compare http:// and https:// in the endpoint',
-  HPE_INVALID_CONSTANT: 'the server speaks another protocol on this port: compare http:// and https:// in the endpoint',
+  ERR_TLS_CERT_ALTNAME_INVALID:
+    'use a host name that the certificate covers, or start the server with this --public-url',
+  EPROTO: 'wrong protocol for this port: check http:// or https:// in the endpoint',
+  HPE_INVALID_CONSTANT: 'wrong protocol for this port: check http:// or https:// in the endpoint',
   ENOTFOUND: 'check the host name in the endpoint',
 }
 
@@ -163,7 +161,7 @@ function explain(error: unknown): { readonly message: string; readonly fix: stri
   return { message: textOf(error, code), fix }
 }
 
-/** Several addresses were tried: the first error stands for all. */
+/** If several addresses were tried, uses the first error. */
 function codeOf(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0])
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''

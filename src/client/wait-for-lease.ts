@@ -1,4 +1,4 @@
-/** Waits until a lease is usable. Each request waits on the server, so the answer comes with the event, not with a timer. */
+/** Waits until a lease is usable. It long-polls, so it returns as soon as the lease is bound. */
 
 import { setTimeout as pause } from 'node:timers/promises'
 import { shortDuration } from '../base/short-duration.ts'
@@ -6,21 +6,21 @@ import type { KobeApi, LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
 import { stallBlocksLease, stalledPoolError } from './stalled-pool.ts'
 
-/** A lease with a cluster behind it. */
+/** A bound lease with its kubeconfig. */
 export type UsableLease = LeaseDetail & { readonly kubeconfig: string }
 
 export interface WaitOptions {
   /** Milliseconds; absent: as long as the server keeps the lease. */
   readonly timeoutMs?: number | undefined
   readonly signal?: AbortSignal | undefined
-  /** The lease after each look at it while it waits. May throw to end the wait. */
+  /** Called on each poll while waiting. May throw to end the wait. */
   readonly onWaiting?: ((lease: LeaseDetail) => void | Promise<void>) | undefined
-  /** Seconds between two looks at the place in the queue; the end of the wait is heard of at once. Default 2. */
+  /** Long-poll duration, which sets how often the queue position is refreshed. Default 2. */
   readonly lookEverySeconds?: number
 }
 
 const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
-/** A server that restarts comes back within this time. */
+/** Long enough for a server restart. */
 const PATIENCE_MS = 60_000
 const LOOK_PAUSE_MS = 1_000
 const STALL_CHECK_INTERVAL_MS = 10_000
@@ -40,13 +40,13 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
     if (usable !== undefined) return usable
     await failIfStalled(lease)
     last = lease ?? last
-    // A server that does not wait with us, for whatever reason, is not asked more than once a second.
+    // Poll at most once a second, even if the server responds immediately.
     const restMs = Math.min(LOOK_PAUSE_MS - (performance.now() - lookedAt), remainingMs)
     if (restMs > 0) await pause(restMs, undefined, { signal: options.signal })
   }
 }
 
-/** The lease when it can be used; undefined while the wait goes on. */
+/** Returns the lease if it is usable, or undefined to keep waiting. */
 async function judge(lease: LeaseDetail | undefined, options: WaitOptions): Promise<UsableLease | undefined> {
   if (lease === undefined) return undefined
   if (isUsable(lease)) return lease
@@ -55,7 +55,7 @@ async function judge(lease: LeaseDetail | undefined, options: WaitOptions): Prom
   return undefined
 }
 
-/** One look; undefined when the server cannot answer for the moment. */
+/** One poll; undefined if the server is temporarily unavailable. */
 function createLook(api: KobeApi, id: string, { signal, lookEverySeconds = 2 }: WaitOptions) {
   let heardAt = performance.now()
   return async (remainingMs: number): Promise<LeaseDetail | undefined> => {
@@ -92,7 +92,7 @@ function isUsable(lease: LeaseDetail): lease is UsableLease {
   return lease.phase === 'Bound' && lease.kubeconfig !== undefined
 }
 
-/** The lease is not at fault when the server cannot answer for a moment. */
+/** Errors that say nothing about the lease itself. */
 function passes(error: unknown): boolean {
   return error instanceof KobeError && (error.code === 'unreachable' || error.status === 503 || error.status === 429)
 }
@@ -121,6 +121,6 @@ function timedOut(id: string, last: LeaseDetail | undefined): KobeError {
 function ended(lease: LeaseDetail): KobeError {
   return new KobeError('ended', `${lease.id} ended before it was ready: ${lease.phase}`, {
     why: lease.message,
-    fix: '`kobe pools` shows whether the pool can serve; then ask again',
+    fix: 'check the pool with `kobe pools`, then try again',
   })
 }

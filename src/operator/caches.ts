@@ -49,12 +49,12 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
   }
 }
 
-/** Resolves when every cache is filled, or at abort. */
+/** Resolves when every cache has synced, or on abort. */
 export async function startCaches(caches: ControllerCaches, signal: AbortSignal): Promise<void> {
   await Promise.all(Object.values(caches).map((informer: Informer<KubeObject>) => informer.start(signal)))
 }
 
-/** Which caches are not filled yet; undefined when all are. */
+/** Names the caches that have not synced; undefined if all have. */
 export function unsyncedCaches(
   caches: Readonly<Record<string, Pick<Informer<KubeObject>, 'hasSynced'>>>,
 ): string | undefined {

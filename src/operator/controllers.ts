@@ -22,7 +22,7 @@ import { createOwnObjects } from './caches.ts'
 
 export interface ControllerDepsOptions {
   readonly client: KubeClient
-  /** Who reports in Events. */
+  /** The reporting instance in Events. */
   readonly identity: string
   readonly backends: readonly Backend[]
   /** For backends that this operator cannot run. Default: none. */
@@ -50,7 +50,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     probes: new Map(),
     signs: followSignsOfLife(caches.leases, clock),
     backends: new Map(options.backends.map((backend) => [backend.type, backend])),
-    // A backend that can be run wins over a mere renderer of its type.
+    // A runnable backend overrides the renderer of the same type.
     renderers: new Map(
       [...(options.renderers ?? []), ...options.backends].map((renderer) => [renderer.type, renderer]),
     ),
@@ -71,7 +71,7 @@ const CONTROLLERS: readonly ((deps: ControllerDeps) => Controller)[] = [
   createLeaseController,
 ]
 
-/** Runs all of them until the signal aborts; resolves when the passes under way have ended. */
+/** Runs all controllers until the signal aborts, then waits for reconciles in progress. */
 export async function runControllers(deps: ControllerDeps, signal: AbortSignal): Promise<void> {
   await Promise.all(CONTROLLERS.map((create) => create(deps).run(signal)))
 }

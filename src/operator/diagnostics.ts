@@ -1,6 +1,6 @@
 /**
- * Keeps the diagnostics of ended leases in a directory: one JSON file for each, and one beside it that says what it is. Bundles
- * go when their time is over; when all together grow too large the oldest go first. Files are readable by this user only.
+ * Stores lease diagnostics in a private directory, as one bundle and one metadata file each. Bundles are deleted when they
+ * expire, or oldest first when the total size exceeds the limit.
  */
 import { createHash, randomUUID } from 'node:crypto'
 import { open, readdir, readFile, rename, rm, stat, writeFile } from 'node:fs/promises'
@@ -11,14 +11,14 @@ import type { DiagnosticsReader, StoredDiagnostics } from '../http/deps.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 
-/** Of all bundles together, bytes. */
+/** Total size of all bundles. */
 const DEFAULT_MAX_BYTES = 1024 * 1024 * 1024
 const PRUNE_EVERY_MS = 600_000
 const ABANDONED_MS = 3_600_000
 const META = '.meta.json'
 
 export interface DiagnosticsDirectory extends DiagnosticsStore, DiagnosticsReader {
-  /** Removes what is too old, and the oldest of too much. */
+  /** Removes expired bundles, then the oldest until the rest fits. */
   prune(): Promise<void>
   close(): void
 }
@@ -27,7 +27,7 @@ export interface DiagnosticsDirectoryOptions {
   readonly dir: string
   readonly clock: Clock
   readonly log: Log
-  /** Of all bundles together, bytes. Default 1 GiB. */
+  /** Total size of all bundles. Default 1 GiB. */
   readonly maxBytes?: number
 }
 
@@ -37,7 +37,7 @@ interface Meta extends Omit<StoredDiagnostics, 'open'> {
 
 export function openDiagnostics(options: DiagnosticsDirectoryOptions): DiagnosticsDirectory {
   const { dir, clock, log, maxBytes = DEFAULT_MAX_BYTES } = options
-  // One after the other: two at a time would each remove a part.
+  // Serialized, because concurrent runs would race to delete the same files.
   let last: Promise<void> = Promise.resolve()
   const prune = (): Promise<void> => {
     const next = last.then(() => pruneAll(dir, clock.now(), maxBytes))
@@ -56,7 +56,7 @@ export function openDiagnostics(options: DiagnosticsDirectoryOptions): Diagnosti
       makeFolder(dir)
       const base = join(dir, baseName(lease, owner))
       const meta: Meta = { lease, ...rest, bytes: Buffer.byteLength(json) }
-      // The description comes last: what has one is whole.
+      // Write the metadata last: it marks the bundle as complete.
       await writeWhole(`${base}.json`, json)
       await writeWhole(`${base}${META}`, JSON.stringify(meta))
       await prune()
@@ -71,14 +71,14 @@ export function openDiagnostics(options: DiagnosticsDirectoryOptions): Diagnosti
         keptUntil,
         bytes,
         complete,
-        // Open before the first byte is sent: a bundle that is pruned meanwhile is still read to its end.
+        // An open file stays readable even if it is pruned during the download.
         open: async () => (await open(`${base}.json`)).createReadStream(),
       }
     },
   }
 }
 
-/** The owner is part of the name, so nobody else finds it; whatever a name holds, it stays in the directory. */
+/** Includes the owner so that others cannot find it. Hashing prevents path traversal. */
 function baseName(lease: string, owner: string): string {
   return createHash('sha256').update(`${lease}\n${owner}`).digest('hex').slice(0, 40)
 }
@@ -117,7 +117,7 @@ async function pruneAll(dir: string, now: number, maxBytes: number): Promise<voi
   await removeHalves(dir, new Set(kept.map(({ name }) => name)))
 }
 
-/** A process that died while it wrote leaves a part, or a bundle that nothing describes. */
+/** Removes partial files and bundles without metadata, left by a crash. */
 async function removeHalves(dir: string, whole: ReadonlySet<string>): Promise<void> {
   for (const file of await filesIn(dir)) {
     if (whole.has(file.slice(0, file.indexOf('.')))) continue

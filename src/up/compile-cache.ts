@@ -1,4 +1,4 @@
-/** Where members keep compiled code: beside the installed packages, filled at set-up; else in the state folder. */
+/** The members' compile cache: in node_modules, where setup warms it, or else in the state directory. */
 import { accessSync, constants, existsSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -16,7 +16,7 @@ function isWritable(path: string): boolean {
     accessSync(path, constants.W_OK)
     return true
   } catch {
-    // Installed by somebody else, such as a package of the system: the state folder is ours in any case.
+    // A read-only install, such as a system package.
     return false
   }
 }

@@ -1,7 +1,4 @@
-/**
- * A standing cluster to play with: 3 control nodes and 5 workers that are simulated, workloads with budgets on them, their
- * machines, and the ManagedCluster that describes it all.
- */
+/** The demo ManagedCluster: 3 control nodes and 5 workers, all simulated, with machines, workloads and disruption budgets. */
 import { CONFIG_MAPS } from '../api/core-resources.ts'
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import { withManagedClusterDefaults } from '../api/v1alpha1/defaults.ts'
@@ -139,7 +136,7 @@ function typeOf({ apiVersion = '', kind = '' }: DraftObject): ResourceType {
   return { group, version, kind, plural: PLURALS[kind] ?? '', namespaced: true }
 }
 
-/** What is there already stays as it is. A cluster that was destroyed is made anew, with all its machines. */
+/** Keeps existing objects. Recreates a destroyed cluster with all its machines. */
 export async function seedDemo(client: KubeClient, namespace: string, size: DemoSize = DEMO_SIZE): Promise<void> {
   await seedMachines(client, namespace, size)
   for (const object of demoWorkloads()) await createIfMissing(client, typeOf(object), object)

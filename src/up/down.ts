@@ -1,4 +1,4 @@
-/** `kobe down`: stops a running `kobe up`, and whatever a crashed one has left. */
+/** `kobe down`: stops a running `kobe up`, or the processes that a crashed one left. */
 import { existsSync } from 'node:fs'
 import { isAlive, signalProcess } from '../backends/embedded/processes/process-identity.ts'
 import type { Output } from '../cli/output.ts'
@@ -17,7 +17,7 @@ export interface DownOptions {
 
 export async function runDown({ stateDir, purge }: DownOptions, output: Output): Promise<void> {
   if (!existsSync(stateDir)) {
-    output.line(`Nothing runs here: there is no ${stateDir}`)
+    output.line(`Nothing is running here: ${stateDir} does not exist`)
     return
   }
   const dir = openStateDir(stateDir)
@@ -29,7 +29,7 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
     while (await isAlive(running)) {
       if (systemClock.monotonic() > deadline) {
         throw new UserError(`process ${running.pid} did not stop within ${STOP_TIMEOUT_MS / 1000} s`, {
-          fix: `look at ${dir.operatorLog}; \`kill -9 ${running.pid}\` and \`kobe down\` again ends it without loss`,
+          fix: `check ${dir.operatorLog}; it is safe to \`kill -9 ${running.pid}\` and run \`kobe down\` again`,
           exitCode: EXIT.timeout,
         })
       }
@@ -43,10 +43,6 @@ export async function runDown({ stateDir, purge }: DownOptions, output: Output):
 }
 
 function describe(stopped: boolean, left: number, purge: boolean): string {
-  const what = stopped
-    ? 'Stopped'
-    : left > 0
-      ? `Stopped ${left} process(es) that a crash had left`
-      : 'Nothing was running'
+  const what = stopped ? 'Stopped' : left > 0 ? `Stopped ${left} process(es) left by a crash` : 'Nothing was running'
   return purge ? `${what}; the state is removed.` : `${what}; the state is kept.`
 }

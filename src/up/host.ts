@@ -11,22 +11,19 @@ import { EMBEDDED_VERSION, type Up, type UpOptions } from './up-options.ts'
 
 export type Storage = 'sqlite' | 'memory'
 
-/** A state folder keeps its kind: turning a kept one into a forgetful one would lose clusters without a word. */
+/** A state directory keeps its storage type, because switching to memory would silently lose its clusters. */
 export function storageOf(options: UpOptions, settings: UpSettings, dir: StateDir): Storage {
   const wanted = options.memory ? 'memory' : 'sqlite'
   if (settings.storage === undefined || settings.storage === wanted) return wanted
-  throw new UserError(
-    `${dir.path} holds a state that is kept ${settings.storage === 'memory' ? 'in memory' : 'on disk'}`,
-    {
-      fix: options.memory
-        ? 'start without --memory, or use --state-dir for another folder'
-        : 'stop the other one with `kobe down --purge`, or start with --memory',
-      exitCode: EXIT.usage,
-    },
-  )
+  throw new UserError(`the state in ${dir.path} is kept ${settings.storage === 'memory' ? 'in memory' : 'on disk'}`, {
+    fix: options.memory
+      ? 'start without --memory, or choose another --state-dir'
+      : 'delete it with `kobe down --purge`, or start with --memory',
+    exitCode: EXIT.usage,
+  })
 }
 
-/** Another API server as host: a real cluster's, or one of a test. It is used and never stopped. */
+/** Uses an external API server as the host, and never stops it. */
 function givenHost(path: string): HostHandle {
   try {
     const kubeconfig = readFileSync(path, 'utf8')
@@ -72,7 +69,7 @@ export async function startHostFor(
     if (!(error instanceof HostStartError)) throw error
     const fix =
       error.code === 'StorageCorrupt'
-        ? `put a copy of the file back, or give up what is in it with \`kobe down --purge --state-dir ${dir.path}\``
+        ? `restore the file from a backup, or discard the state with \`kobe down --purge --state-dir ${dir.path}\``
         : undefined
     throw new UserError(
       error.message,

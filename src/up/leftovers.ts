@@ -1,4 +1,4 @@
-/** Processes that a crash of `kobe up` has left running: the host and the members. They are stopped; their files stay. */
+/** Stops the host and member processes left by a crashed `kobe up`, and keeps their files. */
 import { basename } from 'node:path'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { createLauncher } from '../backends/embedded/launcher.ts'
@@ -9,7 +9,7 @@ import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'
 import type { StateDir } from './state-dir.ts'
 
-/** Answers how many processes were running. */
+/** Returns how many processes were running. */
 export async function stopLeftovers(dir: StateDir): Promise<number> {
   const common = { clock: systemClock, log: silentLog }
   const backend = createEmbeddedBackend({ stateDir: dir.path, ...common })
@@ -21,7 +21,7 @@ export async function stopLeftovers(dir: StateDir): Promise<number> {
     const stuck = [...members.stuck, ...(host === 'stuck' ? ['the host API'] : [])]
     if (stuck.length > 0) {
       throw new UserError(`could not stop ${stuck.join(', ')}`, {
-        fix: 'look for their processes with `ps`, end them, and run `kobe down` again',
+        fix: 'find their processes with `ps`, kill them, and run `kobe down` again',
       })
     }
     return members.running + (host === 'stopped' ? 1 : 0)

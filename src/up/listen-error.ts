@@ -1,4 +1,4 @@
-/** A port that cannot be had, said so that the user knows which flag helps. */
+/** Turns a listen error into a message that names the flag to change. */
 import { EXIT, UserError } from '../cli/user-error.ts'
 
 export function listenError(error: unknown, ports: { readonly httpsPort: number; readonly httpPort: number }): unknown {
@@ -13,7 +13,7 @@ export function listenError(error: unknown, ports: { readonly httpsPort: number;
     })
   }
   if (error.code === 'EACCES') {
-    return new UserError(`port ${port} may not be used by this user`, {
+    return new UserError(`permission denied for port ${port}`, {
       fix: `choose a port above 1023 with ${flag}`,
       cause: error,
     })

@@ -78,7 +78,7 @@ function connect({ kubeconfig, inCluster }: OperatorCommandOptions): ClosableKub
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error
     throw new UserError(error.message, {
-      fix: 'name a kubeconfig with --kubeconfig or KUBECONFIG, or run in a pod with a service account',
+      fix: 'set --kubeconfig or KUBECONFIG, or run in a pod with a service account',
       exitCode: EXIT.usage,
       cause: error,
     })

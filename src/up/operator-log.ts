@@ -15,7 +15,7 @@ const SECRET_FIELDS = [
   '*.clientKey',
 ]
 
-/** Characters that wait for a full disk; later lines are dropped. */
+/** Characters to buffer while the disk is full; further lines are dropped. */
 const LONGEST_BACKLOG = 1 << 20
 
 export interface OperatorLog {
@@ -30,7 +30,7 @@ export function createOperatorLog(level: LogLevel, file?: string): OperatorLog {
     sync: true,
     maxLength: LONGEST_BACKLOG,
   })
-  // A full disk costs log lines, never the operator. The write that failed is tried again with the next line.
+  // A full disk must not crash the operator. The failed write is retried with the next line.
   destination.on('error', () => undefined)
   const log = pino(
     {
@@ -49,7 +49,7 @@ function flush(destination: { flushSync(): void }): void {
   try {
     destination.flushSync()
   } catch (error) {
-    // Still full at the end: what waits is lost, which the user learns from what could not be written elsewhere.
+    // The disk is still full, which is reported elsewhere. The buffered lines are lost.
     if (!isSystemError(error)) throw error
   }
 }

@@ -1,4 +1,4 @@
-/** At most one `kobe up` runs on a state folder. The lock names a process by PID and start time, so a dead one never blocks. */
+/** Allows one `kobe up` per state directory. The lock records PID and start time, so a dead process never blocks it. */
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/processes/process-identity.ts'
 import { ConfigError } from '../config.ts'
@@ -10,13 +10,13 @@ export interface RunLock {
 /** Throws a `ConfigError` that names the running process when there is one. */
 export async function acquireRunLock(path: string): Promise<RunLock> {
   const self = await identify(process.pid)
-  if (self === undefined) throw new Error('this process does not find itself in the process table')
+  if (self === undefined) throw new Error('cannot find this process in the process table')
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (createExclusively(path, self)) return { release: () => rmSync(path, { force: true }) }
     const holder = readHolder(path)
     if (holder !== undefined && (await isAlive(holder))) {
       throw new ConfigError(
-        `Kobe already runs on this state folder (process ${holder.pid}); use it, stop it with \`kobe down\`, or choose another --state-dir`,
+        `Kobe is already running in this state directory (process ${holder.pid}); stop it with \`kobe down\`, or choose another --state-dir`,
       )
     }
     rmSync(path, { force: true })
@@ -24,7 +24,7 @@ export async function acquireRunLock(path: string): Promise<RunLock> {
   throw new ConfigError(`${path} keeps being taken by other processes; is something starting Kobe in a loop?`)
 }
 
-/** The process that holds the lock, if it lives. */
+/** The lock holder, if it is alive. */
 export async function runningProcess(path: string): Promise<ProcessIdentity | undefined> {
   const holder = readHolder(path)
   return holder !== undefined && (await isAlive(holder)) ? holder : undefined
@@ -49,7 +49,7 @@ function readHolder(path: string): ProcessIdentity | undefined {
     if (typeof value.pid !== 'number' || typeof value.startTime !== 'string') return undefined
     return { pid: value.pid, startTime: value.startTime }
   } catch {
-    // Missing, or cut short by a crash: nobody holds it.
+    // Missing or truncated, so there is no holder.
     return undefined
   }
 }

@@ -41,11 +41,11 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
     ['WHAT', 'WHERE', 'DETAILS'],
     [
       ['host API', facts.hostUrl, `kubeconfig ${kubeconfig}${facts.adopted ? ' (was still running)' : ''}`],
-      ['HTTP API', facts.httpUrl, 'what `kobe` talks to; this machine only'],
+      ['HTTP API', facts.httpUrl, 'endpoint for `kobe`; loopback only'],
       ['connect', `${facts.httpsUrl}/connect`, `server of leased kubeconfigs; ${trust}`],
       ...facts.pools.map((pool) => [`pool ${pool.name}`, `${pool.ready} of ${pool.target} ready`, pool.details]),
       ...(facts.demo === 'nodes' ? DEMO_ROWS : simulationRow(facts.simulatedNodes)),
-      ['state', near(facts.statePath), facts.memory ? 'in memory: gone when this stops' : `log ${near(facts.logPath)}`],
+      ['state', near(facts.statePath), facts.memory ? 'in memory: discarded on exit' : `log ${near(facts.logPath)}`],
     ],
   )
   output.line()

@@ -12,7 +12,7 @@ import { fencedPatch } from '../kube/fenced-patch.ts'
 
 const ADMIN = 'local-admin'
 const ADMIN_SECRET = 'kobe-local-admin'
-/** The pool that `npm start` gives to try things out. */
+/** The default pool. */
 export const FIRST_POOL = 'ci-small'
 
 export async function ensureNamespace(client: KubeClient, name: string): Promise<void> {
@@ -28,7 +28,7 @@ const ADMIN_RULE: AccessRule = {
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }
 
-/** Answers the token; it stays the same over restarts and can be rotated by editing the Secret. */
+/** Returns the token. It survives restarts; edit the Secret to rotate it. */
 export async function ensureLocalAdmin(client: KubeClient, namespace: string): Promise<string> {
   const fresh = randomBytes(32).toString('hex')
   await createIfMissing(client, SECRETS, {
@@ -49,7 +49,7 @@ export async function ensureLocalAdmin(client: KubeClient, namespace: string): P
   return Buffer.from(secret.data?.['token'] ?? '', 'base64').toString('utf8')
 }
 
-/** A policy from before there were verbs on clusters gets them; one that says something of clusters stays as it is. */
+/** Adds cluster permissions to a policy stored before they existed. Leaves explicit ones unchanged. */
 async function grantClusters(client: KubeClient, namespace: string): Promise<void> {
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules

@@ -1,4 +1,4 @@
-/** The time between "everything runs" and Ctrl-C: seed, warm up, show the screen, wait. */
+/** The serving phase of `kobe up`: seed, warm up, print the summary, wait for Ctrl-C. */
 
 import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
@@ -75,7 +75,7 @@ function rememberChoices(dir: StateDir, { host, storage, operator }: Served): vo
   })
 }
 
-/** What a user waits for; a pool that cannot get warm is shown as it is instead of waiting for ever. */
+/** After this, the summary shows the pools as they are. */
 const WARM_TIMEOUT_MS = 60_000
 
 async function warmUp(

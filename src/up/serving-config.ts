@@ -1,4 +1,4 @@
-/** What an administrator may change of how the operator serves, from the environment. */
+/** Server settings from the environment. */
 import { join, resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError, type Variables } from '../config.ts'

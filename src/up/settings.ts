@@ -1,4 +1,4 @@
-/** Choices that a restart keeps, so that kubeconfigs handed out before still point to the right place. */
+/** Settings that survive a restart, so that issued kubeconfigs stay valid. */
 import { existsSync, readFileSync } from 'node:fs'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import { ConfigError } from '../config.ts'
@@ -8,7 +8,7 @@ export interface UpSettings {
   httpsPort?: number
   httpPort?: number
   storage?: 'sqlite' | 'memory'
-  /** The first pool was made once; deleting it is the user's decision and stays. */
+  /** The default pool was created once, and is not recreated if the user deletes it. */
   seeded?: boolean
 }
 
@@ -17,7 +17,7 @@ export function readSettings(path: string): UpSettings {
   try {
     return JSON.parse(readFileSync(path, 'utf8'))
   } catch {
-    throw new ConfigError(`${path} is not readable JSON; repair it, or remove it to let Kobe choose its ports anew`)
+    throw new ConfigError(`${path} is not valid JSON; fix it, or remove it to let Kobe choose new ports`)
   }
 }
 

@@ -9,7 +9,7 @@ export interface Simulation {
   stop(): Promise<void>
 }
 
-/** Undefined when no nodes were asked for; nothing of it is loaded then. */
+/** Returns undefined, and loads nothing, if no simulation was requested. */
 export async function startSimulation(
   { simulateNodes, demo, namespace }: Pick<UpOptions, 'simulateNodes' | 'demo' | 'namespace'>,
   client: KubeClient,

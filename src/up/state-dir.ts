@@ -1,4 +1,4 @@
-/** The folder that `kobe up` keeps its state in: one place that knows which file is where. */
+/** The layout of the state directory. */
 import { existsSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { makeFolder } from '../client/make-folder.ts'
@@ -7,7 +7,7 @@ import { ConfigError } from '../config.ts'
 
 export interface StateDir {
   readonly path: string
-  /** Who runs here: PID and start time. */
+  /** PID and start time of the running `kobe up`. */
   readonly lockFile: string
   /** The host control plane: keys, data, log. */
   readonly host: string
@@ -51,7 +51,7 @@ export function openStateDir(path: string): StateDir {
     if (isNew) writeFileSync(join(root, '.gitignore'), IGNORE_ALL)
   } catch (error) {
     const why = error instanceof Error ? error.message : String(error)
-    throw new ConfigError(`the state folder ${root} cannot be made (${why}); choose another one with --state-dir`)
+    throw new ConfigError(`cannot create the state directory ${root} (${why}); choose another with --state-dir`)
   }
   return {
     path: root,

@@ -1,4 +1,4 @@
-/** What `kobe up` is told, and what its parts share. */
+/** Options and shared state of `kobe up`. */
 
 import type { CommandContext } from '../cli/define-command.ts'
 import type { LogLevel } from '../config.ts'
@@ -11,12 +11,12 @@ export interface UpOptions extends ListenerOptions {
   readonly httpsPort?: number
   readonly httpPort?: number
   readonly hostPort?: number
-  /** Kubeconfig of an API server that is the host instead of an embedded one. */
+  /** Kubeconfig of an external host API server. */
   readonly hostKubeconfig?: string
   readonly firstPool: boolean
-  /** Nodes of a simulated world on the host API; absent: there is no such world. */
+  /** Number of simulated nodes on the host API. Absent: no simulation. */
   readonly simulateNodes?: number
-  /** `nodes`: a standing cluster of simulated nodes to play with. */
+  /** `nodes`: a managed cluster with simulated nodes. */
   readonly demo?: Demo
   readonly namespace: string
   readonly logLevel: LogLevel

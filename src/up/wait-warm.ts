@@ -1,4 +1,4 @@
-/** Waits until the pools are warm, as the pool status says it. */
+/** Waits until the pools report that they are warm. */
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../api/v1alpha1/conditions.ts'
 import type { Informer } from '../kube/informer.ts'
@@ -42,7 +42,7 @@ function problemOf({ status }: ClusterPool): string | undefined {
 export const isSettled = ({ ready, leased, target, blocked }: PoolSummary): boolean =>
   blocked || ready + leased >= target
 
-/** Warm: what is Ready or Leased reaches the target, of every pool that can have members here. Paused only by `signal`; `onChange` is told every new count. */
+/** Resolves when Ready plus Leased members reach the target in every pool that is not blocked, or on abort. */
 export function waitWarm(
   pools: Informer<ClusterPool>,
   signal: AbortSignal,

@@ -119,7 +119,7 @@ describe('bad requests', () => {
     const result = await kobe.cli('up', '--http-port', '0', '--https-port', '0')
     tell('kobe up, a second time', result)
     expect(result.code).not.toBe(0)
-    expect(result.stderr).toMatch(/already runs|kobe down/)
+    expect(result.stderr).toMatch(/already running|kobe down/)
     expect(running.child.exitCode).toBeNull()
   })
 })

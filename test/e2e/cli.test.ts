@@ -133,7 +133,7 @@ describe.skipIf(!hasKubectl)('the command line at work', () => {
     expect(piped.stderr).toBe('')
     const unwritable = await shell('kobe lease ci-small', { HOME: '/sys/nowhere' })
     expect(unwritable.code).toBe(1)
-    expect(unwritable.stderr).toMatch(/is given up\nkobe: cannot write .*\n {2}why: .*\n {2}fix: /)
+    expect(unwritable.stderr).toMatch(/cancelled\nkobe: cannot write .*\n {2}why: .*\n {2}fix: /)
     expect(await leasesLeft()).toBe(0)
   })
 

@@ -5,11 +5,11 @@ import { EXIT } from '../user-error.ts'
 export const completionCommand = defineCommand({
   offline: true,
   details: [
-    'Commands, options, pools, leases and targets are completed. As a plugin, `kubectl kobe <tab>` completes by itself where',
+    'Completes commands, options, pools, leases and targets. `kubectl kobe <tab>` works when',
     '`kubectl_complete-kobe` is on the PATH.',
   ].join('\n'),
   examples: [
-    ['kobe completion bash > /etc/bash_completion.d/kobe', 'bash, for everybody'],
+    ['kobe completion bash > /etc/bash_completion.d/kobe', 'bash, for all users'],
     ['kobe completion zsh > ~/.zfunc/_kobe', 'zsh, where ~/.zfunc is in fpath'],
     ['kobe completion fish > ~/.config/fish/completions/kobe.fish', 'fish'],
   ],

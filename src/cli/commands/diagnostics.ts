@@ -9,21 +9,20 @@ type Stored = Answer<'getLeaseDiagnostics'>
 
 export const diagnosticsCommand = defineCommand({
   details: [
-    'Diagnostics are made when a lease ends, where it was asked for with --diagnostics or the pool says so: events, resources and',
-    'the last lines of the logs of the cluster. They outlive the lease by some days; name it by its id then.',
+    "If --diagnostics or the pool enables them, Kobe captures the cluster's events, resources and log tails when a",
+    'lease ends. They are kept for days after the lease is gone; use the lease ID to get them.',
     '',
-    'Without --output-dir it says what is kept. With it a folder named after the lease is made in there: bundle.json with',
-    'everything, resources/<kind>.json and logs/<namespace>_<pod>_<container>.log. Files have mode 0600; none is written over',
-    'without --force.',
+    'Without --output-dir, prints a summary. With it, writes bundle.json, resources/<kind>.json and',
+    'logs/<namespace>_<pod>_<container>.log to a subdirectory named after the lease, with mode 0600.',
   ].join('\n'),
   examples: [
-    ['kobe diagnostics lease-3f9c0a5be1d2', 'what is kept, and until when'],
+    ['kobe diagnostics lease-3f9c0a5be1d2', 'show size and retention'],
     ['kobe diagnostics lease-3f9c0a5be1d2 --output-dir .', 'as files'],
   ],
   args: [{ name: 'lease', description: 'lease id, alias or pool', required: true, complete: 'any-lease' }],
   options: [
     { flags: '--output-dir <folder>', description: 'where to write the files', complete: 'file' },
-    { flags: '--force', description: 'write over files that are there' },
+    { flags: '--force', description: 'overwrite existing files' },
   ],
   async run(context, input) {
     const { output, format, signal, cwd } = context
@@ -54,9 +53,6 @@ function show(context: CommandContext, { lease_id, captured_at, kept_until, byte
     ['Captured', captured_at],
     ['Kept until', kept_until],
     ['Size', `${bytes} bytes`],
-    [
-      'Complete',
-      complete ? 'yes' : 'no: a bound was reached, or something could not be read; `omitted` in bundle.json says what',
-    ],
+    ['Complete', complete ? 'yes' : 'no: a limit was reached or a read failed; see `omitted` in bundle.json'],
   ])
 }

@@ -4,15 +4,14 @@ import { requireServerRuntime } from '../require-server-runtime.ts'
 
 export const downCommand = defineCommand({
   offline: true,
-  details:
-    'Also after a crash: host and members that were left running are stopped. State stays unless --purge is given.',
+  details: 'Also stops processes left over from a crash. Keeps the state unless you pass --purge.',
   examples: [
-    ['kobe down', 'stop it, keep the state'],
-    ['kobe down --purge', 'stop it and forget everything'],
+    ['kobe down', 'stop and keep the state'],
+    ['kobe down --purge', 'stop and delete the state'],
   ],
   options: [
-    { flags: '--state-dir <path>', description: 'where state is kept (default: KOBE_STATE_DIR, else ./.kobe)' },
-    { flags: '--purge', description: 'remove the state folder too: all clusters, leases and keys in it are lost' },
+    { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
+    { flags: '--purge', description: 'also delete the state, including all clusters, leases and keys' },
   ],
   async run(context, input) {
     requireServerRuntime('down')

@@ -3,10 +3,11 @@ import { durationOption } from '../duration-option.ts'
 import { findLease } from '../find-lease.ts'
 
 export const extendCommand = defineCommand({
-  details: 'At most maxExtensions times (2 unless your AccessPolicy says otherwise), and never past its maxTtl.',
+  details:
+    'Your AccessPolicy limits the number of extensions (maxExtensions, default 2) and the total duration (maxTtl).',
   examples: [
-    ['kobe extend', 'your only lease, 30 minutes more'],
-    ['kobe extend dev --ttl 1h', 'the one called dev'],
+    ['kobe extend', 'extend your only lease by 30 minutes'],
+    ['kobe extend dev --ttl 1h', 'the lease named dev'],
   ],
   args: [
     {
@@ -16,7 +17,7 @@ export const extendCommand = defineCommand({
       complete: 'lease',
     },
   ],
-  options: [{ flags: '--ttl <duration>', description: 'how much longer, such as 30m', default: '30m' }],
+  options: [{ flags: '--ttl <duration>', description: 'time to add, such as 30m', default: '30m' }],
   async run(context, input) {
     durationOption(input, 'ttl')
     const id = await findLease(context, input.args[0])

@@ -23,29 +23,31 @@ export const leaseCommand = defineCommand({
     'For --idle-timeout, every request through the kubeconfig counts as use, as does an open watch, exec, logs -f or port-forward.',
   ].join('\n'),
   examples: [
-    ['kobe lease ci-small', 'a cluster, for as long as the pool says'],
-    ['kobe lease ci-small --ttl 30m --kubeconfig ./kubeconfig', 'for half an hour, kubeconfig here'],
-    ['kobe lease ci-small --name dev --ensure --ttl 1h', 'the one called dev: made once, extended from then on'],
+    ['kobe lease ci-small', "lease a cluster with the pool's default TTL"],
+    ['kobe lease ci-small --ttl 30m --kubeconfig ./kubeconfig', 'set the TTL and the kubeconfig path'],
+    ['kobe lease ci-small --name dev --ensure --ttl 1h', 'create the lease named dev, or extend it if it exists'],
     ['kobe lease ci-small --dotenv .env -o json', 'for a script: JSON, and variables for later steps'],
     ['kobe lease ci-small --keepalive', 'until Ctrl-C'],
-    ['kobe lease ci-small --idle-timeout 30m', 'until nobody has used it for half an hour'],
+    ['kobe lease ci-small --idle-timeout 30m', 'release it after 30 idle minutes'],
   ],
   args: [
     {
       name: 'pool',
-      description: 'pool to lease from (default: the only one, or you are asked)',
+      description: 'pool to lease from (default: the only pool, else a prompt)',
       required: false,
       complete: 'pool',
     },
   ],
   options: [
     ...REQUEST_OPTIONS,
-    { flags: '--ensure', description: 'take the active lease called --name, extended by --ttl if given, else make it' },
-    { flags: '--keepalive', description: 'stay, keep the lease alive, and release it on Ctrl-C' },
+    {
+      flags: '--ensure',
+      description: 'reuse the active lease with this --name if there is one, extending it by --ttl',
+    },
+    { flags: '--keepalive', description: 'keep running to hold the lease, and release it on Ctrl-C' },
     {
       flags: '--idle-timeout <duration>',
-      description:
-        'release the lease when the cluster is not used for so long (default with --keepalive: 2m, else never)',
+      description: 'release the lease after this much idle time (default: 2m with --keepalive, else never)',
     },
     {
       flags: '--kubeconfig <path>',
@@ -54,11 +56,11 @@ export const leaseCommand = defineCommand({
     },
     {
       flags: '--dotenv <path>',
-      description: 'write KUBECONFIG and KOBE_* variables to this file; lines of others stay',
+      description: 'add or update KUBECONFIG and KOBE_* variables in this file',
       complete: 'file',
     },
     { flags: '--print', description: 'print the kubeconfig instead of writing a file' },
-    { flags: '--no-wait', description: 'do not wait for a cluster; `kobe wait` does that later' },
+    { flags: '--no-wait', description: 'return immediately; use `kobe wait lease` later' },
     { flags: '--wait-timeout <duration>', description: 'give up waiting after this long; the lease stays queued' },
   ],
   async run(context, input) {
@@ -115,21 +117,21 @@ function parseAsked(input: CommandInput): Asked {
 function contradictions(asked: Asked): ReadonlyArray<readonly [boolean, string, string]> {
   const { wait, ensure, keepalive, print, request, dotenv, kubeconfig, waitTimeoutMs } = asked
   return [
-    [ensure && request.name === undefined, '--ensure needs --name', 'name the lease that there should be'],
-    [!wait && keepalive, '--keepalive cannot go with --no-wait', 'leave one of them out'],
-    [!wait && waitTimeoutMs !== undefined, '--wait-timeout cannot go with --no-wait', 'leave one of them out'],
+    [ensure && request.name === undefined, '--ensure needs --name', 'add --name <alias>'],
+    [!wait && keepalive, '--keepalive cannot be combined with --no-wait', 'remove one of them'],
+    [!wait && waitTimeoutMs !== undefined, '--wait-timeout cannot be combined with --no-wait', 'remove one of them'],
     [
       !wait && (print || dotenv !== undefined || kubeconfig !== undefined),
-      'without waiting there is no kubeconfig',
-      'leave --no-wait out, or use `kobe wait --kubeconfig <path>` later',
+      '--no-wait returns before there is a kubeconfig',
+      'remove --no-wait, or run `kobe wait lease <name> --kubeconfig <path>` later',
     ],
-    [print && (dotenv !== undefined || kubeconfig !== undefined), '--print writes no file', 'leave --print out'],
+    [print && (dotenv !== undefined || kubeconfig !== undefined), '--print writes no file', 'remove --print'],
   ]
 }
 
 interface HeldLease {
   readonly lease: ShownLease
-  /** Made by this command, so it may give it up. */
+  /** Created by this command, which may therefore cancel it. */
   readonly isNew: boolean
 }
 
@@ -147,10 +149,10 @@ async function obtain(
   const lease = await requestLease(api, leaseBody({ ...asked.request, idleTimeout, pool }), {
     signal: context.signal,
     budgetMs: asked.waitTimeoutMs,
-    onRetry: (error, ms) => context.output.progress(`${error.message}; asking again in ${(ms / 1000).toFixed(1)} s`),
+    onRetry: (error, ms) => context.output.progress(`${error.message}; retrying in ${(ms / 1000).toFixed(1)} s`),
   })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
-    context.output.note(`your policy cuts the TTL to ${lease.effective_ttl}`)
+    context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }
 }
 
@@ -176,7 +178,7 @@ async function giveUp({ output }: CommandContext, api: KobeApi, id: string): Pro
     () => true,
     () => false,
   )
-  output.note(gone ? `${id} is given up` : `${id} could not be given up: \`kobe release ${id}\` does it later`)
+  output.note(gone ? `${id} cancelled` : `${id} could not be cancelled; run \`kobe release ${id}\` later`)
 }
 
 interface Delivery {
@@ -185,7 +187,7 @@ interface Delivery {
   readonly asked: Asked
 }
 
-/** A cluster that cannot be handed over is given back at once: nobody would know of it. */
+/** Releases a new lease if its files cannot be written; otherwise the cluster would leak. */
 async function deliver(context: CommandContext, api: KobeApi, { held, usable, asked }: Delivery): Promise<void> {
   let path: string
   try {

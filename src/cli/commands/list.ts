@@ -4,17 +4,17 @@ import { printLeases } from '../lease-table.ts'
 
 export const listCommand = defineCommand({
   examples: [
-    ['kobe list', 'what you hold and wait for'],
-    ['kobe list --all -o wide', 'also what is over, with reasons and times'],
+    ['kobe list', 'your bound and pending leases'],
+    ['kobe list --all -o wide', 'include ended leases, reasons and times'],
   ],
-  options: [{ flags: '-a, --all', description: 'also leases that are over but not yet cleaned up' }],
+  options: [{ flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' }],
   async run(context, input) {
     const { output, format, signal } = context
     const all = await (await context.api()).call('listLeases', {}, { signal })
     const leases = input.options['all'] === true ? all : all.filter(isActive)
     if (format === 'json' || format === 'yaml') await output.data(leases, format)
     else if (leases.length > 0) printLeases(output, format, leases)
-    else output.hint('You have no leases. `kobe lease <pool>` makes one.')
+    else output.hint('You have no leases. Create one with `kobe lease <pool>`.')
     return 0
   },
 })

@@ -8,13 +8,13 @@ import { requireServerRuntime } from '../require-server-runtime.ts'
 export const operatorCommand = defineCommand({
   offline: true,
   details: [
-    'Several operators may run on one host: one leads, the others serve the HTTP API and take over within 20 s.',
-    'Logs are JSON lines on stdout.',
+    'Several replicas can share a host cluster. All serve the HTTP API; one is the leader, and another takes over',
+    'within 20 s if it fails. Logs go to stdout as JSON lines.',
   ].join('\n'),
   examples: [
     [
       'kobe operator --kubeconfig .kobe/host.kubeconfig --state-dir .kobe --https-port 0 --http-port 0',
-      'a second one beside `kobe up`',
+      'a second replica next to `kobe up`',
     ],
   ],
   options: [
@@ -23,15 +23,18 @@ export const operatorCommand = defineCommand({
       flags: '--namespace <name>',
       description: 'namespace of all objects (default: OPERATOR_NAMESPACE, else kobe-system)',
     },
-    { flags: '--state-dir <path>', description: 'where embedded members live (default: KOBE_STATE_DIR, else ./.kobe)' },
+    {
+      flags: '--state-dir <path>',
+      description: 'directory for embedded members and certificates (default: KOBE_STATE_DIR, else ./.kobe)',
+    },
     ...LISTENER_OPTIONS,
-    { flags: '--https-port <port>', description: 'port of the HTTPS listener; 0: any free one', default: '7443' },
+    { flags: '--https-port <port>', description: 'HTTPS port; 0 picks a free one', default: '7443' },
     {
       flags: '--http-port <port>',
-      description: 'port of the plain HTTP listener, loopback only; 0: any free one',
+      description: 'plain HTTP port, loopback only; 0 picks a free one',
       default: '7080',
     },
-    { flags: '--no-install-crds', description: 'the CustomResourceDefinitions are installed by somebody else' },
+    { flags: '--no-install-crds', description: 'do not install or update the CustomResourceDefinitions' },
     { flags: '--log-level <level>', description: 'debug, info, warn or error (default: KOBE_LOG_LEVEL, else info)' },
   ],
   async run(context, input) {
@@ -58,7 +61,7 @@ export const operatorCommand = defineCommand({
   },
 })
 
-/** What no flag says. */
+/** Settings that have no flag. */
 const fromEnvironment = ({ syncImage, nodeName }: Environment): Pick<Environment, 'syncImage' | 'nodeName'> =>
   omitUndefined({
     syncImage,

@@ -10,13 +10,11 @@ type PoolPlan = Answer<'planPool'>
 type LeasePlan = Answer<'planLease'>
 
 export const planCommand = defineCommand({
-  details: [
-    'The operator plans each step from what it observes; this is the plan it would make now, with the reason of each step and of',
-    'each step that it does not take. Asking changes nothing.',
-  ].join('\n'),
+  details:
+    'Shows what the operator would do right now, with the reason for each step it takes or skips. Changes nothing.',
   examples: [
     ['kobe plan pool ci-small', 'what happens next'],
-    ['kobe plan pool ci-small -o wide', 'with the notes that are details'],
+    ['kobe plan pool ci-small -o wide', 'include debug notes'],
     ['kobe plan lease dev', 'what happens to it next, and when'],
   ],
   args: SUBJECT_ARGUMENTS,
@@ -92,5 +90,5 @@ function upgradeText({
   startedAt,
 }: NonNullable<PoolPlan['upgrade']>): string {
   const since = startedAt === undefined ? '' : `, since ${startedAt}`
-  return `${remaining} member(s) left${since}; at least ${floor} ready, ${maxRecycling} recycled at a time, ${maxSurge} more meanwhile`
+  return `${remaining} member(s) left${since}; at least ${floor} ready, ${maxRecycling} recycled at a time, surge ${maxSurge}`
 }

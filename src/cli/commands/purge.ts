@@ -10,17 +10,17 @@ import { EXIT, UserError } from '../user-error.ts'
 
 export const purgeCommand = defineCommand({
   details: [
-    'Releases every active lease of yours at this endpoint, requests that wait included, and removes the kubeconfigs that',
-    '`kobe lease` wrote for them. Files that another endpoint needs are left alone.',
+    'Releases all your bound and pending leases on this endpoint and removes the kubeconfigs that `kobe lease`',
+    'wrote for them. Files of other endpoints are kept.',
   ].join('\n'),
   examples: [
-    ['kobe purge', 'everything, after asking'],
-    ['kobe purge --yes', 'without asking, as in a script'],
-    ['kobe purge --orphans-only', 'only the files of leases that are over'],
+    ['kobe purge', 'release everything, after confirmation'],
+    ['kobe purge --yes', 'skip the confirmation'],
+    ['kobe purge --orphans-only', 'remove only the kubeconfigs of ended leases'],
   ],
   options: [
-    { flags: '-y, --yes', description: 'do not ask' },
-    { flags: '--orphans-only', description: 'release nothing; remove kubeconfigs whose lease is over' },
+    { flags: '-y, --yes', description: 'do not ask for confirmation' },
+    { flags: '--orphans-only', description: 'only remove the kubeconfigs of ended leases' },
   ],
   async run(context, input) {
     const api = await context.api()
@@ -44,7 +44,7 @@ async function ask(context: CommandContext, active: readonly LeaseSummary[]): Pr
     throw new UserError(`purge would release ${names}`, { fix: 'add --yes', exitCode: EXIT.usage })
   }
   if (!(await confirm(context, `Release ${names}?`))) {
-    throw new UserError('nothing is released', { exitCode: EXIT.failure })
+    throw new UserError('nothing was released', { exitCode: EXIT.failure })
   }
 }
 
@@ -73,7 +73,7 @@ async function removeFiles(
     const path = await files.remove(leaseId)
     if (path !== undefined) removed.push(path)
   }
-  // Whose an unremembered file is nobody can tell, unless its lease was released just now.
+  // An untracked file may belong to another endpoint, unless its lease was just released.
   for (const { path } of files.untracked().filter(({ leaseId }) => released.has(leaseId))) {
     rmSync(path, { force: true })
     removed.push(path)

@@ -5,10 +5,11 @@ import { createLeaseFiles } from '../lease-files.ts'
 import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
 
 export const releaseCommand = defineCommand({
-  details: 'Releasing what is already gone is not an error. The kubeconfig that `kobe lease` wrote is removed.',
+  details:
+    'Also removes the kubeconfig that `kobe lease` wrote. Releasing a lease ID that is already gone is not an error.',
   examples: [
     ['kobe release', 'your only lease'],
-    ['kobe release dev', 'the one called dev'],
+    ['kobe release dev', 'the lease named dev'],
   ],
   args: [
     {

@@ -10,12 +10,12 @@ import { printFields } from '../show-lease.ts'
 import { EXIT, userErrorOf } from '../user-error.ts'
 
 export const statusCommand = defineCommand({
-  details: 'Without a token that is accepted it still says what the endpoint is; the exit code is 3 then.',
+  details: 'Without a valid token, shows only the endpoint and exits with code 3.',
   examples: [
-    ['kobe status', 'where you are, what is there, what is yours'],
-    ['kobe status -a', 'with leases that are over'],
+    ['kobe status', 'endpoint, pools and your leases'],
+    ['kobe status -a', 'include ended leases'],
   ],
-  options: [{ flags: '-a, --all', description: 'also leases that are over but not yet cleaned up' }],
+  options: [{ flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' }],
   async run(context, input) {
     const api = await context.api()
     const facts = await gather(context, api, input.options['all'] === true)
@@ -37,7 +37,7 @@ interface Facts {
   readonly leases: readonly LeaseSummary[]
   /** Why pools and leases could not be read. */
   readonly refused?: KobeError
-  /** Kubeconfigs whose lease is over. */
+  /** Kubeconfigs of ended leases. */
   readonly orphans: readonly string[]
 }
 
@@ -93,5 +93,5 @@ function print(context: CommandContext, { target }: KobeApi, { status, pools, le
   if (leases.length === 0) output.line('You have no leases.')
   else printLeases(output, format, leases)
   if (orphans.length === 0) return
-  output.hint(`\n${orphans.length} kubeconfig(s) of leases that are over; \`kobe purge --orphans-only\` removes them`)
+  output.hint(`\n${orphans.length} kubeconfig(s) belong to ended leases; \`kobe purge --orphans-only\` removes them`)
 }

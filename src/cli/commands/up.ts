@@ -7,33 +7,33 @@ import { requireServerRuntime } from '../require-server-runtime.ts'
 export const upCommand = defineCommand({
   offline: true,
   details: [
-    'Needs no cluster: the host API and every pool member are API servers of Kobe itself.',
-    'State is kept in ./.kobe and found again by the next start; Ctrl-C stops everything.',
+    "Needs no existing cluster: the host API and the pool members are Kobe's embedded API servers. State is stored",
+    'in ./.kobe and survives restarts. Ctrl-C stops everything.',
   ].join('\n'),
   examples: [
     ['kobe up', 'state in ./.kobe, ports 7080 and 7443'],
-    ['kobe up --memory', 'nothing on disk'],
+    ['kobe up --memory', 'discard all state on exit'],
     ['kobe up --http-port 8080 --https-port 8443 --state-dir /var/tmp/kobe', 'elsewhere'],
   ],
   options: [
-    { flags: '--memory', description: 'keep nothing on disk: host and members live in memory' },
-    { flags: '--state-dir <path>', description: 'where state is kept (default: KOBE_STATE_DIR, else ./.kobe)' },
+    { flags: '--memory', description: 'keep clusters in memory and discard all state on exit' },
+    { flags: '--state-dir <path>', description: 'state directory (default: KOBE_STATE_DIR, else ./.kobe)' },
     ...LISTENER_OPTIONS,
-    { flags: '--https-port <port>', description: 'port of the HTTPS listener (default 7443; 0: any free one)' },
+    { flags: '--https-port <port>', description: 'HTTPS port (default: 7443; 0 picks a free one)' },
     {
       flags: '--http-port <port>',
-      description: 'port of the plain HTTP listener, loopback only (default 7080; 0: any free one)',
+      description: 'plain HTTP port, loopback only (default: 7080; 0 picks a free one)',
     },
-    { flags: '--host-port <port>', description: 'port of the host API (default: any free one, kept afterwards)' },
+    { flags: '--host-port <port>', description: 'port of the host API (default: a free one, reused on restart)' },
     { flags: '--host-kubeconfig <path>', description: 'use this API server as the host instead of an embedded one' },
-    { flags: '--no-pool', description: 'do not make the first pool ci-small' },
+    { flags: '--no-pool', description: 'do not create the default pool ci-small' },
     {
       flags: '--simulate-nodes <count>',
       description: 'simulate nodes and workloads on the host API, to try node operations (default: none)',
     },
     {
       flags: '--demo <what>',
-      description: '`nodes`: a standing cluster of simulated nodes with workloads, to try node operations on',
+      description: '`nodes`: add a managed cluster with simulated nodes and workloads, to try node operations',
     },
     { flags: '--log-level <level>', description: 'debug, info, warn or error (default: KOBE_LOG_LEVEL, else info)' },
   ],

@@ -3,7 +3,7 @@ import { KOBE_VERSION } from '../../version.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 
 export const versionCommand = defineCommand({
-  details: 'An endpoint that does not answer is reported, not an error.',
+  details: 'An unreachable server is reported but is not an error.',
   examples: [['kobe version -o json', 'for a script']],
   async run(context) {
     const { output, format } = context

@@ -10,20 +10,19 @@ import { parsePoolGoal, waitForPool } from '../wait-for-pool.ts'
 
 export const waitCommand = defineCommand({
   details: [
-    'Of a lease: until a cluster is bound (--for bound, the default) or until the lease is over (--for ended).',
-    'Of a pool: until it is healthy (the default), ready (at least one member is free), ready=<n> or empty (no member is left).',
-    'Several --for: until one of them holds.',
+    'Lease states: bound (default), ended.',
+    'Pool states: healthy (default), ready (at least one free member), ready=<n>, empty (no members).',
+    'With several --for options, any one of them ends the wait.',
     '',
-    'The wait ends at once, with code 8, when the pool is stalled: that needs a person, and the message says what has to change.',
-    'A wait that is not over after --timeout ends with code 5 and says what is missing.',
+    'Exits with code 8 if the pool is stalled, and with code 5 after --timeout. Both print the cause.',
   ].join('\n'),
   examples: [
-    ['kobe wait lease dev --kubeconfig ./kubeconfig', 'for a lease made with --no-wait'],
+    ['kobe wait lease dev --kubeconfig ./kubeconfig', 'for a lease requested with --no-wait'],
     ['kobe wait pool ci-small --for ready=2 --timeout 5m', 'for two free clusters'],
-    ['kobe wait lease dev --for ended', 'until it is given back'],
+    ['kobe wait lease dev --for ended', 'until it is released or expires'],
   ],
   args: [
-    { name: 'kind', description: 'what kind of thing', required: true, choices: ['lease', 'pool'] },
+    { name: 'kind', description: 'resource type', required: true, choices: ['lease', 'pool'] },
     {
       name: 'name',
       description: 'id, alias or pool of the lease; name of the pool',
@@ -34,7 +33,7 @@ export const waitCommand = defineCommand({
   options: [
     { flags: '--for <state>', description: 'what to wait for; may be repeated', repeatable: true },
     { flags: '--timeout <duration>', description: 'give up waiting after this long (default: never)' },
-    { flags: '--kubeconfig <path>', description: 'of a lease: write its kubeconfig here', complete: 'file' },
+    { flags: '--kubeconfig <path>', description: "write the lease's kubeconfig to this file", complete: 'file' },
   ],
   async run(context, input) {
     const timeoutMs = durationOption(input, 'timeout')
@@ -70,7 +69,7 @@ async function waitLease(
   const states = listOption(input, 'for')
   const unknown = states.find((state) => !LEASE_STATES.includes(state))
   if (unknown !== undefined) {
-    throw new UserError(`a lease is never ${unknown}`, {
+    throw new UserError(`unknown lease state: ${unknown}`, {
       fix: `use ${LEASE_STATES.join(' or ')}`,
       exitCode: EXIT.usage,
     })

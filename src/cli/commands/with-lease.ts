@@ -28,21 +28,24 @@ export const withLeaseCommand = defineCommand({
   ].join('\n'),
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
-    ["kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'", 'several, for half an hour'],
-    ['kobe with-lease ci-small --idle-timeout 30s -- ./test.sh', 'gone 30 s after this machine went'],
+    [
+      "kobe with-lease ci-small --ttl 30m -- sh -c 'kubectl apply -f . && ./test.sh'",
+      'several commands, with a 30 minute TTL',
+    ],
+    ['kobe with-lease ci-small --idle-timeout 30s -- ./test.sh', 'free the cluster within 30 s if this machine dies'],
   ],
   args: [
     { name: 'pool', description: 'pool to lease from', required: true, complete: 'pool' },
-    { name: 'command', description: 'what to run, after `--`', required: true, rest: true },
+    { name: 'command', description: 'command to run, after `--`', required: true, rest: true },
   ],
   options: [
     ...REQUEST_OPTIONS,
     {
       flags: '--idle-timeout <duration>',
-      description: 'the lease ends when for so long no heartbeat comes and nobody uses it',
+      description: 'end the lease after this long without heartbeats or use',
       default: DEFAULT_IDLE_TIMEOUT,
     },
-    { flags: '--wait-timeout <duration>', description: 'give up, and the lease with it, after waiting this long' },
+    { flags: '--wait-timeout <duration>', description: 'cancel the request after waiting this long' },
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
@@ -102,7 +105,7 @@ function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: Lease
   return leaseVariables(lease, kubeconfigPath)
 }
 
-/** What the command did counts, not whether the thanks arrived: a lease that cannot be released ends by itself. */
+/** A failed release does not change the exit code: the idle timeout ends the lease anyway. */
 async function giveBack({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
   try {
     await cluster.release()

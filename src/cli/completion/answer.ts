@@ -1,6 +1,6 @@
 /**
- * `kobe __complete <words>`: one candidate per line, a tab before its description, and a last line `:<n>` as kubectl wants
- * it from its plugins: 4, no files; 0, let the shell offer files. Whatever goes wrong, the shell gets nothing to offer.
+ * `kobe __complete <words>`, in kubectl's plugin format: one `value<tab>description` per line, then `:4` (no files) or `:0`
+ * (let the shell offer files). Errors yield no candidates.
  */
 
 import { createApi, type KobeApi, type LeaseSummary } from '../../client/api.ts'
@@ -62,7 +62,7 @@ async function clusters(api: KobeApi, signal: AbortSignal): Promise<readonly Can
   return answer.clusters.map(({ name, state }) => ({ value: name, description: state }))
 }
 
-/** Clusters first: an operation is mostly named by the cluster that it holds. */
+/** Clusters come first, because users usually refer to an operation by its cluster. */
 async function operations(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   const [held, answer] = await Promise.all([clusters(api, signal), api.call('listOperations', {}, { signal })])
   const own = answer.operations.map(({ name, type, phase, cluster }) => ({
@@ -72,7 +72,7 @@ async function operations(api: KobeApi, signal: AbortSignal): Promise<readonly C
   return [...held, ...own]
 }
 
-/** Groups of the cluster that is named before, and the types that stand for several of them. */
+/** The groups and group types of the cluster named earlier on the command line. */
 async function groups(api: KobeApi, signal: AbortSignal, name = ''): Promise<readonly Candidate[]> {
   const cluster = await api.call('getCluster', { params: { name } }, { signal })
   const types = [...new Set(cluster.groups.map(({ type }) => type))]
@@ -82,12 +82,12 @@ async function groups(api: KobeApi, signal: AbortSignal, name = ''): Promise<rea
   return [...named, ...others.map((value) => ({ value, description: `every group of type ${value}` }))]
 }
 
-/** Ids and names: either will do. */
+/** IDs and aliases. */
 async function leases(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   return candidatesOf((await api.call('listLeases', {}, { signal })).filter(isActive))
 }
 
-/** Those that have ended first: they are what is asked about. */
+/** Ended leases come first, because only they have diagnostics. */
 async function anyLeases(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   const all = await api.call('listLeases', {}, { signal })
   return candidatesOf(all.toSorted((left, right) => Number(isActive(left)) - Number(isActive(right))))

@@ -1,4 +1,4 @@
-/** What can be typed next, read off the command table; names of pools, leases, clusters and targets come from where they are. */
+/** Completion candidates, derived from the command table. Resource names are looked up through a callback. */
 import type {
   ArgumentDefinition,
   CommandDefinition,
@@ -13,10 +13,10 @@ export interface Candidate {
   readonly description?: string
 }
 
-/** Candidates, or `files`: the shell knows those better. */
+/** Candidates, or `files` to let the shell complete paths. */
 export type Answer = readonly Candidate[] | 'files'
 
-/** Names of a kind, such as the pools of the endpoint that the words before choose; `values`: the arguments so far. */
+/** Looks up the names of a resource kind, given the options and arguments typed so far. */
 export type Names = (
   kind: Exclude<ValueKind, 'file'>,
   given: GivenOptions,
@@ -64,7 +64,7 @@ async function argumentValues({ place, values }: Walked, source: Source): Promis
   return argument === undefined ? [] : await valuesOf(refined(argument, values), source)
 }
 
-/** `--target=ci`: what stands before the equals sign comes back with each candidate. */
+/** For `--target=ci`, each candidate includes the `--target=` prefix. */
 async function assigned({ options }: Place, { typed, ...source }: Source): Promise<Answer> {
   const at = typed.indexOf('=')
   const option = find(options, typed.slice(0, at))

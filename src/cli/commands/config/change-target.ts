@@ -13,13 +13,13 @@ import {
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
-const GLOBAL = { flags: '--global', description: 'in your file instead of .kobe.toml of this folder' }
+const GLOBAL = { flags: '--global', description: "use your user config instead of the project's .kobe.toml" }
 
 export const setCommand = defineCommand({
   offline: true,
   details: [
-    'Written to .kobe.toml of this folder or one above it, or with --global to your own file; both with mode 0600. Keep a file',
-    'with a token out of version control. What is not given stays as it is.',
+    'Writes to the nearest .kobe.toml, or with --global to your user config, with mode 0600. Options you omit keep',
+    'their values. Keep files that contain a token out of version control.',
   ].join('\n'),
   examples: [
     ['kobe config set ci --endpoint https://kobe.example.com --token-file ./token --global', 'for yourself'],
@@ -28,10 +28,14 @@ export const setCommand = defineCommand({
   args: [{ name: 'target', description: 'name of the target', required: true, complete: 'target' }],
   options: [
     { flags: '--endpoint <url>', description: 'base URL of the Kobe API; required for a new target' },
-    { flags: '--auth <method>', description: 'default: token where there is one', choices: ['none', 'token'] },
-    { flags: '--token-file <path>', description: 'take the token from this file', complete: 'file' },
-    { flags: '--token <token>', description: 'the token itself; seen by everybody who can list processes' },
-    { flags: '--ca <path>', description: 'PEM file of the CA of an https endpoint', complete: 'file' },
+    {
+      flags: '--auth <method>',
+      description: 'authentication method (default: token, if one is set)',
+      choices: ['none', 'token'],
+    },
+    { flags: '--token-file <path>', description: 'read the token from this file', complete: 'file' },
+    { flags: '--token <token>', description: 'the token itself; visible in the process list' },
+    { flags: '--ca <path>', description: 'PEM file with the CA of an https endpoint', complete: 'file' },
     GLOBAL,
   ],
   async run(context, input) {
@@ -40,7 +44,7 @@ export const setCommand = defineCommand({
       ...targets,
       [name]: targetOf(context, input, targets[name]),
     }))
-    context.output.line(`${name} is written to ${path}`)
+    context.output.line(`${name} saved to ${path}`)
     return EXIT.ok
   },
 })
@@ -81,7 +85,7 @@ function endpointOf(input: CommandInput, before: TargetConfig | undefined): stri
   }
   if (URL.canParse(endpoint) && /^https?:/.test(endpoint)) return endpoint
   throw new UserError(`${endpoint} is not an http or https URL`, {
-    fix: 'write it like https://kobe.example.com',
+    fix: 'use a value such as https://kobe.example.com',
     exitCode: EXIT.usage,
   })
 }
@@ -99,7 +103,7 @@ function tokenOf({ cwd }: CommandContext, input: CommandInput): string | undefin
 
 export const removeCommand = defineCommand({
   offline: true,
-  examples: [['kobe config remove ci --global', 'from your own file']],
+  examples: [['kobe config remove ci --global', 'remove it from your user config']],
   args: [{ name: 'target', description: 'name of the target', required: true, complete: 'target' }],
   options: [GLOBAL],
   async run(context, input) {
@@ -109,28 +113,31 @@ export const removeCommand = defineCommand({
         return Object.fromEntries(Object.entries(targets).filter(([other]) => other !== name))
       }
       throw new UserError(`there is no target ${name} in this file`, {
-        fix: '`kobe config list` shows which file it is in; --global is for your own',
+        fix: '`kobe config list` shows which file has it; use --global for your user config',
         exitCode: EXIT.usage,
       })
     })
-    context.output.line(`${name} is removed from ${path}`)
+    context.output.line(`${name} removed from ${path}`)
     return EXIT.ok
   },
 })
 
 export const editCommand = defineCommand({
   offline: true,
-  details: 'The editor is VISUAL or EDITOR. The file is checked when it is closed.',
-  examples: [['kobe config edit', 'your own file']],
+  details: 'Uses VISUAL or EDITOR, and validates the file when the editor exits.',
+  examples: [['kobe config edit', 'edit your user config']],
   async run(context) {
     const path = globalConfigPath(context.env.configHome)
     const editor = context.env.editor
     if (editor === undefined) {
-      throw new UserError('no editor is known', { fix: `set EDITOR, or edit ${path} yourself`, exitCode: EXIT.usage })
+      throw new UserError('no editor is configured', {
+        fix: `set EDITOR, or edit ${path} yourself`,
+        exitCode: EXIT.usage,
+      })
     }
     if (readGlobalConfig(context.env.configHome) === undefined) writeUserConfig(context, { targets: {} })
     const code = await new Promise<number>((done, fail) => {
-      // An editor is often a command with options, so a shell reads it.
+      // EDITOR may include arguments, so it goes through a shell.
       const child = spawn('sh', ['-c', `${editor} "$1"`, 'sh', path], { stdio: 'inherit' })
       child.on('error', fail)
       child.on('exit', (exit) => done(exit ?? 1))

@@ -7,7 +7,7 @@ import { EXIT, UserError } from '../../user-error.ts'
 
 export const listTargetsCommand = defineCommand({
   offline: true,
-  examples: [['kobe config list', 'with a star at the one in use']],
+  examples: [['kobe config list', 'a star marks the current target']],
   async run(context) {
     const { output, format } = context
     const targets = await visibleTargets(context)
@@ -15,7 +15,7 @@ export const listTargetsCommand = defineCommand({
       await output.data(targets, format)
       return EXIT.ok
     }
-    if (targets.length === 0) output.hint('No targets. `kobe config set <name> --endpoint <url>` makes one.')
+    if (targets.length === 0) output.hint('No targets. Add one with `kobe config set <name> --endpoint <url>`.')
     else {
       output.table(
         ['', 'TARGET', 'ENDPOINT', 'AUTH', 'FILE'],
@@ -46,7 +46,7 @@ async function visibleTargets({ env, cwd }: CommandContext): Promise<readonly Vi
   return [...seen.values()]
 }
 
-/** Undefined where no endpoint is known at all. */
+/** Undefined if no endpoint is configured. */
 async function inUse(env: CommandContext['env'], cwd: string) {
   try {
     return await resolveTarget({}, env, cwd)
@@ -58,8 +58,7 @@ async function inUse(env: CommandContext['env'], cwd: string) {
 
 export const currentCommand = defineCommand({
   offline: true,
-  details:
-    'Where no target is in use but an endpoint is known, as in the folder of a `kobe up`, the endpoint is printed.',
+  details: 'Prints the endpoint instead if it does not come from a target, as with a local `kobe up`.',
   examples: [['kobe config current -o json', 'with the endpoint and where it comes from']],
   async run({ env, cwd, output, format }) {
     const { name, endpoint, source } = await resolveTarget({}, env, cwd)
@@ -72,13 +71,13 @@ export const currentCommand = defineCommand({
 
 export const useCommand = defineCommand({
   offline: true,
-  details: 'Kept in your file, or with --project in .kobe.toml of this folder.',
+  details: 'Stored in your user config, or with --project in .kobe.toml.',
   examples: [
-    ['kobe config use ci', 'from now on'],
-    ['kobe config use ci --project', 'in this folder and those below it'],
+    ['kobe config use ci', 'make ci the default'],
+    ['kobe config use ci --project', 'only for this directory and its subdirectories'],
   ],
   args: [{ name: 'target', description: 'name of a target', required: true, complete: 'target' }],
-  options: [{ flags: '--project', description: 'for this folder, in .kobe.toml' }],
+  options: [{ flags: '--project', description: "store the choice in the project's .kobe.toml" }],
   async run(context, input) {
     const name = input.args[0] ?? ''
     await mustExist(context, name)
@@ -88,8 +87,7 @@ export const useCommand = defineCommand({
         : writeUserConfig(context, { ...readUserConfig(context), currentTarget: name })
     context.output.line(`${name} is in use (${path})`)
     const used = await resolveTarget({}, context.env, context.cwd)
-    if (used.name !== name)
-      context.output.note(`but here something nearer comes first: ${used.endpoint} from ${used.source}`)
+    if (used.name !== name) context.output.note(`overridden here by ${used.endpoint} from ${used.source}`)
     return EXIT.ok
   },
 })
@@ -100,14 +98,14 @@ async function mustExist({ env, cwd }: CommandContext, name: string): Promise<vo
   if (known.includes(name)) return
   throw new UserError(`there is no target ${name}`, {
     why: `known: ${known.length === 0 ? 'none' : known.join(', ')}`,
-    fix: `\`kobe config set ${name} --endpoint <url>\` makes it`,
+    fix: `create it with \`kobe config set ${name} --endpoint <url>\``,
     exitCode: EXIT.usage,
   })
 }
 
 export const viewCommand = defineCommand({
   offline: true,
-  details: 'Every file as it is; tokens are replaced by `***`.',
+  details: 'Prints each config file, with tokens replaced by `***`.',
   examples: [['kobe config view', 'both files']],
   async run({ env, cwd, output, format }) {
     const files = (await configFiles(env, cwd)).map(({ path, currentTarget, targets }) => ({

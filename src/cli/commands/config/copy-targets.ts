@@ -38,8 +38,7 @@ function embedCa(context: CommandContext, target: TargetConfig): TargetConfig {
 
 export const importCommand = defineCommand({
   offline: true,
-  details:
-    'Targets of the same name are replaced, others stay; which target is in use does not change. `-` reads stdin.',
+  details: 'Replaces targets of the same name and keeps the rest. The current target does not change. `-` reads stdin.',
   examples: [['kobe config import ./kobe.json', 'from a file']],
   args: [FILE],
   async run(context, input) {
@@ -47,7 +46,7 @@ export const importCommand = defineCommand({
     const { targets } = parseConfig(path, read(context, path), JSON.parse)
     const config = readUserConfig(context)
     const written = writeUserConfig(context, { ...config, targets: { ...config.targets, ...targets } })
-    context.output.line(`${Object.keys(targets).length} target(s) taken into ${written}`)
+    context.output.line(`${Object.keys(targets).length} target(s) imported into ${written}`)
     return EXIT.ok
   },
 })
