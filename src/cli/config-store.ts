@@ -11,7 +11,7 @@ import {
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import type { CommandContext } from './define-command.ts'
 
-export type Place = Pick<CommandContext, 'env' | 'cwd'>
+export type ConfigLocation = Pick<CommandContext, 'env' | 'cwd'>
 
 export interface StoredConfig {
   readonly currentTarget?: string | undefined
@@ -19,37 +19,37 @@ export interface StoredConfig {
 }
 
 /** Empty if the file does not exist. */
-export function readUserConfig({ env }: Place): StoredConfig {
+export function readUserConfig({ env }: ConfigLocation): StoredConfig {
   return readGlobalConfig(env.configHome) ?? { targets: {} }
 }
 
 /** The nearest .kobe.toml; empty if there is none. */
-export async function readProjectConfig({ cwd }: Place): Promise<StoredConfig & { readonly path: string }> {
+export async function readProjectConfig({ cwd }: ConfigLocation): Promise<StoredConfig & { readonly path: string }> {
   return (await readLocalConfig(cwd)) ?? { path: join(cwd, LOCAL_CONFIG), targets: {} }
 }
 
-export function writeUserConfig({ env }: Place, config: StoredConfig): string {
+export function writeUserConfig({ env }: ConfigLocation, config: StoredConfig): string {
   const path = globalConfigPath(env.configHome)
-  const others = othersOf(readGlobalConfig(env.configHome))
-  writePrivate(path, `${JSON.stringify({ ...others, ...shapeOf(config) }, null, 2)}\n`)
+  const others = foreignFields(readGlobalConfig(env.configHome))
+  writePrivate(path, `${JSON.stringify({ ...others, ...toFileFormat(config) }, null, 2)}\n`)
   return path
 }
 
-export async function writeProjectConfig(place: Place, config: StoredConfig): Promise<string> {
+export async function writeProjectConfig(place: ConfigLocation, config: StoredConfig): Promise<string> {
   const { stringify } = await import('smol-toml')
   const existing = await readLocalConfig(place.cwd)
   const path = existing?.path ?? join(place.cwd, LOCAL_CONFIG)
-  writePrivate(path, stringify({ ...othersOf(existing), ...shapeOf(config) }))
+  writePrivate(path, stringify({ ...foreignFields(existing), ...toFileFormat(config) }))
   return path
 }
 
 /** Uses the current field names. */
-function shapeOf({ currentTarget, targets }: StoredConfig) {
+function toFileFormat({ currentTarget, targets }: StoredConfig) {
   return { ...(currentTarget === undefined ? {} : { current_target: currentTarget }), targets }
 }
 
 /** Preserves the fields of other clients, and drops the legacy names of ours. */
-function othersOf(file: ConfigFile | undefined): Record<string, unknown> {
+function foreignFields(file: ConfigFile | undefined): Record<string, unknown> {
   const ours = new Set(['current_target', 'current_context', 'targets', 'contexts', 'endpoint', 'auth', 'token'])
   return Object.fromEntries(Object.entries(file?.raw ?? {}).filter(([name]) => !ours.has(name)))
 }

@@ -20,21 +20,21 @@ async function allLeases({ api, signal }: CommandContext): Promise<readonly Leas
 }
 
 /** Which leases to search, and in which order. */
-export type Among = 'active' | 'active first' | 'ended first'
+export type LeaseScope = 'active' | 'active first' | 'ended first'
 
 export async function findLease(
   context: CommandContext,
   target: string | undefined,
-  among: Among = 'active',
+  scope: LeaseScope = 'active',
 ): Promise<string> {
   const leases = await allLeases(context).catch((error: unknown) => {
     // A release by ID has retries of its own and must not depend on the list.
     if (error instanceof KobeError && /^lease-[0-9a-f]{12}$/.test(target ?? '')) return []
     throw error
   })
-  const named = fitting(leases, target, among)
+  const named = searchLeases(leases, target, scope)
   const [only, ...others] = named
-  const kind = among === 'active' ? 'active lease' : 'lease'
+  const kind = scope === 'active' ? 'active lease' : 'lease'
   if (only === undefined) {
     // An ended lease may no longer be listed; the server decides whether the ID exists.
     if (target?.startsWith('lease-')) return target
@@ -53,9 +53,13 @@ export async function findLease(
   })
 }
 
-function fitting(all: readonly LeaseSummary[], target: string | undefined, among: Among): readonly LeaseSummary[] {
+function searchLeases(
+  all: readonly LeaseSummary[],
+  target: string | undefined,
+  scope: LeaseScope,
+): readonly LeaseSummary[] {
   const [active, ended] = [all.filter(isActive), all.filter((lease) => !isActive(lease))]
-  const order = { active: [active], 'active first': [active, ended], 'ended first': [ended, active] }[among]
+  const order = { active: [active], 'active first': [active, ended], 'ended first': [ended, active] }[scope]
   const named = order.map((leases) => (target === undefined ? leases : matching(leases, target)))
   return named.find((leases) => leases.length > 0) ?? []
 }

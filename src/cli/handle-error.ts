@@ -5,14 +5,14 @@ import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
-export interface ErrorPlace {
+export interface ErrorOutput {
   readonly format: OutputFormat
   readonly stderr: Sink
   readonly signal: AbortSignal
 }
 
 /** Prints the error and returns the exit code. */
-export function handleError(error: unknown, { format, stderr, signal }: ErrorPlace): number {
+export function handleError(error: unknown, { format, stderr, signal }: ErrorOutput): number {
   const known = asUserError(error)
   if (known !== undefined) return report(known, format, stderr)
   if (signal.aborted) {

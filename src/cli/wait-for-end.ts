@@ -7,7 +7,7 @@ import type { CommandContext } from './define-command.ts'
 import { describeTimeLeft } from './progress.ts'
 import type { ShownLease } from './show-lease.ts'
 
-const LOOK_EVERY_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 export interface EndWait {
   readonly id: string
@@ -25,18 +25,18 @@ export async function waitForEnd(
   const deadline = performance.now() + timeoutMs
   let last: ShownLease = { id, phase: 'Released', profile: '' }
   for (;;) {
-    const lease = await api.call('getLease', { params: { id } }, { signal }).catch(nothingIfGone)
+    const lease = await api.call('getLease', { params: { id } }, { signal }).catch(ignoreNotFound)
     if (lease === undefined) return { ...last, phase: 'Released' }
-    if (!goesOn(lease, orBound)) return lease
+    if (!shouldKeepWaiting(lease, orBound)) return lease
     if (performance.now() > deadline) throw timedOut(lease)
     const { phase, expires_at: until = 'a cluster is bound' } = lease
     output.progress(`${id}: ${phase} until ${until}${describeTimeLeft(deadline)}`, { id, phase })
     last = lease
-    await pause(LOOK_EVERY_MS, undefined, { signal })
+    await pause(POLL_INTERVAL_MS, undefined, { signal })
   }
 }
 
-const goesOn = ({ phase }: ShownLease, orBound: boolean): boolean =>
+const shouldKeepWaiting = ({ phase }: ShownLease, orBound: boolean): boolean =>
   phase === 'Pending' || (phase === 'Bound' && !orBound)
 
 function timedOut({ id, phase }: ShownLease): KobeError {
@@ -46,7 +46,7 @@ function timedOut({ id, phase }: ShownLease): KobeError {
   })
 }
 
-function nothingIfGone(error: unknown): undefined {
+function ignoreNotFound(error: unknown): undefined {
   if (error instanceof KobeError && error.status === 404) return undefined
   throw error
 }

@@ -8,7 +8,7 @@ import type { CommandContext } from './define-command.ts'
 import { describeTimeLeft } from './progress.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-const LOOK_EVERY_MS = 1_000
+const POLL_INTERVAL_MS = 1_000
 
 export interface PoolGoal {
   readonly name: string
@@ -58,7 +58,7 @@ export async function waitForPool(
       })
     }
     output.progress(`${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(deadline)}`, { pool })
-    await pause(LOOK_EVERY_MS, undefined, { signal })
+    await pause(POLL_INTERVAL_MS, undefined, { signal })
   }
 }
 

@@ -40,7 +40,7 @@ export interface KobeApi {
 
 export function createApi(target: ApiTarget): KobeApi {
   const checked = (response: ApiResponse): ApiResponse => {
-    if (response.status >= 400) throw refusal(response, target)
+    if (response.status >= 400) throw errorOfResponse(response, target)
     return response
   }
   return {
@@ -57,7 +57,7 @@ export function createApi(target: ApiTarget): KobeApi {
       const parser = createEventParser()
       // An error thrown by the listener must not be reported as a connection error.
       let failure: { readonly error: unknown } | undefined
-      const tell = (event: ServerEvent): void => {
+      const dispatch = (event: ServerEvent): void => {
         try {
           onEvent(event)
         } catch (error) {
@@ -65,7 +65,7 @@ export function createApi(target: ApiTarget): KobeApi {
           throw error
         }
       }
-      const onText = (text: string): void => parser.push(text).forEach(tell)
+      const onText = (text: string): void => parser.push(text).forEach(dispatch)
       try {
         checked(await exchangeStream(target, { ...requestOf(id, input), headers, ...options }, onText))
       } catch (error) {
@@ -75,18 +75,21 @@ export function createApi(target: ApiTarget): KobeApi {
   }
 }
 
-function requestOf(id: OperationId, { params, query, body }: Parts): Pick<ApiRequest, 'method' | 'path' | 'body'> {
+function requestOf(
+  id: OperationId,
+  { params, query, body }: RequestParts,
+): Pick<ApiRequest, 'method' | 'path' | 'body'> {
   const { method, path } = ROUTES[id]
   return { method, path: pathOf(path, params, query), body }
 }
 
-interface Parts {
+interface RequestParts {
   readonly params?: Readonly<Record<string, string>>
   readonly query?: Readonly<Record<string, string | undefined>>
   readonly body?: unknown
 }
 
-function pathOf(template: string, params: Parts['params'] = {}, query: Parts['query'] = {}): string {
+function pathOf(template: string, params: RequestParts['params'] = {}, query: RequestParts['query'] = {}): string {
   const path = template.replaceAll(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(params[name] ?? ''))
   const given = Object.entries(query).filter((entry): entry is [string, string] => entry[1] !== undefined)
   return given.length === 0 ? path : `${path}?${new URLSearchParams(given)}`
@@ -99,7 +102,7 @@ interface ErrorBody {
   readonly reason?: string
 }
 
-function refusal(response: ApiResponse, target: ApiTarget): KobeError {
+function errorOfResponse(response: ApiResponse, target: ApiTarget): KobeError {
   const { status, headers } = response
   const body: ErrorBody = typeof response.body === 'object' && response.body !== null ? response.body : {}
   const retryAfter = Number(headers['retry-after'])

@@ -23,7 +23,7 @@ export interface FollowOptions {
   readonly onTrouble?: ((error: KobeError | undefined) => void) | undefined
 }
 
-const PATIENCE_MS = 10 * 60_000
+const MAX_OUTAGE_MS = 10 * 60_000
 /** The server sends a keep-alive every 15 s. */
 const SILENCE_MS = 45_000
 const FIRST_PAUSE_MS = 250
@@ -46,29 +46,29 @@ export async function followOperation(api: KobeApi, name: string, options: Follo
   }
 }
 
-interface Following {
+interface FollowContext {
   readonly name: string
-  readonly listener: Listener
+  readonly listener: OperationListener
   readonly options: FollowOptions
   readonly signal: AbortSignal
 }
 
-async function follow(api: KobeApi, { name, listener, options, signal }: Following): Promise<OperationView> {
-  const { patienceMs = PATIENCE_MS, onTrouble } = options
-  let troubledSince: number | undefined
+async function follow(api: KobeApi, { name, listener, options, signal }: FollowContext): Promise<OperationView> {
+  const { patienceMs = MAX_OUTAGE_MS, onTrouble } = options
+  let failingSince: number | undefined
   for (let attempt = 0; ; attempt += 1) {
-    const heardBefore = listener.heard()
+    const eventsBefore = listener.eventCount()
     const trouble = await listen(api, name, listener, signal)
     const ended = listener.ended()
     if (ended !== undefined) return ended
-    if (listener.heard() > heardBefore) {
+    if (listener.eventCount() > eventsBefore) {
       attempt = 0
-      troubledSince = undefined
+      failingSince = undefined
     }
     const now = performance.now()
-    troubledSince ??= now
+    failingSince ??= now
     if (trouble !== undefined) {
-      if (now - troubledSince > patienceMs) throw trouble
+      if (now - failingSince > patienceMs) throw trouble
       onTrouble?.(trouble)
     }
     await pause(pauseMs(attempt), undefined, { signal })
@@ -83,7 +83,7 @@ const pauseMs = (attempt: number): number =>
 async function listen(
   api: KobeApi,
   name: string,
-  { onEvent, lastEventId }: Listener,
+  { onEvent, lastEventId }: OperationListener,
   signal: AbortSignal,
 ): Promise<KobeError | undefined> {
   try {
@@ -91,38 +91,38 @@ async function listen(
     await api.events('watchOperation', { params: { name } }, stream)
     return undefined
   } catch (error) {
-    if (!passes(error)) throw error
+    if (!isRetryable(error)) throw error
     return error
   }
 }
 
 /** Includes 5xx, because authentication needs the host API, which may also be down briefly. */
-function passes(error: unknown): error is KobeError {
+function isRetryable(error: unknown): error is KobeError {
   if (!(error instanceof KobeError)) return false
   return error.code === 'unreachable' || error.status === 429 || (error.status ?? 0) >= 500
 }
 
-interface Listener {
+interface OperationListener {
   onEvent(event: ServerEvent): void
   lastEventId(): string | undefined
   /** Number of events received. */
-  heard(): number
+  eventCount(): number
   last(): OperationView | undefined
   /** The final state, once the server has sent `end`. */
   ended(): OperationView | undefined
 }
 
-function createListener({ onOperation, onNote, onTrouble }: FollowOptions): Listener {
+function createListener({ onOperation, onNote, onTrouble }: FollowOptions): OperationListener {
   let id: string | undefined
-  let heard = 0
+  let eventCount = 0
   let text = ''
   let last: OperationView | undefined
   let over = false
-  const told = new Set<string>()
+  const seenNotes = new Set<string>()
   const note = (data: string): void => {
     // A reconnected stream may replay earlier notes.
-    if (told.has(data)) return
-    told.add(data)
+    if (seenNotes.has(data)) return
+    seenNotes.add(data)
     onNote?.(JSON.parse(data))
   }
   const operation = (data: string): void => {
@@ -133,15 +133,15 @@ function createListener({ onOperation, onNote, onTrouble }: FollowOptions): List
   }
   return {
     onEvent(event) {
-      if (heard > 0) onTrouble?.(undefined)
-      heard += 1
+      if (eventCount > 0) onTrouble?.(undefined)
+      eventCount += 1
       id = event.id ?? id
       if (event.event === 'operation') operation(event.data)
       if (event.event === 'note') note(event.data)
       if (event.event === 'end') over = true
     },
     lastEventId: () => id,
-    heard: () => heard,
+    eventCount: () => eventCount,
     last: () => last,
     // `end` without a final state means the operation was deleted; the next attempt gets a 404.
     ended: () => (over && last?.ended === true ? last : undefined),

@@ -37,22 +37,22 @@ const LONGEST_PAUSE_MS = 2_000_000_000
 /** Leaves time to retry an extension. */
 const SHORTEST_MARGIN_MS = 5_000
 /** API reasons that mean the lease has ended. */
-const OVER = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
+const ENDED_REASONS = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
 
 export function keepAlive(api: KobeApi, options: KeepAliveOptions): KeepAlive {
-  const keeper = new Keeper(api, options)
+  const keeper = new LeaseKeeper(api, options)
   keeper.schedule(keeper.pauseMs())
   return keeper
 }
 
-class Keeper implements KeepAlive {
+class LeaseKeeper implements KeepAlive {
   expiresAt: string | undefined
   private readonly api: KobeApi
   private readonly options: KeepAliveOptions
   private readonly beatMs: number | undefined
   private readonly abort = new AbortController()
   private extending: boolean
-  private inTrouble = false
+  private failing = false
   private timer: NodeJS.Timeout | undefined
   private working: Promise<void> = Promise.resolve()
 
@@ -116,28 +116,28 @@ class Keeper implements KeepAlive {
       onExtended?.(this.expiresAt)
     } catch (error) {
       // The policy allows no more extensions, so retrying is pointless. The lease runs until it expires.
-      if (!(error instanceof KobeError) || error.status !== 400 || OVER.has(error.reason ?? '')) throw error
+      if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason ?? '')) throw error
       this.extending = false
       onTrouble?.(error)
     }
   }
 
   private succeed(): void {
-    this.inTrouble = false
+    this.failing = false
     this.schedule(this.pauseMs())
   }
 
   private fail(error: unknown): void {
     if (this.abort.signal.aborted) return
     const known = error instanceof KobeError ? error : new KobeError('unreachable', String(error), { cause: error })
-    if (OVER.has(known.reason ?? '')) {
+    if (ENDED_REASONS.has(known.reason ?? '')) {
       this.abort.abort()
       this.options.onEnded?.(known)
       return
     }
     // Report consecutive failures once.
-    if (!this.inTrouble) this.options.onTrouble?.(known)
-    this.inTrouble = true
+    if (!this.failing) this.options.onTrouble?.(known)
+    this.failing = true
     this.schedule(Math.min(RETRY_MS, this.beatMs ?? RETRY_MS))
   }
 }

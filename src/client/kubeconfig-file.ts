@@ -6,7 +6,7 @@ import { KobeError } from './errors.ts'
 import { makeFolder } from './make-folder.ts'
 
 /** Explains where the paths come from. */
-const PLACES =
+const WRITE_FIX =
   'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'
 
 /** Writes a temporary file and renames it. Creates the directory with mode 0700. Throws `KobeError` `file`. */
@@ -20,7 +20,7 @@ export function writePrivate(path: string, content: string): void {
   } catch (cause) {
     rmSync(temporary, { force: true })
     const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KobeError('file', `cannot write ${path}`, { why, fix: PLACES, cause })
+    throw new KobeError('file', `cannot write ${path}`, { why, fix: WRITE_FIX, cause })
   }
 }
 

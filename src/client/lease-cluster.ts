@@ -94,7 +94,7 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
   try {
     return hold(api, { lease, options, idleTimeoutMs })
   } catch (error) {
-    await giveUp(api, lease.id)
+    await releaseQuietly(api, lease.id)
     throw error
   }
 }
@@ -121,7 +121,7 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
   try {
     return await waitForLease(api, id, { signal, timeoutMs, onWaiting })
   } catch (error) {
-    await giveUp(api, id)
+    await releaseQuietly(api, id)
     if (!(error instanceof KobeError) || error.code !== 'timeout') throw error
     const fix = 'the request was cancelled; allow a longer wait, or enlarge the pool'
     throw new KobeError('timeout', error.message, { why: error.why, fix, cause: error })
@@ -129,23 +129,23 @@ async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: 
 }
 
 /** Ignores failure so as not to mask the original error; the idle timeout ends the lease anyway. */
-async function giveUp(api: KobeApi, id: string): Promise<void> {
+async function releaseQuietly(api: KobeApi, id: string): Promise<void> {
   await releaseLease(api, id).catch(() => undefined)
 }
 
-interface Held {
+interface HeldLease {
   readonly lease: UsableLease
   readonly options: LeaseClusterOptions
   readonly idleTimeoutMs: number
 }
 
-function hold(api: KobeApi, { lease, options, idleTimeoutMs }: Held): LeasedCluster {
+function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): LeasedCluster {
   const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
   const file = writeTemporary(`kobe-${id}.yaml`, kubeconfig)
   const alive = keepAlive(api, { id, idleTimeoutMs, ...extensionOf(lease, options) })
   let released: Promise<void> | undefined
   const release = () => {
-    released ??= endOf(api, { id, alive, remove: file.remove })
+    released ??= stopAndRelease(api, { id, alive, remove: file.remove })
     return released
   }
   return {
@@ -175,7 +175,7 @@ export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
   }
 }
 
-async function endOf(
+async function stopAndRelease(
   api: KobeApi,
   { id, alive, remove }: { readonly id: string; readonly alive: KeepAlive; readonly remove: () => void },
 ): Promise<void> {
@@ -192,7 +192,7 @@ export async function releaseLease(api: KobeApi, id: string, signal?: AbortSigna
     try {
       return await releaseOnce(api, id, signal)
     } catch (error) {
-      if (!mayPass(error)) throw error
+      if (!isRetryable(error)) throw error
       await pause(200 * 2 ** attempt, undefined, { signal })
     }
   }
@@ -209,5 +209,5 @@ async function releaseOnce(api: KobeApi, id: string, signal: AbortSignal | undef
   }
 }
 
-const mayPass = (error: unknown): boolean =>
+const isRetryable = (error: unknown): boolean =>
   error instanceof KobeError && (error.code === 'unreachable' || error.status === 409 || (error.status ?? 0) >= 500)

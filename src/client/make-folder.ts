@@ -15,13 +15,13 @@ export function makeFolder(path: string): void {
 /** If a parent is a file or is inaccessible, `mkdir` reports it. */
 const isFolder = (path: string): boolean => path === dirname(path) || statOf(path)?.isDirectory() === true
 
-const NOT_TO_BE_SEEN = new Set(['EACCES', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'])
+const INACCESSIBLE = new Set(['EACCES', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG'])
 
 function statOf(path: string) {
   try {
     return statSync(path, { throwIfNoEntry: false })
   } catch (error) {
-    if (NOT_TO_BE_SEEN.has(codeOf(error))) return undefined
+    if (INACCESSIBLE.has(codeOf(error))) return undefined
     throw error
   }
 }

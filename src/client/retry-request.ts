@@ -12,20 +12,20 @@ export interface RetryOptions {
 
 const BUDGET_MS = 120_000
 const LONGEST_PAUSE_MS = 10_000
-const PASSES = new Set(['admission_busy', 'server_busy', 'starting', 'kubernetes_unavailable'])
+const RETRYABLE_REASONS = new Set(['admission_busy', 'server_busy', 'starting', 'kubernetes_unavailable'])
 
 /** The request must carry an idempotency key. Throws on a permanent error, or when the budget runs out. */
 export async function retryRequest<T>(
-  ask: (signal: AbortSignal | undefined) => Promise<T>,
+  send: (signal: AbortSignal | undefined) => Promise<T>,
   options: RetryOptions = {},
 ): Promise<T> {
   const deadline = performance.now() + (options.budgetMs ?? BUDGET_MS)
   const signal = options.signal === undefined ? undefined : afterGrace(options.signal)
   for (let attempt = 0; ; attempt += 1) {
     try {
-      return await ask(signal)
+      return await send(signal)
     } catch (error) {
-      const pauseMs = pauseAfter(error, attempt)
+      const pauseMs = retryDelayMs(error, attempt)
       if (pauseMs === undefined || performance.now() + pauseMs > deadline) throw error
       options.onRetry?.(error as KobeError, pauseMs)
       await pause(pauseMs, undefined, { signal: options.signal })
@@ -34,11 +34,11 @@ export async function retryRequest<T>(
 }
 
 /** The retry delay in milliseconds, with jitter; undefined if the error is permanent. */
-function pauseAfter(error: unknown, attempt: number): number | undefined {
+function retryDelayMs(error: unknown, attempt: number): number | undefined {
   if (!(error instanceof KobeError)) return undefined
   // The request may have arrived before the connection broke. One retry finds out, without hanging on a server that is down.
-  const passes = error.code === 'unreachable' ? attempt === 0 : PASSES.has(error.reason ?? '')
-  if (!passes) return undefined
+  const retryable = error.code === 'unreachable' ? attempt === 0 : RETRYABLE_REASONS.has(error.reason ?? '')
+  if (!retryable) return undefined
   const advised = Math.min((error.retryAfterSeconds ?? 0.5) * 1000, LONGEST_PAUSE_MS)
   return advised * (1 + Math.random() / 2)
 }

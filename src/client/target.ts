@@ -34,7 +34,7 @@ export interface ClientFile {
 
 export const CLIENT_FILE = 'client.json'
 
-interface Found extends Pick<ClientFile, 'httpsEndpoint'> {
+interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
   readonly endpoint: string
   readonly source: string
   readonly name?: string
@@ -47,14 +47,14 @@ interface Found extends Pick<ClientFile, 'httpsEndpoint'> {
 
 /** Throws `KobeError` `config`. */
 export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: string): Promise<ApiTarget> {
-  const found = await find(flags, env, cwd)
+  const candidate = await find(flags, env, cwd)
   const given = flags.tokenFile === undefined ? undefined : readText(flags.tokenFile, '--token-file').trim()
-  const token = given ?? (found.explicit ? (found.token ?? env.token) : (env.token ?? found.token))
-  const ca = flags.ca === undefined ? (found.ca ?? caFromEnvironment(env)) : readText(flags.ca, '--ca')
+  const token = given ?? (candidate.explicit ? (candidate.token ?? env.token) : (env.token ?? candidate.token))
+  const ca = flags.ca === undefined ? (candidate.ca ?? caFromEnvironment(env)) : readText(flags.ca, '--ca')
   return omitUndefined({
-    endpoint: checkedUrl(found.endpoint, found.source),
-    source: found.source,
-    name: found.name,
+    endpoint: checkedUrl(candidate.endpoint, candidate.source),
+    source: candidate.source,
+    name: candidate.name,
     token: token === undefined ? undefined : checkedToken(token),
     ca,
   })
@@ -62,15 +62,15 @@ export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: s
 
 const caFromEnvironment = ({ ca }: Environment) => (ca === undefined ? undefined : readText(ca, 'KOBE_CA'))
 
-async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<Found> {
+async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<TargetCandidate> {
   if (flags.endpoint !== undefined) return ofUrl(flags.endpoint, '--endpoint', clientFile(env, cwd))
-  if (flags.target !== undefined) return { ...(await named(flags.target, env, cwd, '--target')), explicit: true }
+  if (flags.target !== undefined) return { ...(await namedTarget(flags.target, env, cwd, '--target')), explicit: true }
   if (env.endpoint !== undefined) return ofUrl(env.endpoint, 'KOBE_ENDPOINT', clientFile(env, cwd))
-  if (env.target !== undefined) return await named(env.target, env, cwd, 'KOBE_TARGET')
-  const near = await nearby(env, cwd)
+  if (env.target !== undefined) return await namedTarget(env.target, env, cwd, 'KOBE_TARGET')
+  const near = await nearestTarget(env, cwd)
   if (near !== undefined) return near
   const current = readGlobalConfig(env.configHome)
-  if (current?.currentTarget !== undefined) return await named(current.currentTarget, env, cwd, current.path)
+  if (current?.currentTarget !== undefined) return await namedTarget(current.currentTarget, env, cwd, current.path)
   throw new KobeError('config', 'no endpoint is known', {
     why: `none of --endpoint, --target, KOBE_ENDPOINT and KOBE_TARGET is set, there is no current target, and there is no ${join(env.stateDir, CLIENT_FILE)} here or in a parent directory`,
     fix: 'start Kobe here with `kobe up` (`npm start` in a clone), or run `kobe config set <name> --endpoint <url>` and `kobe config use <name>`',
@@ -78,23 +78,23 @@ async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<
 }
 
 /** The token of a local file belongs to the local endpoint: it is never sent elsewhere. */
-function ofUrl(endpoint: string, source: string, local: Found | undefined): Found {
+function ofUrl(endpoint: string, source: string, local: TargetCandidate | undefined): TargetCandidate {
   return [local?.endpoint, local?.httpsEndpoint].includes(endpoint)
     ? { ...local, endpoint, source }
     : { endpoint, source }
 }
 
-async function nearby(env: Environment, cwd: string): Promise<Found | undefined> {
+async function nearestTarget(env: Environment, cwd: string): Promise<TargetCandidate | undefined> {
   const project = await readLocalConfig(cwd)
   const running = clientFile(env, cwd)
   if (project?.currentTarget === undefined) return running
   const nearer = running === undefined || depth(project.path) >= depth(dirname(running.source))
-  return nearer ? await named(project.currentTarget, env, cwd, project.path) : running
+  return nearer ? await namedTarget(project.currentTarget, env, cwd, project.path) : running
 }
 
 const depth = (path: string): number => dirname(resolve(path)).length
 
-async function named(name: string, env: Environment, cwd: string, chosenBy: string): Promise<Found> {
+async function namedTarget(name: string, env: Environment, cwd: string, chosenBy: string): Promise<TargetCandidate> {
   const files = await configFiles(env, cwd)
   const file = files.find(({ targets }) => Object.hasOwn(targets, name))
   const target = file?.targets[name]
@@ -112,7 +112,7 @@ export async function configFiles(env: Environment, cwd: string): Promise<readon
   return files.filter((file) => file !== undefined)
 }
 
-function ofTarget(name: string, target: TargetConfig, path: string): Found {
+function ofTarget(name: string, target: TargetConfig, path: string): TargetCandidate {
   const { auth, token, ca } = target
   if (auth !== undefined && auth !== 'none' && auth !== 'token') {
     throw new KobeError('config', `target ${name} signs in with ${auth}`, {
@@ -130,7 +130,7 @@ function ofTarget(name: string, target: TargetConfig, path: string): Found {
   })
 }
 
-function clientFile(env: Environment, cwd: string): Found | undefined {
+function clientFile(env: Environment, cwd: string): TargetCandidate | undefined {
   const path = findUpwards(cwd, join(env.stateDir, CLIENT_FILE))
   if (path === undefined) return undefined
   try {

@@ -16,38 +16,38 @@ export interface WaitOptions {
   /** Called on each poll while waiting. May throw to end the wait. */
   readonly onWaiting?: ((lease: LeaseDetail) => void | Promise<void>) | undefined
   /** Long-poll duration, which sets how often the queue position is refreshed. Default 2. */
-  readonly lookEverySeconds?: number
+  readonly longPollSeconds?: number
 }
 
 const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
 /** Long enough for a server restart. */
-const PATIENCE_MS = 60_000
-const LOOK_PAUSE_MS = 1_000
+const MAX_OUTAGE_MS = 60_000
+const MIN_POLL_INTERVAL_MS = 1_000
 const STALL_CHECK_INTERVAL_MS = 10_000
 
 /** Throws `KobeError`: `timeout`, `ended`, `stalled`, `refused` (404: no such lease) or `unreachable` for longer than a minute. */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const deadline = performance.now() + (options.timeoutMs ?? Number.POSITIVE_INFINITY)
-  const look = createLook(api, id, options)
+  const poll = createPoll(api, id, options)
   const failIfStalled = createStallCheck(api, options.signal)
   let last: LeaseDetail | undefined
   for (;;) {
     const remainingMs = deadline - performance.now()
     if (remainingMs <= 0) throw timedOut(id, last)
-    const lookedAt = performance.now()
-    const lease = await look(remainingMs)
-    const usable = await judge(lease, options)
+    const polledAt = performance.now()
+    const lease = await poll(remainingMs)
+    const usable = await checkLease(lease, options)
     if (usable !== undefined) return usable
     await failIfStalled(lease)
     last = lease ?? last
     // Poll at most once a second, even if the server responds immediately.
-    const restMs = Math.min(LOOK_PAUSE_MS - (performance.now() - lookedAt), remainingMs)
+    const restMs = Math.min(MIN_POLL_INTERVAL_MS - (performance.now() - polledAt), remainingMs)
     if (restMs > 0) await pause(restMs, undefined, { signal: options.signal })
   }
 }
 
 /** Returns the lease if it is usable, or undefined to keep waiting. */
-async function judge(lease: LeaseDetail | undefined, options: WaitOptions): Promise<UsableLease | undefined> {
+async function checkLease(lease: LeaseDetail | undefined, options: WaitOptions): Promise<UsableLease | undefined> {
   if (lease === undefined) return undefined
   if (isUsable(lease)) return lease
   if (ENDED.has(lease.phase)) throw ended(lease)
@@ -56,16 +56,16 @@ async function judge(lease: LeaseDetail | undefined, options: WaitOptions): Prom
 }
 
 /** One poll; undefined if the server is temporarily unavailable. */
-function createLook(api: KobeApi, id: string, { signal, lookEverySeconds = 2 }: WaitOptions) {
-  let heardAt = performance.now()
+function createPoll(api: KobeApi, id: string, { signal, longPollSeconds = 2 }: WaitOptions) {
+  let respondedAt = performance.now()
   return async (remainingMs: number): Promise<LeaseDetail | undefined> => {
-    const seconds = Math.max(1, Math.min(lookEverySeconds, Math.ceil(remainingMs / 1000)))
+    const seconds = Math.max(1, Math.min(longPollSeconds, Math.ceil(remainingMs / 1000)))
     try {
       const lease = await api.call('getLease', { params: { id }, query: { wait: `${seconds}s` } }, { signal })
-      heardAt = performance.now()
+      respondedAt = performance.now()
       return lease
     } catch (error) {
-      if (!passes(error) || performance.now() - heardAt > PATIENCE_MS) throw error
+      if (!isRetryable(error) || performance.now() - respondedAt > MAX_OUTAGE_MS) throw error
       return undefined
     }
   }
@@ -93,7 +93,7 @@ function isUsable(lease: LeaseDetail): lease is UsableLease {
 }
 
 /** Errors that say nothing about the lease itself. */
-function passes(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   return error instanceof KobeError && (error.code === 'unreachable' || error.status === 503 || error.status === 429)
 }
 

@@ -3,7 +3,7 @@ import type { Clock } from './clock.ts'
 
 const REFILL_MS = 300_000
 /** Objects to track; the least recently used is evicted. */
-const REMEMBERED = 4096
+const MAX_OBJECTS = 4096
 
 interface Budget {
   readonly left: number
@@ -21,7 +21,7 @@ export function createEventBudget(clock: Clock, burst: number): (subject: string
     budgets.delete(subject)
     budgets.set(subject, { left: isAllowed ? left - 1 : left, at: now })
     const oldest = budgets.keys().next()
-    if (budgets.size > REMEMBERED && !oldest.done) budgets.delete(oldest.value)
+    if (budgets.size > MAX_OBJECTS && !oldest.done) budgets.delete(oldest.value)
     return isAllowed
   }
 }

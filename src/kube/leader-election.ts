@@ -45,10 +45,10 @@ export interface LeaderElectionOptions {
 
 const DEFAULTS = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000, drainTimeoutMs: 30_000 }
 
-type Resolved = LeaderElectionOptions & Required<Omit<LeaderElectionOptions, 'onStopped'>>
+type ResolvedOptions = LeaderElectionOptions & Required<Omit<LeaderElectionOptions, 'onStopped'>>
 
 class Election {
-  readonly #options: Resolved
+  readonly #options: ResolvedOptions
   readonly #lock: LeaseLock
   readonly #log: Log
 
@@ -149,12 +149,12 @@ class Term {
   readonly #closed = new AbortController()
   readonly #workEnded = new AbortController()
   readonly #ended = Promise.withResolvers<void>()
-  readonly #options: Resolved
+  readonly #options: ResolvedOptions
   readonly work: Promise<void>
   reason: StopReason | undefined
   failure: { readonly error: unknown } | undefined
 
-  constructor(options: Resolved, signal: AbortSignal) {
+  constructor(options: ResolvedOptions, signal: AbortSignal) {
     this.#options = options
     const shutDown = (): void => this.end('shutdown')
     signal.addEventListener('abort', shutDown, { once: true })

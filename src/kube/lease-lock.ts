@@ -25,7 +25,7 @@ export interface LeaseLockOptions {
 }
 
 /** Both clocks are kept and the larger elapsed time counts, because suspending a machine stops the monotonic one. */
-interface Moment {
+interface ClockReading {
   readonly wall: number
   readonly monotonic: number
 }
@@ -43,7 +43,7 @@ export class LeaseLock {
   #seenAt = 0
   /** False after any failure, when the server's state is unknown. */
   #isCurrent = false
-  #renewedAt: Moment | undefined
+  #renewedAt: ClockReading | undefined
 
   constructor(options: LeaseLockOptions) {
     this.#options = options

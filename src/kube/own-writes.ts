@@ -16,7 +16,7 @@ export interface OwnWrites<T extends KubeObject> {
 }
 
 /** Deleted objects to remember; stale references to them resolve within seconds. */
-const REMEMBERED = 10_000
+const MAX_TOMBSTONES = 10_000
 
 export function createOwnWrites<T extends KubeObject>(): OwnWrites<T> {
   // Keyed by UID, to avoid building a key for each member of a large pool.
@@ -41,7 +41,7 @@ export function createOwnWrites<T extends KubeObject>(): OwnWrites<T> {
     forget: ({ uid = '' }) => {
       written.delete(uid)
       gone.add(uid)
-      const [oldest] = gone.size > REMEMBERED ? gone : []
+      const [oldest] = gone.size > MAX_TOMBSTONES ? gone : []
       if (oldest !== undefined) gone.delete(oldest)
     },
     isGone: (uid = '') => gone.has(uid),

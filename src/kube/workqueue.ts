@@ -56,7 +56,7 @@ export interface WorkQueueHooks {
 }
 
 /** A delayed key. */
-interface Delayed {
+interface DelayedKey {
   readonly due: number
   readonly cancel: () => void
 }
@@ -73,7 +73,7 @@ class KeyedQueue implements WorkQueue {
   readonly #processing = new Set<string>()
   /** Added again while a worker has them, and whether they go first. */
   readonly #again = new Map<string, boolean>()
-  readonly #delayed = new Map<string, Delayed>()
+  readonly #delayed = new Map<string, DelayedKey>()
   readonly #failures = new Map<string, number>()
   readonly #waiting = new Set<() => void>()
   #closed = false

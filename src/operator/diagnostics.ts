@@ -57,8 +57,8 @@ export function openDiagnostics(options: DiagnosticsDirectoryOptions): Diagnosti
       const base = join(dir, baseName(lease, owner))
       const meta: Meta = { lease, ...rest, bytes: Buffer.byteLength(json) }
       // Write the metadata last: it marks the bundle as complete.
-      await writeWhole(`${base}.json`, json)
-      await writeWhole(`${base}${META}`, JSON.stringify(meta))
+      await writeAtomically(`${base}.json`, json)
+      await writeAtomically(`${base}${META}`, JSON.stringify(meta))
       await prune()
     },
     async find(lease, owner) {
@@ -83,7 +83,7 @@ function baseName(lease: string, owner: string): string {
   return createHash('sha256').update(`${lease}\n${owner}`).digest('hex').slice(0, 40)
 }
 
-async function writeWhole(path: string, text: string): Promise<void> {
+async function writeAtomically(path: string, text: string): Promise<void> {
   const partial = `${path}.${randomUUID()}.partial`
   try {
     await writeFile(partial, text, { mode: 0o600 })
@@ -106,7 +106,7 @@ async function readMeta(path: string): Promise<Meta | undefined> {
 const isMissing = (error: unknown): boolean => error instanceof Error && 'code' in error && error.code === 'ENOENT'
 
 async function pruneAll(dir: string, now: number, maxBytes: number): Promise<void> {
-  const kept = await everything(dir)
+  const kept = await listBundles(dir)
   let bytes = kept.reduce((sum, { meta }) => sum + meta.bytes, 0)
   for (const { name, meta } of kept.sort((a, b) => a.meta.capturedAt - b.meta.capturedAt)) {
     if (meta.keptUntil > now && bytes <= maxBytes) continue
@@ -114,11 +114,11 @@ async function pruneAll(dir: string, now: number, maxBytes: number): Promise<voi
     await rm(join(dir, `${name}${META}`), { force: true })
     bytes -= meta.bytes
   }
-  await removeHalves(dir, new Set(kept.map(({ name }) => name)))
+  await removeIncomplete(dir, new Set(kept.map(({ name }) => name)))
 }
 
 /** Removes partial files and bundles without metadata, left by a crash. */
-async function removeHalves(dir: string, whole: ReadonlySet<string>): Promise<void> {
+async function removeIncomplete(dir: string, whole: ReadonlySet<string>): Promise<void> {
   for (const file of await filesIn(dir)) {
     if (whole.has(file.slice(0, file.indexOf('.')))) continue
     const path = join(dir, file)
@@ -133,7 +133,7 @@ const filesIn = (dir: string): Promise<string[]> =>
     throw error
   })
 
-async function everything(dir: string): Promise<{ name: string; meta: Meta }[]> {
+async function listBundles(dir: string): Promise<{ name: string; meta: Meta }[]> {
   const files = await filesIn(dir)
   const found: { name: string; meta: Meta }[] = []
   for (const file of files.filter((one) => one.endsWith(META))) {

@@ -5,7 +5,7 @@ import { findLease } from '../find-lease.ts'
 import { printFields } from '../show-lease.ts'
 import { bundleFiles, plainName, writeBundle } from '../unpack-diagnostics.ts'
 
-type Stored = Answer<'getLeaseDiagnostics'>
+type DiagnosticsSummary = Answer<'getLeaseDiagnostics'>
 
 export const diagnosticsCommand = defineCommand({
   details: [
@@ -47,7 +47,10 @@ export const diagnosticsCommand = defineCommand({
   },
 })
 
-function show(context: CommandContext, { lease_id, captured_at, kept_until, bytes, complete }: Stored): void {
+function show(
+  context: CommandContext,
+  { lease_id, captured_at, kept_until, bytes, complete }: DiagnosticsSummary,
+): void {
   printFields(context, [
     ['Lease', lease_id],
     ['Captured', captured_at],

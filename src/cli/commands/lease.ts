@@ -64,23 +64,23 @@ export const leaseCommand = defineCommand({
     { flags: '--wait-timeout <duration>', description: 'give up waiting after this long; the lease stays queued' },
   ],
   async run(context, input) {
-    const asked = parseAsked(input)
+    const flags = parseFlags(input)
     const api = await context.api()
-    const held = await obtain(context, api, { ...asked, pool: input.args[0] })
-    if (!asked.wait) {
+    const held = await findOrRequestLease(context, api, { ...flags, pool: input.args[0] })
+    if (!flags.wait) {
       await showLease(context, held.lease)
       return EXIT.ok
     }
-    const usable = await waitOrGiveUp(context, api, { held, timeoutMs: asked.waitTimeoutMs })
-    if (asked.print) context.output.line(usable.kubeconfig.trimEnd())
-    else await deliver(context, api, { held, usable, asked })
-    if (!asked.keepalive) return EXIT.ok
+    const usable = await waitOrCancel(context, api, { held, timeoutMs: flags.waitTimeoutMs })
+    if (flags.print) context.output.line(usable.kubeconfig.trimEnd())
+    else await writeLeaseFiles(context, api, { held, usable, flags })
+    if (!flags.keepalive) return EXIT.ok
     const { holdLease } = await import('../hold-lease.ts')
-    return await holdLease(context, api, { lease: usable, idleTimeout: asked.idleTimeout })
+    return await holdLease(context, api, { lease: usable, idleTimeout: flags.idleTimeout })
   },
 })
 
-interface Asked {
+interface LeaseFlags {
   readonly request: LeaseRequestOptions
   readonly ensure: boolean
   readonly keepalive: boolean
@@ -94,10 +94,10 @@ interface Asked {
 
 const DEFAULT_IDLE_TIMEOUT = '2m'
 
-function parseAsked(input: CommandInput): Asked {
+function parseFlags(input: CommandInput): LeaseFlags {
   const on = (name: string) => input.options[name] === true
   durationOption(input, 'idleTimeout')
-  const asked: Asked = {
+  const flags: LeaseFlags = {
     request: requestOptions(input),
     ensure: on('ensure'),
     keepalive: on('keepalive'),
@@ -108,14 +108,14 @@ function parseAsked(input: CommandInput): Asked {
     kubeconfig: stringOption(input, 'kubeconfig'),
     dotenv: stringOption(input, 'dotenv'),
   }
-  for (const [holds, message, fix] of contradictions(asked)) {
+  for (const [holds, message, fix] of flagConflicts(flags)) {
     if (holds) throw new UserError(message, { fix, exitCode: EXIT.usage })
   }
-  return asked
+  return flags
 }
 
-function contradictions(asked: Asked): ReadonlyArray<readonly [boolean, string, string]> {
-  const { wait, ensure, keepalive, print, request, dotenv, kubeconfig, waitTimeoutMs } = asked
+function flagConflicts(flags: LeaseFlags): ReadonlyArray<readonly [boolean, string, string]> {
+  const { wait, ensure, keepalive, print, request, dotenv, kubeconfig, waitTimeoutMs } = flags
   return [
     [ensure && request.name === undefined, '--ensure needs --name', 'add --name <alias>'],
     [!wait && keepalive, '--keepalive cannot be combined with --no-wait', 'remove one of them'],
@@ -135,20 +135,20 @@ interface HeldLease {
   readonly isNew: boolean
 }
 
-async function obtain(
+async function findOrRequestLease(
   context: CommandContext,
   api: KobeApi,
-  asked: Asked & { readonly pool: string | undefined },
+  flags: LeaseFlags & { readonly pool: string | undefined },
 ): Promise<HeldLease> {
-  const existing: LeaseSummary | undefined = asked.ensure
-    ? await findByAlias(context, asked.request.name ?? '', asked.pool)
+  const existing: LeaseSummary | undefined = flags.ensure
+    ? await findByAlias(context, flags.request.name ?? '', flags.pool)
     : undefined
-  if (existing !== undefined) return { lease: await extendIfAsked(context, existing, asked.request.ttl), isNew: false }
-  const pool = asked.pool ?? (await choosePool(context))
-  const { idleTimeout } = asked
-  const lease = await requestLease(api, leaseBody({ ...asked.request, idleTimeout, pool }), {
+  if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
+  const pool = flags.pool ?? (await choosePool(context))
+  const { idleTimeout } = flags
+  const lease = await requestLease(api, leaseBody({ ...flags.request, idleTimeout, pool }), {
     signal: context.signal,
-    budgetMs: asked.waitTimeoutMs,
+    budgetMs: flags.waitTimeoutMs,
     onRetry: (error, ms) => context.output.progress(`${error.message}; retrying in ${(ms / 1000).toFixed(1)} s`),
   })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
@@ -156,7 +156,7 @@ async function obtain(
   return { lease, isNew: true }
 }
 
-async function waitOrGiveUp(
+async function waitOrCancel(
   context: CommandContext,
   api: KobeApi,
   { held, timeoutMs }: { readonly held: HeldLease; readonly timeoutMs: number | undefined },
@@ -166,14 +166,14 @@ async function waitOrGiveUp(
     return await waitForLease(api, held.lease.id, { signal, timeoutMs, onWaiting: reportWaiting(context, timeoutMs) })
   } catch (error) {
     const stalled = error instanceof KobeError && error.code === 'stalled'
-    if ((signal.aborted || stalled) && held.isNew) await giveUp(context, api, held.lease.id)
+    if ((signal.aborted || stalled) && held.isNew) await cancelLease(context, api, held.lease.id)
     throw error
   } finally {
     context.output.progressDone()
   }
 }
 
-async function giveUp({ output }: CommandContext, api: KobeApi, id: string): Promise<void> {
+async function cancelLease({ output }: CommandContext, api: KobeApi, id: string): Promise<void> {
   const gone = await releaseLease(api, id).then(
     () => true,
     () => false,
@@ -181,23 +181,27 @@ async function giveUp({ output }: CommandContext, api: KobeApi, id: string): Pro
   output.note(gone ? `${id} cancelled` : `${id} could not be cancelled; run \`kobe release ${id}\` later`)
 }
 
-interface Delivery {
+interface BoundLease {
   readonly held: HeldLease
   readonly usable: UsableLease
-  readonly asked: Asked
+  readonly flags: LeaseFlags
 }
 
 /** Releases a new lease if its files cannot be written; otherwise the cluster would leak. */
-async function deliver(context: CommandContext, api: KobeApi, { held, usable, asked }: Delivery): Promise<void> {
+async function writeLeaseFiles(
+  context: CommandContext,
+  api: KobeApi,
+  { held, usable, flags }: BoundLease,
+): Promise<void> {
   let path: string
   try {
     path = await createLeaseFiles(context.env, api.target.endpoint).write(
       { id: usable.id, pool: usable.profile, kubeconfig: usable.kubeconfig },
-      asked.kubeconfig,
+      flags.kubeconfig,
     )
-    if (asked.dotenv !== undefined) writeDotenv(context.cwd, asked.dotenv, leaseVariables(usable, path))
+    if (flags.dotenv !== undefined) writeDotenv(context.cwd, flags.dotenv, leaseVariables(usable, path))
   } catch (error) {
-    if (held.isNew) await giveUp(context, api, usable.id)
+    if (held.isNew) await cancelLease(context, api, usable.id)
     throw error
   }
   await showLease(context, usable satisfies LeaseDetail, path)

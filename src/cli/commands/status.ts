@@ -18,12 +18,12 @@ export const statusCommand = defineCommand({
   options: [{ flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' }],
   async run(context, input) {
     const api = await context.api()
-    const facts = await gather(context, api, input.options['all'] === true)
+    const report = await loadStatus(context, api, input.options['all'] === true)
     const { output, format } = context
-    if (format === 'json' || format === 'yaml') await output.data(asData(api, facts), format)
-    else print(context, api, facts)
-    if (facts.refused === undefined) return EXIT.ok
-    const { message, why, fix, exitCode } = userErrorOf(facts.refused)
+    if (format === 'json' || format === 'yaml') await output.data(asData(api, report), format)
+    else print(context, api, report)
+    if (report.refused === undefined) return EXIT.ok
+    const { message, why, fix, exitCode } = userErrorOf(report.refused)
     output.note(
       `kobe: ${message}${why === undefined ? '' : `\n  why: ${why}`}${fix === undefined ? '' : `\n  fix: ${fix}`}`,
     )
@@ -31,7 +31,7 @@ export const statusCommand = defineCommand({
   },
 })
 
-interface Facts {
+interface StatusReport {
   readonly status: Answer<'getStatus'>
   readonly pools: readonly PoolView[]
   readonly leases: readonly LeaseSummary[]
@@ -41,7 +41,7 @@ interface Facts {
   readonly orphans: readonly string[]
 }
 
-async function gather(context: CommandContext, api: KobeApi, all: boolean): Promise<Facts> {
+async function loadStatus(context: CommandContext, api: KobeApi, all: boolean): Promise<StatusReport> {
   const { signal } = context
   const reads = Promise.all([api.call('listPools', {}, { signal }), api.call('listLeases', {}, { signal })])
   const [status, lists] = await Promise.all([api.call('getStatus', {}, { signal }), reads.catch(refusedOnly)])
@@ -62,7 +62,7 @@ function refusedOnly(error: unknown): KobeError {
   throw error
 }
 
-function asData({ target }: KobeApi, { status, pools, leases, refused, orphans }: Facts) {
+function asData({ target }: KobeApi, { status, pools, leases, refused, orphans }: StatusReport) {
   return {
     cliVersion: KOBE_VERSION,
     ...(target.name === undefined ? {} : { target: target.name }),
@@ -76,7 +76,11 @@ function asData({ target }: KobeApi, { status, pools, leases, refused, orphans }
   }
 }
 
-function print(context: CommandContext, { target }: KobeApi, { status, pools, leases, refused, orphans }: Facts): void {
+function print(
+  context: CommandContext,
+  { target }: KobeApi,
+  { status, pools, leases, refused, orphans }: StatusReport,
+): void {
   const { output, format } = context
   printFields(context, [
     ['Target', target.name],

@@ -7,31 +7,31 @@ export const versionCommand = defineCommand({
   examples: [['kobe version -o json', 'for a script']],
   async run(context) {
     const { output, format } = context
-    const found = await endpointVersion(context)
+    const server = await endpointVersion(context)
     if (format === 'json' || format === 'yaml') {
-      await output.data({ cliVersion: KOBE_VERSION, ...found }, format)
+      await output.data({ cliVersion: KOBE_VERSION, ...server }, format)
       return 0
     }
     output.line(`kobe ${KOBE_VERSION}`)
-    output.line(`${found.target === undefined ? '' : `${found.target} `}${found.endpoint} ${found.endpointVersion}`)
+    output.line(`${server.target === undefined ? '' : `${server.target} `}${server.endpoint} ${server.endpointVersion}`)
     return 0
   },
 })
 
-interface Found {
+interface ServerVersion {
   readonly target?: string
   readonly endpoint: string
   readonly endpointVersion: string
 }
 
-async function endpointVersion(context: CommandContext): Promise<Found> {
-  let found = { endpoint: 'endpoint' }
+async function endpointVersion(context: CommandContext): Promise<ServerVersion> {
+  let server = { endpoint: 'endpoint' }
   try {
     const { target, call } = await context.api()
-    found = { endpoint: target.endpoint, ...(target.name === undefined ? {} : { target: target.name }) }
-    return { ...found, endpointVersion: (await call('getStatus', {}, { signal: context.signal })).version }
+    server = { endpoint: target.endpoint, ...(target.name === undefined ? {} : { target: target.name }) }
+    return { ...server, endpointVersion: (await call('getStatus', {}, { signal: context.signal })).version }
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    return { ...found, endpointVersion: `unavailable (${error.message})` }
+    return { ...server, endpointVersion: `unavailable (${error.message})` }
   }
 }

@@ -49,11 +49,11 @@ export const waitCommand = defineCommand({
 
 async function waitPool(
   context: CommandContext,
-  asked: { readonly name: string; readonly states: readonly string[]; readonly timeoutMs: number | undefined },
+  options: { readonly name: string; readonly states: readonly string[]; readonly timeoutMs: number | undefined },
 ): Promise<number> {
   const { output, format } = context
-  const goals = (asked.states.length === 0 ? ['healthy'] : asked.states).map(parsePoolGoal)
-  const pool = await waitForPool(context, await context.api(), { ...asked, goals })
+  const goals = (options.states.length === 0 ? ['healthy'] : options.states).map(parsePoolGoal)
+  const pool = await waitForPool(context, await context.api(), { ...options, goals })
   if (format === 'json' || format === 'yaml') await output.data(pool, format)
   else printPools(output, format, [pool])
   return EXIT.ok

@@ -49,9 +49,9 @@ export const withLeaseCommand = defineCommand({
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
-    const asked = parseAsked(input)
+    const flags = parseFlags(input)
     try {
-      return await runWithLease(context, asked)
+      return await runWithLease(context, flags)
     } catch (error) {
       const known = asUserError(error)
       if (known === undefined) throw error
@@ -60,7 +60,7 @@ export const withLeaseCommand = defineCommand({
   },
 })
 
-function parseAsked(input: CommandInput) {
+function parseFlags(input: CommandInput) {
   durationOption(input, 'idleTimeout')
   return {
     ...requestOptions(input),
@@ -74,7 +74,7 @@ function parseAsked(input: CommandInput) {
 
 async function runWithLease(
   context: CommandContext,
-  { command, gracePeriodMs, ...options }: ReturnType<typeof parseAsked>,
+  { command, gracePeriodMs, ...options }: ReturnType<typeof parseFlags>,
 ): Promise<number> {
   const { output, signal } = context
   const api = await context.api()
@@ -91,7 +91,7 @@ async function runWithLease(
       ? interruptCode(signal)
       : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs })
   } finally {
-    await giveBack(context, cluster, options.idleTimeout)
+    await releaseCluster(context, cluster, options.idleTimeout)
   }
 }
 
@@ -106,7 +106,7 @@ function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: Lease
 }
 
 /** A failed release does not change the exit code: the idle timeout ends the lease anyway. */
-async function giveBack({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
+async function releaseCluster({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
   try {
     await cluster.release()
     output.hint(`${cluster.id} released`)

@@ -10,10 +10,10 @@ import type { CliIo } from '../cli-io.ts'
 import { COMMANDS } from '../command-table.ts'
 import type { ValueKind } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
-import { type Candidate, complete, type GivenOptions, type Names } from './candidates.ts'
+import { type Candidate, complete, type GivenOptions, type NameLookup } from './candidates.ts'
 
 /** A shell that hangs at a key press is worse than one that offers nothing. */
-const PATIENCE_MS = 2_000
+const TIMEOUT_MS = 2_000
 
 export async function answerCompletion({ argv, env, cwd, stdout }: CliIo): Promise<number> {
   const answer = await complete(argv.slice(1), COMMANDS, namesFrom(readEnvironment(env), cwd)).catch(() => [])
@@ -26,8 +26,8 @@ function lineOf({ value, description }: Candidate): string {
   return description === undefined ? value : `${value}\t${description.replaceAll(/\s+/g, ' ')}`
 }
 
-function namesFrom(env: Environment, cwd: string): Names {
-  const signal = AbortSignal.timeout(PATIENCE_MS)
+function namesFrom(env: Environment, cwd: string): NameLookup {
+  const signal = AbortSignal.timeout(TIMEOUT_MS)
   return async (kind, given, values) => {
     if (kind === 'target') {
       const files = await configFiles(env, cwd)

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { COMMANDS } from '../command-table.ts'
-import { complete, type Names } from './candidates.ts'
+import { complete, type NameLookup } from './candidates.ts'
 import { COMPLETION_SCRIPTS, SHELLS } from './scripts.ts'
 
-const names: Names = async (kind, given) => [
+const names: NameLookup = async (kind, given) => [
   { value: `${kind}-1` },
   { value: `${kind}-2`, description: given['--target'] ?? 'none' },
 ]
@@ -99,7 +99,7 @@ describe('what is offered', () => {
 
 test('groups are those of the cluster that is named before', async () => {
   const asked: (readonly string[])[] = []
-  const spy: Names = async (_kind, _given, values) => {
+  const spy: NameLookup = async (_kind, _given, values) => {
     asked.push(values)
     return []
   }

@@ -14,10 +14,10 @@ export interface Candidate {
 }
 
 /** Candidates, or `files` to let the shell complete paths. */
-export type Answer = readonly Candidate[] | 'files'
+export type Completions = readonly Candidate[] | 'files'
 
 /** Looks up the names of a resource kind, given the options and arguments typed so far. */
-export type Names = (
+export type NameLookup = (
   kind: Exclude<ValueKind, 'file'>,
   given: GivenOptions,
   values: readonly string[],
@@ -25,7 +25,7 @@ export type Names = (
 
 export type GivenOptions = Readonly<Record<string, string>>
 
-interface Place {
+interface CommandScope {
   readonly options: readonly OptionDefinition[]
   readonly args: readonly ArgumentDefinition[]
   readonly subcommands: readonly CommandEntry[]
@@ -37,35 +37,38 @@ const ROOT_OPTIONS = [...TARGET_OPTIONS, ...OUTPUT_OPTIONS]
 export async function complete(
   words: readonly string[],
   entries: readonly CommandEntry[],
-  names: Names,
-): Promise<Answer> {
+  names: NameLookup,
+): Promise<Completions> {
   const typed = words.at(-1) ?? ''
   const before = words.slice(0, -1)
   if (before.includes('--')) return 'files'
-  const walked = await walk(before, entries)
-  const { place, given, open } = walked
-  const source = { typed, given, values: walked.values, names }
+  const state = await walk(before, entries)
+  const { scope, given, open } = state
+  const source = { typed, given, values: state.values, names }
   if (open !== undefined) return await valuesOf(open, source)
-  if (/^--[\w-]+=/.test(typed)) return await assigned(place, source)
-  if (typed.startsWith('-')) return startingWith(typed, place.options.flatMap(flagsOf))
-  if (place.subcommands.length > 0) return startingWith(typed, place.subcommands.filter(isShown).map(asCandidate))
-  return await argumentValues(walked, source)
+  if (/^--[\w-]+=/.test(typed)) return await completeAssignment(scope, source)
+  if (typed.startsWith('-')) return startingWith(typed, scope.options.flatMap(flagsOf))
+  if (scope.subcommands.length > 0) return startingWith(typed, scope.subcommands.filter(isShown).map(asCandidate))
+  return await argumentValues(state, source)
 }
 
-interface Source {
+interface CompletionRequest {
   readonly typed: string
   readonly given: GivenOptions
   readonly values: readonly string[]
-  readonly names: Names
+  readonly names: NameLookup
 }
 
-async function argumentValues({ place, values }: Walked, source: Source): Promise<Answer> {
-  const argument = place.args[values.length] ?? place.args.findLast(({ rest }) => rest === true)
-  return argument === undefined ? [] : await valuesOf(refined(argument, values), source)
+async function argumentValues({ scope, values }: ParseState, source: CompletionRequest): Promise<Completions> {
+  const argument = scope.args[values.length] ?? scope.args.findLast(({ rest }) => rest === true)
+  return argument === undefined ? [] : await valuesOf(refineArgument(argument, values), source)
 }
 
 /** For `--target=ci`, each candidate includes the `--target=` prefix. */
-async function assigned({ options }: Place, { typed, ...source }: Source): Promise<Answer> {
+async function completeAssignment(
+  { options }: CommandScope,
+  { typed, ...source }: CompletionRequest,
+): Promise<Completions> {
   const at = typed.indexOf('=')
   const option = find(options, typed.slice(0, at))
   if (option === undefined) return []
@@ -74,8 +77,8 @@ async function assigned({ options }: Place, { typed, ...source }: Source): Promi
   return answer.map((candidate) => ({ ...candidate, value: `${typed.slice(0, at)}=${candidate.value}` }))
 }
 
-interface Walked {
-  readonly place: Place
+interface ParseState {
+  readonly scope: CommandScope
   /** Arguments so far. */
   readonly values: readonly string[]
   readonly given: GivenOptions
@@ -83,44 +86,44 @@ interface Walked {
   readonly open: OptionDefinition | undefined
 }
 
-async function walk(words: readonly string[], entries: readonly CommandEntry[]): Promise<Walked> {
-  const start: Place = { options: ROOT_OPTIONS, args: [], subcommands: entries }
-  let walked: Walked = { place: start, values: [], given: {}, open: undefined }
-  for (const word of words) walked = await step(walked, word)
-  return walked
+async function walk(words: readonly string[], entries: readonly CommandEntry[]): Promise<ParseState> {
+  const start: CommandScope = { options: ROOT_OPTIONS, args: [], subcommands: entries }
+  let state: ParseState = { scope: start, values: [], given: {}, open: undefined }
+  for (const word of words) state = await step(state, word)
+  return state
 }
 
-async function step(walked: Walked, word: string): Promise<Walked> {
-  const { place, values, given, open } = walked
-  if (open !== undefined) return { ...walked, given: { ...given, [longOf(open)]: word }, open: undefined }
-  if (word.startsWith('-')) return stepOption(walked, word)
-  const entry = place.subcommands.find(({ name }) => name === word)
+async function step(state: ParseState, word: string): Promise<ParseState> {
+  const { scope, values, given, open } = state
+  if (open !== undefined) return { ...state, given: { ...given, [longOf(open)]: word }, open: undefined }
+  if (word.startsWith('-')) return stepOption(state, word)
+  const entry = scope.subcommands.find(({ name }) => name === word)
   return entry === undefined
-    ? { ...walked, values: [...values, word] }
-    : { ...walked, place: placeOf(await entry.load()) }
+    ? { ...state, values: [...values, word] }
+    : { ...state, scope: scopeOf(await entry.load()) }
 }
 
-function stepOption(walked: Walked, word: string): Walked {
+function stepOption(state: ParseState, word: string): ParseState {
   const [flag = '', value] = word.split('=', 2)
-  if (value !== undefined) return { ...walked, given: { ...walked.given, [flag]: value } }
-  const option = find(walked.place.options, word)
-  return { ...walked, open: option !== undefined && takesValue(option) ? option : undefined }
+  if (value !== undefined) return { ...state, given: { ...state.given, [flag]: value } }
+  const option = find(state.scope.options, word)
+  return { ...state, open: option !== undefined && takesValue(option) ? option : undefined }
 }
 
-function placeOf({ args = [], options = [], subcommands = [], offline = false }: CommandDefinition): Place {
+function scopeOf({ args = [], options = [], subcommands = [], offline = false }: CommandDefinition): CommandScope {
   return { args, options: [...options, ...(offline ? [] : TARGET_OPTIONS), ...OUTPUT_OPTIONS], subcommands }
 }
 
 /** `explain pool <name>` names a pool, `explain lease <name>` a lease. */
-function refined(argument: ArgumentDefinition, values: readonly string[]): ArgumentDefinition {
+function refineArgument(argument: ArgumentDefinition, values: readonly string[]): ArgumentDefinition {
   if (values[0] !== 'pool' || argument.complete !== 'lease') return argument
   return { ...argument, complete: 'pool' }
 }
 
 async function valuesOf(
   { choices, complete: kind }: Pick<ArgumentDefinition, 'choices' | 'complete'>,
-  { typed, given, values, names }: Source,
-): Promise<Answer> {
+  { typed, given, values, names }: CompletionRequest,
+): Promise<Completions> {
   if (kind === 'file') return 'files'
   const all = choices?.map((value) => ({ value })) ?? (kind === undefined ? [] : await names(kind, given, values))
   return startingWith(typed, all)

@@ -20,7 +20,7 @@ const REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews'
 /** The TokenReview result; undefined if the token is not valid. */
 type Review = { readonly username: string; readonly uid: string; readonly audiences: readonly string[] } | undefined
 
-interface Remembered {
+interface CachedReview {
   readonly review: Promise<Review>
   /** On the monotonic clock. */
   readonly until: number
@@ -32,7 +32,7 @@ export interface ServiceAccountDeps {
 }
 
 export function createServiceAccountVerifier({ client, clock }: ServiceAccountDeps): CredentialVerifier {
-  const remembered = new Map<string, Remembered>()
+  const remembered = new Map<string, CachedReview>()
   const review = (token: string, audiences: readonly string[]): Promise<Review> => {
     const key = createHash('sha256')
       .update(JSON.stringify([token, audiences]))

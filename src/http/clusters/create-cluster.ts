@@ -35,11 +35,12 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
   await checkConnection(services, body)
   await checkWebhookSecrets(services, cluster, secretName)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
-  const secret = Object.keys(entries).length === 0 ? undefined : await keep(services, secretName, entries)
+  const secret =
+    Object.keys(entries).length === 0 ? undefined : await createCredentialsSecret(services, secretName, entries)
   try {
     const created = await deps.client.create(MANAGED_CLUSTERS, cluster)
     services.clusters.wrote(created)
-    if (secret !== undefined) await own(services, secret, created)
+    if (secret !== undefined) await setSecretOwner(services, secret, created)
     return created
   } catch (error) {
     if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(services, secret)
@@ -126,7 +127,11 @@ async function readUserSecret({ deps }: Stores, name: string, key: string): Prom
 }
 
 /** Created before the cluster, so that the first reconcile can connect. */
-async function keep({ deps }: Stores, name: string, entries: Record<string, string>): Promise<Secret> {
+async function createCredentialsSecret(
+  { deps }: Stores,
+  name: string,
+  entries: Record<string, string>,
+): Promise<Secret> {
   return await deps.client.create(SECRETS, {
     metadata: { name, namespace: deps.namespace, labels: { [Label.managedBy]: OPERATOR_NAME } },
     type: 'Opaque',
@@ -135,7 +140,7 @@ async function keep({ deps }: Stores, name: string, entries: Record<string, stri
 }
 
 /** Makes the cluster the Secret's owner, so that both are deleted together. */
-async function own({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
+async function setSecretOwner({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
   const { name = '', uid = '' } = metadata
   const owner = { apiVersion: API_VERSION, kind: MANAGED_CLUSTERS.kind, name, uid }
   const patch = fencedPatch(secret, { metadata: { ownerReferences: [owner] } })

@@ -15,7 +15,7 @@ import type { ConnectRoute } from './route.ts'
 import { keyIdOf, type ServiceAccounts } from './service-accounts.ts'
 import { ConnectError } from './status-body.ts'
 
-export interface Passage {
+export interface AuthorizedAccess {
   readonly leaseName: string
   /** The cluster, with the credential that this caller gets. */
   readonly guest: Guest
@@ -24,7 +24,7 @@ export interface Passage {
   readonly serviceAccount?: string
 }
 
-export type Authorize = (route: ConnectRoute) => Promise<Passage>
+export type Authorize = (route: ConnectRoute) => Promise<AuthorizedAccess>
 
 export interface AuthorizeDeps {
   readonly store: LeaseStore
@@ -68,7 +68,7 @@ export function createAuthorize(deps: AuthorizeDeps): Authorize {
   }
 }
 
-async function asAdministrator({ access, connect }: AuthorizeDeps, lease: ClusterLease): Promise<Passage> {
+async function asAdministrator({ access, connect }: AuthorizeDeps, lease: ClusterLease): Promise<AuthorizedAccess> {
   const leaseName = lease.metadata.name
   const bound = await access.resolve(lease)
   if (!bound.ok) throw tryAgain(`the binding of ${leaseName} cannot be verified (${bound.code})`, 'binding_resolution')
@@ -80,7 +80,7 @@ async function asAdministrator({ access, connect }: AuthorizeDeps, lease: Cluste
 }
 
 /** The review comes first: a cluster that allows anonymous requests must not be reachable with a made-up token. */
-async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<Passage> {
+async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<AuthorizedAccess> {
   if (keyIdOf(token) === undefined || usableUntil(lease, deps.clock.now()) === undefined)
     throw wrongToken('invalid_token')
   const admin = await asAdministrator(deps, lease)

@@ -9,7 +9,7 @@ import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
 import { requestIdOf } from '../server/request-id.ts'
-import type { Authorize, Passage } from './authorize.ts'
+import type { Authorize, AuthorizedAccess } from './authorize.ts'
 import { forward } from './forward.ts'
 import type { Guests } from './guest.ts'
 import { refusalOf } from './refusal.ts'
@@ -40,14 +40,14 @@ export interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'rand
 type Kind = 'buffered' | 'upgrade'
 
 /** One request in flight. */
-interface Visit {
+interface ProxiedRequest {
   readonly kind: Kind
   readonly route: ConnectRoute
   readonly incoming: IncomingMessage
   readonly requestId: string
   readonly abort: AbortController
   readonly startedAt: number
-  passage?: Passage
+  passage?: AuthorizedAccess
   /** Set if the lease ended during the request. */
   ended: boolean
 }
@@ -62,7 +62,7 @@ const STREAM_INTO_CLUSTER = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(?:exec|at
 const LEASE_ENDED: Refusal = { status: 410, message: 'the lease has ended', outcome: 'expired' }
 
 export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
-  const tunnels = new Set<Visit>()
+  const tunnels = new Set<ProxiedRequest>()
   return {
     route: (incoming) => routeOf(incoming, deps.leaseOfToken),
     async handle(route, incoming, outgoing) {
@@ -87,7 +87,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
   }
 }
 
-function requestHandler(deps: ConnectProxyDeps, visit: Visit, outgoing: ServerResponse): Handler {
+function requestHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, outgoing: ServerResponse): Handler {
   const { incoming, requestId, abort } = visit
   return {
     async pass({ guest }, target) {
@@ -112,10 +112,10 @@ interface TunnelEnd {
   readonly client: Duplex
   readonly head: Buffer
   /** Those that count against the limit. */
-  readonly tunnels: Set<Visit>
+  readonly tunnels: Set<ProxiedRequest>
 }
 
-function tunnelHandler(deps: ConnectProxyDeps, visit: Visit, { client, head, tunnels }: TunnelEnd): Handler {
+function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, { client, head, tunnels }: TunnelEnd): Handler {
   const { incoming, requestId, abort } = visit
   return {
     async pass({ guest }, target) {
@@ -146,13 +146,13 @@ function tunnelHandler(deps: ConnectProxyDeps, visit: Visit, { client, head, tun
 
 interface Handler {
   /** Returns the HTTP status once forwarding is complete. */
-  pass(passage: Passage, target: string): Promise<number>
+  pass(passage: AuthorizedAccess, target: string): Promise<number>
   /** Returns false if the response has already started. */
   refuse(refusal: Refusal): boolean
   drop(): void
 }
 
-async function run(deps: ConnectProxyDeps, visit: Visit, handler: Handler): Promise<void> {
+async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler): Promise<void> {
   const { sessions, use, metrics } = deps
   const open = metrics.connectOpen.labels(visit.kind)
   open.inc()
@@ -176,7 +176,7 @@ async function run(deps: ConnectProxyDeps, visit: Visit, handler: Handler): Prom
   }
 }
 
-function fail(deps: ConnectProxyDeps, visit: Visit, handler: Handler, error: unknown): void {
+function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, error: unknown): void {
   const refusal = visit.ended ? LEASE_ENDED : refusalOf(error)
   const answered = handler.refuse(refusal)
   if (!answered) handler.drop()
@@ -198,7 +198,7 @@ function fail(deps: ConnectProxyDeps, visit: Visit, handler: Handler, error: unk
   })
 }
 
-function observe({ metrics, clock }: ConnectProxyDeps, { kind, startedAt }: Visit): void {
+function observe({ metrics, clock }: ConnectProxyDeps, { kind, startedAt }: ProxiedRequest): void {
   metrics.connectSeconds.observe({ kind }, (clock.monotonic() - startedAt) / 1000)
 }
 
@@ -207,7 +207,7 @@ function causeOf(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-function audit({ log, clock }: ConnectProxyDeps, visit: Visit, result: object): void {
+function audit({ log, clock }: ConnectProxyDeps, visit: ProxiedRequest, result: object): void {
   const { kind, incoming, requestId, passage, route } = visit
   log.info(
     {
@@ -225,9 +225,10 @@ function audit({ log, clock }: ConnectProxyDeps, visit: Visit, result: object): 
   )
 }
 
-const leaseOf = ({ passage, route }: Visit): string | undefined => (passage ?? route).leaseName?.slice(0, LONGEST_NAME)
+const leaseOf = ({ passage, route }: ProxiedRequest): string | undefined =>
+  (passage ?? route).leaseName?.slice(0, LONGEST_NAME)
 
-function visitOf(deps: ConnectProxyDeps, kind: Kind, route: ConnectRoute, incoming: IncomingMessage): Visit {
+function visitOf(deps: ConnectProxyDeps, kind: Kind, route: ConnectRoute, incoming: IncomingMessage): ProxiedRequest {
   const requestId = requestIdOf(incoming.headers['x-request-id'], deps.random)
   return {
     kind,

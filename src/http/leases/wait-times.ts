@@ -16,7 +16,7 @@ export interface WaitTimes {
 /** Samples to keep: enough for a mean, few enough to follow a change. */
 const KEPT = 50
 
-interface Measured {
+interface PoolSamples {
   readonly creations: number[]
   readonly holds: number[]
   /** By name. */
@@ -27,11 +27,11 @@ export function createWaitTimes(
   { instances, leases }: Pick<Caches, 'instances' | 'leases'>,
   namespace: string,
 ): WaitTimes {
-  const pools = new Map<string, Measured>()
+  const pools = new Map<string, PoolSamples>()
   // Existing objects that were already sampled.
   const counted = new Set<string>()
   const isOurs = isSameNamespace(namespace)
-  const measured = (pool: string): Measured => {
+  const measured = (pool: string): PoolSamples => {
     const known = pools.get(pool) ?? { creations: [], holds: [], members: new Map() }
     pools.set(pool, known)
     return known

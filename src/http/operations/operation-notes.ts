@@ -61,7 +61,7 @@ export function createOperationNotes(deps: Deps): OperationNotes {
   }
 }
 
-interface Shared {
+interface SharedWatch {
   readonly informer: Informer<KubeEvent>
   readonly filled: Promise<void>
   readonly stopping: AbortController
@@ -69,8 +69,8 @@ interface Shared {
 }
 
 function createSharedWatch({ client, namespace, clock, log }: Deps) {
-  let shared: Shared | undefined
-  const open = (): Shared => {
+  let shared: SharedWatch | undefined
+  const open = (): SharedWatch => {
     const fieldSelector = `involvedObject.kind=${NODE_OPERATIONS.kind}`
     const informer = createInformer(client, EVENTS, { namespace, fieldSelector, clock, log })
     const stopping = new AbortController()

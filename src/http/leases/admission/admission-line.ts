@@ -15,7 +15,7 @@ import { compareResourceVersions } from '../../../kube/resource-version.ts'
 import { type AdmissionRecord, ENTRY_TTL_MS } from './admission-record.ts'
 
 /** How the creation of an admitted lease ended. */
-export interface Settled {
+export interface CreationResult {
   /** Epoch milliseconds. */
   readonly at: number
   /** resourceVersion of the lease when it was created; absent: the API server refused it. */
@@ -23,7 +23,7 @@ export interface Settled {
 }
 
 /** The record and the leases that a batch is decided from. */
-export interface Reading {
+export interface AdmissionReading {
   readonly record: AdmissionRecord
   /** All leases of the principal, ended ones included. */
   readonly leases: readonly ClusterLease[]
@@ -35,25 +35,28 @@ export interface Reading {
 
 export interface AdmissionLine {
   /** A reading from this replica's own record; undefined if a fresh one is needed. */
-  known(cached: { readonly leases: readonly ClusterLease[]; readonly upTo: string }, now: number): Reading | undefined
+  known(
+    cached: { readonly leases: readonly ClusterLease[]; readonly upTo: string },
+    now: number,
+  ): AdmissionReading | undefined
   /** A reading from the API server. `settledBefore` is `settledNow()` from before the list. */
   fresh(
     record: AdmissionRecord,
     list: { readonly items: readonly ClusterLease[]; readonly resourceVersion: string },
     moment: { readonly settledBefore: ReadonlySet<string>; readonly now: number },
-  ): Reading
+  ): AdmissionReading
   /** The record was written after this reading. */
-  wrote(record: AdmissionRecord, reading: Reading): void
+  wrote(record: AdmissionRecord, reading: AdmissionReading): void
   /** Another replica won the write. */
   lost(): void
-  settle(entry: string, settled: Settled): void
+  settle(entry: string, settled: CreationResult): void
   settledNow(): ReadonlySet<string>
   /** Whether this state can be discarded. */
   isSpent(now: number): boolean
 }
 
 export function createAdmissionLine(): AdmissionLine {
-  const settled = new Map<string, Settled>()
+  const settled = new Map<string, CreationResult>()
   let mine: { readonly record: AdmissionRecord; readonly listedAt: string } | undefined
   return {
     known({ leases, upTo }, now) {

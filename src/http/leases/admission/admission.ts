@@ -16,7 +16,7 @@ import { requesterHash } from '../../../core/lease/admission/requester-hash.ts'
 import type { HttpDeps } from '../../deps.ts'
 import { ApiError, toApiError } from '../../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
-import { type AdmissionLine, createAdmissionLine, type Reading } from './admission-line.ts'
+import { type AdmissionLine, type AdmissionReading, createAdmissionLine } from './admission-line.ts'
 import { type AdmissionRecords, createAdmissionRecords } from './admission-record.ts'
 import { createLeaseWriter, type LeaseWriter } from './create-lease.ts'
 
@@ -31,14 +31,14 @@ export interface Admission {
   admit(request: LeaseRequest, pool: ClusterPool | undefined): Promise<Admitted>
 }
 
-interface Waiting {
+interface QueuedRequest {
   readonly candidate: Candidate
   resolve(admitted: Admitted): void
   reject(error: unknown): void
 }
 
 interface Line {
-  waiting: Waiting[]
+  waiting: QueuedRequest[]
   readonly memory: AdmissionLine
   running: boolean
 }
@@ -55,7 +55,7 @@ interface Round {
 }
 
 /** Above this many principals, idle ones are evicted. */
-const MANY_LINES = 1_000
+const MAX_IDLE_PRINCIPALS = 1_000
 
 function sweep(lines: Map<string, Line>, now: number): void {
   for (const [key, line] of lines) {
@@ -90,7 +90,7 @@ export function createAdmission(deps: Deps): Admission {
   return {
     admit(request, pool) {
       const key = ownerKey(request.principal)
-      if (lines.size > MANY_LINES) sweep(lines, deps.clock.now())
+      if (lines.size > MAX_IDLE_PRINCIPALS) sweep(lines, deps.clock.now())
       const line: Line = lines.get(key) ?? { waiting: [], memory: createAdmissionLine(), running: false }
       lines.set(key, line)
       const candidate = candidateOf(deps, request, pool)
@@ -112,7 +112,7 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
 }
 
 /** Eventually settles every request in the batch, or throws before settling any. Does not wait for the leases. */
-async function admitBatch(round: Round, key: string, batch: readonly Waiting[]): Promise<void> {
+async function admitBatch(round: Round, key: string, batch: readonly QueuedRequest[]): Promise<void> {
   const decisions = await reserve(round, key, batch)
   if (decisions === undefined) {
     const error = new ApiError('admission_busy', {
@@ -129,7 +129,7 @@ async function admitBatch(round: Round, key: string, batch: readonly Waiting[]):
 }
 
 /** Decides and writes the record, retrying on conflicts with other replicas. */
-async function reserve(round: Round, key: string, batch: readonly Waiting[]): Promise<Decision[] | undefined> {
+async function reserve(round: Round, key: string, batch: readonly QueuedRequest[]): Promise<Decision[] | undefined> {
   const { deps, line } = round
   const { store, clock } = deps
   const known = line.memory.known({ leases: store.ofRequester(key), upTo: store.knownUpTo() }, clock.now())
@@ -148,13 +148,18 @@ async function reserve(round: Round, key: string, batch: readonly Waiting[]): Pr
 /** Any other decision may rest on an ended lease or a stale entry. */
 const needsNoReading = ({ kind }: Decision): boolean => kind === 'admitted' || kind === 'existing'
 
-function decideFrom({ deps }: Round, { leases, open }: Reading, batch: readonly Waiting[]): Decision[] {
+function decideFrom({ deps }: Round, { leases, open }: AdmissionReading, batch: readonly QueuedRequest[]): Decision[] {
   const candidates = batch.map(({ candidate }) => candidate)
   return decide(candidates, { leases, pending: open, now: deps.clock.now() })
 }
 
 /** Records the admissions. False on a conflict with another replica. */
-async function record(round: Round, key: string, reading: Reading, decisions: readonly Decision[]): Promise<boolean> {
+async function record(
+  round: Round,
+  key: string,
+  reading: AdmissionReading,
+  decisions: readonly Decision[],
+): Promise<boolean> {
   const { records, line } = round
   const admitted = decisions.flatMap((decision) => (decision.kind === 'admitted' ? [decision.entry] : []))
   if (admitted.length === 0) return true
@@ -164,7 +169,11 @@ async function record(round: Round, key: string, reading: Reading, decisions: re
   return written !== undefined
 }
 
-async function read({ deps, records, line }: Round, key: string, batch: readonly Waiting[]): Promise<Reading> {
+async function read(
+  { deps, records, line }: Round,
+  key: string,
+  batch: readonly QueuedRequest[],
+): Promise<AdmissionReading> {
   const settledBefore = line.memory.settledNow()
   // IMPORTANT: the record before the list; the proof in admission-record.ts rests on this order.
   const found = await records.read(key)
@@ -172,7 +181,7 @@ async function read({ deps, records, line }: Round, key: string, batch: readonly
   return line.memory.fresh(found, list, { settledBefore, now: deps.clock.now() })
 }
 
-async function leasesOf(deps: Deps, key: string, batch: readonly Waiting[]) {
+async function leasesOf(deps: Deps, key: string, batch: readonly QueuedRequest[]) {
   const identity = batch[0]?.candidate.request.principal.identity ?? ''
   const hash = requesterHash(identity)
   const labelSelector = `${Label.requesterHash}=${hash}`
