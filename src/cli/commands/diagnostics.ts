@@ -1,5 +1,7 @@
 import { join, resolve } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Answer } from '../../client/api.ts'
+import { KobeError } from '../../client/errors.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 import { printFields } from '../show-lease.ts'
@@ -28,7 +30,7 @@ export const diagnosticsCommand = defineCommand({
     const { output, format, signal, cwd } = context
     const api = await context.api()
     const params = { id: await findLease(context, input.args[0], 'ended first') }
-    const stored = await api.call('getLeaseDiagnostics', { params }, { signal })
+    const stored = await getWhenCaptured(context, params)
     const target = stringOption(input, 'outputDir')
     const folder = target === undefined ? undefined : join(resolve(cwd, target), plainName(params.id))
     const files = folder === undefined ? [] : writeBundle(folder, await download(), input.options['force'] === true)
@@ -46,6 +48,26 @@ export const diagnosticsCommand = defineCommand({
     }
   },
 })
+
+const POLL_INTERVAL_MS = 500
+
+/** A CI job asks right after the release, while the capture is still running. The server bounds how long that takes. */
+async function getWhenCaptured(context: CommandContext, params: { id: string }): Promise<DiagnosticsSummary> {
+  const { output, signal } = context
+  const api = await context.api()
+  const isCapturing = () =>
+    api.call('planLease', { params }, { signal }).then(
+      ({ upcoming }) => upcoming.some(({ kind }) => kind === 'DiagnosticsTimeout'),
+      // Diagnostics outlive their lease, and the request below reports any other problem.
+      (error: unknown) => (error instanceof KobeError ? false : Promise.reject(error)),
+    )
+  while (await isCapturing()) {
+    output.progress(`${params.id}: capturing diagnostics`)
+    await sleep(POLL_INTERVAL_MS, undefined, { signal })
+  }
+  output.progressDone()
+  return await api.call('getLeaseDiagnostics', { params }, { signal })
+}
 
 function show(
   context: CommandContext,
