@@ -1,4 +1,7 @@
-# Prepares each new member of a pool that names it under spec.bootstraps, with `params: {team: shop}`. Runs before the member is Ready.
+# Creates a team's namespace and quota in each new member, before it is Ready.
+#   kubectl apply -f examples/bootstrap.yaml
+#   kubectl -n kobe-system patch clusterpool ci-small --type=merge -p '{"spec":{"bootstraps":[{"name":"team-setup","params":{"team":"shop"}}]}}'
+#   kobe with-lease ci-small --fresh -- kubectl -n shop get resourcequota limits
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: BootstrapConfig
 metadata:

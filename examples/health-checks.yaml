@@ -1,4 +1,4 @@
-# A standing cluster whose rollouts wait for more than nodes and machines: the checks of docs/guides/health-checks.md.
+# Every type of check in docs/guides/health-checks.md. A template: the Secrets, URLs and image are placeholders for your own.
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ManagedCluster
 metadata:
@@ -8,7 +8,7 @@ spec:
   connection:
     kubeconfigSecretRef: { name: shop-kubeconfig }
   provider:
-    type: simulated
+    type: reboot
   nodeGroups:
     - name: control
       type: control

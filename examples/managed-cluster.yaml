@@ -1,16 +1,18 @@
-# A standing cluster with three control nodes and a group of workers. When the settings of a group are changed, a NodeOperation
-# brings its nodes to them, a few at a time.
+# The cluster of `kobe up --demo nodes`, with larger workers. Applying it changes no node; node-operation.yaml starts the rollout.
+#   kubectl apply -f examples/managed-cluster.yaml
+#   kobe node plan demo
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ManagedCluster
 metadata:
-  name: prod-1
+  name: demo
   namespace: kobe-system
 spec:
   connection:
-    kubeconfigSecretRef:
-      name: prod-1-kubeconfig
+    inCluster: true
   provider:
     type: simulated
+    simulated:
+      configMap: machines
   nodeGroups:
     - name: control
       type: control
@@ -20,12 +22,9 @@ spec:
           - control-2
           - control-3
       settings:
-        offering: medium
+        offering: small
     - name: workers
       type: worker
-      selector:
-        matchLabels:
-          node-role: worker
       settings:
         offering: large
         rootDiskSizeGB: 40
@@ -37,4 +36,4 @@ spec:
     - name: workloads
       type: workloads
   pace:
-    bakeTime: 1m
+    bakeTime: 5s

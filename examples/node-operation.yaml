@@ -1,12 +1,13 @@
-# Brings the nodes of prod-1 to the settings of their groups. `kubectl patch nodeoperation roll-prod-1 -n kobe-system
-# --type=merge -p '{"spec":{"cancel":true}}'` ends it after the nodes that are being worked on.
+# Rolls the outdated nodes of the cluster in managed-cluster.yaml. Set spec.cancel to stop after the nodes in progress.
+#   kubectl apply -f examples/node-operation.yaml
+#   kobe node status roll-demo --follow
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: NodeOperation
 metadata:
-  name: roll-prod-1
+  name: roll-demo
   namespace: kobe-system
 spec:
   type: Rollout
   clusterRef:
-    name: prod-1
+    name: demo
   maxUnavailable: 2

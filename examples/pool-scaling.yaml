@@ -1,4 +1,6 @@
 # Grows with demand, shrinks when it is quiet, and rolls to a new template with one spare member and never less than one Ready.
+#   kubectl apply -f examples/pool-scaling.yaml
+#   kobe with-lease ci-elastic -- kubectl -n team get widgets
 apiVersion: kobe.kunobi.ninja/v1alpha1
 kind: ClusterPool
 metadata:

@@ -1,5 +1,5 @@
-/** Every command printed in the README and the guides works as it stands there, in that order. */
-import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+/** Every command printed in the README and the guides works as it stands there, in that order and in one shell. */
+import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
@@ -10,7 +10,7 @@ import { say } from '../support/say.ts'
 const BESIDE: Readonly<Record<string, readonly string[]>> = {
   'docs/guides/runbook-rollout-stopped.md': ['--demo', 'nodes'],
 }
-const UP = 'npx kobe up'
+const UP = /^(npx )?kobe up/
 const ROLLING_GUIDE = 'docs/guides/change-node-settings.md'
 /** A minute of rollouts, and what needs them, is for `npm run e2e -- docs`: test/integration/nodes is their share of every run. */
 const isLong = process.env['KOBE_E2E_LONG'] === '1'
@@ -19,12 +19,13 @@ const DOCUMENTS = [
   'README.md',
   'docs/guides/getting-started.md',
   'docs/guides/pools.md',
-  ...(isLong ? ['docs/guides/workloads.md'] : []),
+  ...(isLong
+    ? ['workloads', 'ci-and-programs', 'access', 'simulated-nodes'].map((name) => `docs/guides/${name}.md`)
+    : []),
   ROLLING_GUIDE,
   'docs/guides/runbook-rollout-stopped.md',
 ]
 const LONGEST_MS = 170_000
-const KINDS = /cluster(pool|instance|lease)/
 
 /** Lines of the fenced blocks without a language: those are commands; output and manifests have one. */
 function commandsOf(document: string): string[] {
@@ -40,8 +41,6 @@ function commandsOf(document: string): string[] {
 describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
   let kobe: TestKobe
   let bin: string
-  let kubeconfig = ''
-  let leaseId = ''
 
   beforeAll(async () => {
     kobe = createTestKobe()
@@ -52,9 +51,13 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
       chmodSync(join(bin, name), 0o755)
     }
     program('kubectl', `exec ${KUBECTL} "$@"`)
-    program('npx', `[ "$1" = kobe ] && shift && exec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`)
-    const own = commandsOf(document).find((command) => command.startsWith(UP))
-    const args = own?.slice(UP.length).split(' ').filter(Boolean) ?? BESIDE[document] ?? []
+    program('kobe', `exec ${NODE} ${join(ROOT, 'bin', 'kobe.js')} "$@"`)
+    program('npx', 'exec "$@"')
+    program('../test.sh', 'kubectl get namespaces')
+    symlinkSync(join(ROOT, 'examples'), join(kobe.dir, 'examples'))
+    writeFileSync(join(kobe.dir, 'exports'), '')
+    const own = commandsOf(document).find((command) => UP.test(command))
+    const args = own?.replace(UP, '').split(' ').filter(Boolean) ?? BESIDE[document] ?? []
     await kobe.up(args)
     if (args.includes('nodes')) await readyForNodes()
   })
@@ -63,15 +66,16 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
   const scripts: Record<string, string> = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).scripts
 
   async function shell(line: string): Promise<string> {
-    const onHost = KINDS.test(line) && !line.includes('--kubeconfig')
     const env = {
       ...kobe.env,
       PATH: `${bin}:${process.env['PATH']}`,
-      KUBECONFIG: onHost ? kobe.hostKubeconfig : kubeconfig,
+      KUBECONFIG: document.endsWith('/pools.md') ? kobe.hostKubeconfig : join(kobe.dir, 'no-kubeconfig'),
+      JOB_ID: '4711',
     }
     // A watch goes on for ever; that it starts and prints is what can be shown.
     const endless = / -w$/.test(line)
-    const result = await run('bash', ['-c', endless ? `timeout 3 ${line}` : line], {
+    const script = `. ./exports; ${endless ? 'timeout 3 ' : ''}${line} && export -p > exports`
+    const result = await run('bash', ['-c', script], {
       cwd: kobe.dir,
       env,
       timeoutMs: LONGEST_MS,
@@ -91,24 +95,10 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
       expect(Object.keys(scripts)).toContain(command.split(' ').filter((word) => word !== 'run')[1])
       return
     }
-    if (command.startsWith(UP)) return
-    if (command.startsWith('export KUBECONFIG=')) {
-      expect(kubeconfig).not.toBe('')
-      return
-    }
-    if (command.includes('release') || command.includes('extend')) await oneLease()
-    const output = await shell(command.replace('<lease id>', leaseId))
-    if (command.startsWith('npx kobe lease')) {
-      kubeconfig = /^Kubeconfig +(\S+)$/m.exec(output)?.[1] ?? ''
-      leaseId = /^Lease +(\S+)$/m.exec(output)?.[1] ?? ''
-      expect(kubeconfig).toContain(kobe.dir)
-    }
+    if (UP.test(command)) return
+    await shell(command)
     if (command.includes('patch clusterpool')) await settled()
   })
-
-  async function oneLease(): Promise<void> {
-    await eventually('the lease is bound', 10_000, async () => (await kobe.cliOk('list')).includes('Bound'))
-  }
 
   /** Machines that are as quick as the test is impatient, and an operation to look at. */
   async function readyForNodes(): Promise<void> {
