@@ -82,7 +82,7 @@ export interface Backend extends BackendRenderer {
   /** Settings that no member can be made from. They stall a pool before anything is created. */
   unsupported?(template: Pick<MemberTarget, 'name' | 'backend' | 'cluster'>): readonly UnsupportedSetting[]
   /** One sentence for each setting that is accepted but has no effect with this backend. */
-  ignoredSettings?(template: Pick<MemberTarget, 'cluster' | 'resources'>): readonly string[]
+  ignoredSettings?(template: Pick<MemberTarget, 'backend' | 'cluster' | 'resources'>): readonly string[]
   ensure(target: MemberTarget): Promise<MemberState>
   /** One health check. A refused connection, a timeout, a TLS failure and a 5xx are all unhealthy; never throws for them. */
   probe(target: MemberTarget): Promise<ProbeResult>

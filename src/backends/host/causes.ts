@@ -69,7 +69,9 @@ function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefi
   if (exits < 2) return undefined
   const line = lastLogLine(exit.message)
   const log = line === undefined ? 'its log is empty' : `last log line: ${line}`
-  return retrying(Reason.CrashLooping, `${subject} keeps crashing with exit code ${exit.exitCode}; ${log}`)
+  // The runtime misses an OOM kill when the guest's kubelet has moved the process out of the container's cgroup.
+  const code = exit.exitCode === 137 ? '137 (killed, perhaps for memory)' : exit.exitCode
+  return retrying(Reason.CrashLooping, `${subject} keeps crashing with exit code ${code}; ${log}`)
 }
 
 interface ContainerSpec {

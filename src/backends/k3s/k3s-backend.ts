@@ -11,7 +11,7 @@ import { type K3sMember, MemberProblemError } from './member.ts'
 import { findLoss, observe } from './observe.ts'
 import { provision } from './provision.ts'
 import { teardown } from './teardown.ts'
-import { unsupportedSettings } from './unsupported.ts'
+import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
 
 export interface K3sBackendOptions extends HostDeps {
   /** The operator runs in a pod of the host cluster. */
@@ -44,6 +44,7 @@ export function createK3sBackend(options: K3sBackendOptions): Backend {
     ...k3sRenderer,
     capabilities: () => CAPABILITIES,
     unsupported: unsupportedSettings,
+    ignoredSettings,
     ensure: (target) => ensure(memberOf(target)),
     probe: (target) => probe(memberOf(target)),
     kubeconfig: async (target) => (await guestAccess(memberOf(target))).kubeconfig,

@@ -21,15 +21,16 @@ const ROUTING_GRACE_MS = 10_000
 /** Whether something is gone that cannot be created again without making it another cluster. */
 export async function findLoss(member: K3sMember): Promise<MemberProblem | undefined> {
   const { host, target } = member
-  const server = recorded(member, PODS.kind).filter(({ name }) => name === `${target.name}-server-0`)
-  const vital = [...(isEphemeral(target) ? server : []), ...recorded(member, 'Secret'), ...recorded(member, 'Service')]
-  for (const entry of vital) {
-    if ((await host.find(typeOf(entry), entry.name))?.metadata.uid === entry.uid) continue
-    const message =
-      entry.kind === PODS.kind
-        ? `server pod ${entry.name} was deleted or evicted, and the cluster's data with it. Set spec.cluster.persistence to survive this`
-        : `${entry.kind} ${entry.name} was deleted from the host, and the cluster cannot be used without it`
+  const pod = recorded(member, PODS.kind).find(({ name }) => name === `${target.name}-server-0`)
+  if (pod !== undefined && isEphemeral(target) && (await host.find(PODS, pod.name))?.metadata.uid !== pod.uid) {
+    const message = `server pod ${pod.name} was deleted or evicted, and the cluster's data with it. Set spec.cluster.persistence to survive this`
     return failed(Reason.DataLost, message)
+  }
+  for (const entry of [...recorded(member, 'Secret'), ...recorded(member, 'Service')]) {
+    if ((await host.find(typeOf(entry), entry.name)) !== undefined) continue
+    // Not DataLost, which ends a lease: the cluster may still work, and the object may be restored.
+    const message = `${entry.kind} ${entry.name} was deleted from the host. Restore it, or lease another cluster`
+    return failed(Reason.UnhealthyMember, message)
   }
   return undefined
 }

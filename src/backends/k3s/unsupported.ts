@@ -1,4 +1,4 @@
-/** Settings that the schema accepts and no k3s member can be made from. */
+/** Settings that the schema accepts and the k3s backend refuses or ignores. */
 import type { MemberTarget, UnsupportedSetting } from '../backend.ts'
 
 /** Pods of a StatefulSet carry a label `<name>-server-<10 characters>`, and labels end at 63. */
@@ -26,4 +26,14 @@ export function unsupportedSettings({
     settings.push({ path: 'spec.cluster.expose.exposeType', what })
   }
   return settings
+}
+
+export function ignoredSettings({ backend, cluster }: Pick<MemberTarget, 'backend' | 'cluster'>): string[] {
+  const ignored: string[] = []
+  if (backend.datastore?.goldenTemplates) {
+    ignored.push('spec.backend.datastore.goldenTemplates has no effect: every database starts empty')
+  }
+  if (cluster.expose?.ingressClassName)
+    ignored.push('spec.cluster.expose.ingressClassName has no effect: no Ingress is made')
+  return ignored
 }

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { NAMESPACES, SECRETS, SERVICES } from '../../../src/api/core-resources.ts'
 import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
-import { MEMBER_KINDS, STATEFUL_SETS, VOLUME_CLAIMS } from '../../../src/backends/host/kinds.ts'
+import { MEMBER_KINDS, STATEFUL_SETS, VOLUME_CLAIMS, VOLUMES } from '../../../src/backends/host/kinds.ts'
 import { secretValue } from '../../../src/backends/k3s/credentials.ts'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
 import type { KubeClient } from '../../../src/kube/client.ts'
@@ -95,7 +95,10 @@ describe('the k3s backend', () => {
   it('does not create a member again whose recorded objects are gone', async () => {
     const target = member()
     const creationManifest = [{ kind: 'Secret', name: `${target.name}-token`, uid: 'gone' }]
-    expect(await backend.ensure({ ...target, creationManifest })).toMatchObject({ state: 'Failed', reason: 'DataLost' })
+    expect(await backend.ensure({ ...target, creationManifest })).toMatchObject({
+      state: 'Failed',
+      reason: 'UnhealthyMember',
+    })
     expect(await objectsOf(target)).toEqual([])
   })
 
@@ -116,6 +119,41 @@ describe('the k3s backend', () => {
     expect(await objectsOf(target)).toEqual(claim)
   })
 
+  it('names what holds a deletion, and keeps the rest until the workload is gone', async () => {
+    const target = member()
+    await backend.ensure(target)
+    const name = `${target.name}-server`
+    const hold = (finalizers: string[]) =>
+      client.patch(STATEFUL_SETS, { namespace, name }, { type: 'merge', body: { metadata: { finalizers } } })
+    await hold(['example.com/hold'])
+    await backend.destroy(target)
+    expect((await backend.destroy(target)).remaining).toEqual([
+      `StatefulSet ${name} (held by finalizer example.com/hold)`,
+    ])
+    expect(await objectsOf(target)).toHaveLength(7)
+    await hold([])
+    await destroy(target)
+  })
+
+  it.each([
+    ['Delete', false],
+    ['Retain', true],
+  ])(
+    'with a volume of reclaim policy %s left, calls the member gone: %s',
+    async (persistentVolumeReclaimPolicy, gone) => {
+      const spec = {
+        persistentVolumeReclaimPolicy,
+        capacity: { storage: '1Gi' },
+        accessModes: ['ReadWriteOnce'],
+        hostPath: { path: '/var/disk' },
+      }
+      const { name, uid } = (await client.create(VOLUMES, { metadata: { generateName: 'disk-' }, spec })).metadata
+      expect(await backend.destroy(member({ creationManifest: [{ kind: VOLUMES.kind, name, uid }] }))).toMatchObject({
+        gone,
+      })
+    },
+  )
+
   it("refuses an address range that overlaps the host's Services", async () => {
     const { spec } = await client.create(SERVICES, {
       metadata: { namespace, name: 'any' },
@@ -132,6 +170,14 @@ describe('the k3s backend', () => {
     expect(await objectsOf(target)).toEqual([])
     expect((await refused.destroy(target)).gone).toBe(true)
     await expect(refused.destroy({ ...target, creationManifest: [] })).rejects.toThrow('cannot list')
+  })
+
+  it('names a setting that has no effect', () => {
+    const expose = { exposeType: 'ClusterIP', ingressClassName: 'nginx' }
+    expect(backend.ignoredSettings?.(member())).toEqual([])
+    expect(backend.ignoredSettings?.(member({ cluster: { ...cluster, expose } }))).toEqual([
+      expect.stringContaining('ingressClassName'),
+    ])
   })
 
   it.each<[string, Partial<MemberTarget>]>([
