@@ -29,7 +29,7 @@ export type Demo = (typeof DEMOS)[number]
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080
 /** Kubernetes version of the first pool's members and of the host. */
-export const EMBEDDED_VERSION = 'v1.36.3'
+export { EMBEDDED_VERSION } from '../backends/embedded/git-version.ts'
 
 export interface Up {
   readonly options: UpOptions

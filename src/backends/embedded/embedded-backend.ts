@@ -7,6 +7,7 @@ import { availableParallelism } from 'node:os'
 import { join } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
@@ -19,8 +20,10 @@ import {
 } from '../backend.ts'
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
 import { gitVersion } from './git-version.ts'
+import { ignoredSettings } from './ignored-settings.ts'
 import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
+import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
 import { memberNodeFlags } from './node-flags.ts'
 import type { Isolation, Storage } from './records/member-record.ts'
@@ -70,6 +73,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     type: 'embedded',
     capabilities: (spec) => capabilities(spec, options),
     fingerprint: (spec, cluster) => fingerprint(spec, cluster, options),
+    ignoredSettings,
     defaultGates: () => [],
     ensure: (target) => ensure(launcher, target, options),
     probe: (target) => check(launcher, probe, target),
@@ -133,12 +137,16 @@ async function ensure(launcher: Launcher, target: MemberTarget, options: Embedde
     version,
     ...settings(target.backend),
     host: options.host,
+    mustExist: target.provisioned !== undefined,
     simulatedNodes,
   })
-  return memberState(await launcher.ensure(spec))
+  const state = await launcher.ensure(spec)
+  return state.code === 'FilesMissing' ? await lostMember(target.provisioned?.kubeconfig) : memberState(state)
 }
 
-function memberState({ state, message }: LaunchState): MemberState {
+function memberState({ state, code, lastCrash, message }: LaunchState): MemberState {
+  if (state === 'Failed' && code === 'DataLost') return { state, reason: Reason.DataLost, message }
+  if (state === 'Provisioning' && lastCrash !== undefined) return { state, reason: Reason.CrashLooping, message }
   return { state, message }
 }
 

@@ -1,5 +1,8 @@
 /** The version that a member reports, out of what a pool asks for. */
 
+/** The Kubernetes version whose API embedded members serve, whichever version they report. */
+export const EMBEDDED_VERSION = 'v1.36.3'
+
 const pattern = /^v?(\d+)\.(\d+)(?:\.(\d+))?([-+][0-9A-Za-z.+-]+)?$/
 
 /** `1.35` is `v1.35.0`; `v1.31.3+k3s1` stays. Undefined: not a Kubernetes version. */

@@ -7,6 +7,8 @@ export interface LaunchSpec {
   readonly name: string
   /** A member of this name with another UID is somebody else's and is never touched. */
   readonly uid: string
+  /** If its files are gone it fails with code `FilesMissing` instead of being created. */
+  readonly mustExist?: boolean
   /** Default `process`. */
   readonly isolation?: Isolation
   readonly storage: Storage

@@ -56,6 +56,8 @@ export async function ensureMember(control: MemberControl, spec: LaunchSpec): Pr
   try {
     const found = await folder.readRecord()
     if (found !== undefined && found.uid !== spec.uid) return heldByAnother(found)
+    if (found === undefined && spec.mustExist)
+      return { state: 'Failed', code: 'FilesMissing', message: `${folder.path} is gone` }
     const record = found === undefined ? await createMember(control, folder, spec) : wishRunning(found, spec)
     if (record === undefined) return noRoom(control)
     return await stepMember(control, folder, withWorkloads(record, spec), found)

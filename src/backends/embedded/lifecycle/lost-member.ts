@@ -1,0 +1,27 @@
+/** A member that has run before and whose files are gone. Recreating it would put an empty cluster behind a dead kubeconfig. */
+import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { createKubeClient } from '../../../kube/kube-client.ts'
+import type { MemberProblem } from '../../backend.ts'
+
+export async function lostMember(kubeconfig: string | undefined): Promise<MemberProblem> {
+  // A member exits within seconds when its folder goes. One that stays up belongs to another state folder, and keeps its lease.
+  if (kubeconfig !== undefined && (await isListening(kubeconfig))) {
+    const message = 'it is running, but its files are not in the state folder of this operator; check --state-dir'
+    return { state: 'Provisioning', reason: Reason.UnmanagedMember, message }
+  }
+  const message = 'its files are gone from the state folder; keep that folder on persistent storage'
+  return { state: 'Failed', reason: Reason.DataLost, message }
+}
+
+async function isListening(kubeconfig: string): Promise<boolean> {
+  const client = createKubeClient({ kubeconfig, requestTimeoutMs: 2_000 })
+  try {
+    await client.raw('GET', '/readyz')
+    return true
+  } catch (error) {
+    return !isKubeError(error, 'Unreachable')
+  } finally {
+    client.close()
+  }
+}
