@@ -16,8 +16,8 @@ case $1 in
         'shut off') state=Stopped ;;
         *) state=Error ;;
       esac
-      memory=$(awk '/^Max memory:/ { print $3 / 1048576 }' <<<"$info")
-      printf '{"id":"%s","name":"%s","state":"%s","settings":{"offering":"%sG"}}\n' "$name" "$name" "$state" "$memory"
+      memory=$(awk '/^Max memory:/ { print $3 % 1048576 ? $3 "K" : $3 / 1048576 "G" }' <<<"$info")
+      printf '{"id":"%s","name":"%s","state":"%s","settings":{"offering":"%s"}}\n' "$name" "$name" "$state" "$memory"
     done ;;
   stop)
     virsh shutdown "$2"
