@@ -46,7 +46,8 @@ boot() {
 run_control() {
   local pki=$dir/pki admin=$dir/super-admin.conf n=${net#10.}
   local etcd=http://127.0.0.1:17$n peers=http://127.0.0.1:18$n
-  ip link add nodes type bridge
+  # Without an address of its own a bridge borrows that of a port, and changes it when that node stops.
+  ip link add nodes address 02:00:00:00:00:02 type bridge
   ip link set nodes up
   ip address add "$net.0.2/24" dev nodes
   nsenter --net=/proc/self/fd/9 etcd --data-dir /var/lib/etcd --listen-client-urls "$etcd" --advertise-client-urls "$etcd" \
