@@ -157,7 +157,7 @@ spec:
                           required:
                             - name
                         caSecretRef:
-                          description: Secret with the CA certificates to trust, in PEM; the well-known ones when left out.
+                          description: Secret with the CA certificates to trust, in PEM; those of the system when left out.
                           type: object
                           properties:
                             name:

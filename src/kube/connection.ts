@@ -28,6 +28,10 @@ export interface Connection {
   }
   /** Called before every request, because tokens rotate. */
   credentials(): Promise<Credentials>
+  /** The server answered 401 to these. */
+  rejected?(credentials: Credentials): void
+  /** From the environment. A `proxy-url` of the kubeconfig comes as `Credentials.agent`, and wins. */
+  readonly proxy?: URL
 }
 
 /** A kubeconfig or a service account that cannot be used. The message says which field and what to do. */

@@ -9,6 +9,13 @@ export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccoun
 /** Every cluster serves its API under this name, and its certificate carries it. */
 export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'
 
+/** By address where the kubelet gives one, as client-go does: DNS may be down, or run on the node that is being drained. */
+export function inClusterServer(env: Readonly<Record<string, string | undefined>>): string {
+  const host = env['KUBERNETES_SERVICE_HOST']
+  if (!host) return IN_CLUSTER_SERVER
+  return `https://${host.includes(':') ? `[${host}]` : host}:${env['KUBERNETES_SERVICE_PORT'] || 443}`
+}
+
 export interface InClusterOptions {
   /** Default `https://kubernetes.default.svc`. */
   readonly server?: string

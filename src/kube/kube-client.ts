@@ -2,12 +2,14 @@
 import type { DraftObject, KubeObject, ResourceType } from '../api/resource.ts'
 import { apiVersionOf } from '../api/resource.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { ProxyError, proxyFor } from '../net/proxy.ts'
+import { systemCertificates } from '../net/system-ca.ts'
 import type { DeleteOptions, KubeClient, ListOptions, ListResult, Patch, WatchEvent, WatchOptions } from './client.ts'
 import { systemClock } from './clock.ts'
 import { type Connection, KubeconfigError } from './connection.ts'
 import { exchange, exchangeObject, openStream } from './exchange.ts'
 import { type HttpRequest, requestName } from './http-request.ts'
-import { inClusterConnection } from './in-cluster.ts'
+import { inClusterConnection, inClusterServer } from './in-cluster.ts'
 import { kubeconfigConnection, readKubeconfigFile } from './kubeconfig.ts'
 import {
   collectionPath,
@@ -31,6 +33,8 @@ export interface KubeClientOptions {
   readonly inCluster?: boolean
   /** Another API server of the same cluster, instead of the one the kubeconfig names. */
   readonly server?: string
+  /** For HTTPS_PROXY, NO_PROXY and KUBERNETES_SERVICE_HOST. Default: none, as pool members are reached directly. */
+  readonly env?: Readonly<Record<string, string | undefined>>
   /** Default `kobe`. */
   readonly userAgent?: string
   /** Per attempt; for a watch, until the response headers. Default 30000. */
@@ -59,7 +63,7 @@ const DEFAULT_TIMEOUT_MS = 30_000
 
 /** @throws KubeconfigError when the connection cannot be made out of the options. Nothing is sent yet. */
 export function createKubeClient(options: KubeClientOptions): ClosableKubeClient {
-  const connection = { ...connectionOf(options), ...(options.server === undefined ? {} : { server: options.server }) }
+  const connection = withEnvironment(connectionOf(options), options)
   const transport = createTransport({
     connection,
     userAgent: options.userAgent ?? 'kobe',
@@ -73,8 +77,28 @@ export function createKubeClient(options: KubeClientOptions): ClosableKubeClient
   }
 }
 
-function connectionOf({ inCluster, kubeconfig, kubeconfigPath }: KubeClientOptions): Connection {
-  if (inCluster) return inClusterConnection(systemClock)
+function withEnvironment(
+  connection: Connection,
+  { server = connection.server, env = {}, inCluster }: KubeClientOptions,
+): Connection {
+  const url = new URL(server)
+  const needsSystemCas =
+    url.protocol === 'https:' && connection.trust.ca === undefined && connection.trust.rejectUnauthorized !== false
+  const trust = needsSystemCas ? { ...connection.trust, ca: systemCertificates().join('\n') } : connection.trust
+  try {
+    // A pod's proxy is for the outside, and NO_PROXY rarely lists the address of its own API.
+    return omitUndefined({ ...connection, server, trust, proxy: inCluster ? undefined : proxyFor(url, env) })
+  } catch (cause) {
+    if (!(cause instanceof ProxyError)) throw cause
+    throw new KubeconfigError(
+      `${cause.message}: add ${url.hostname} to NO_PROXY; for SOCKS also set proxy-url in the kubeconfig`,
+      { cause },
+    )
+  }
+}
+
+function connectionOf({ inCluster, kubeconfig, kubeconfigPath, env = {} }: KubeClientOptions): Connection {
+  if (inCluster) return inClusterConnection(systemClock, { server: inClusterServer(env) })
   if (kubeconfig !== undefined) return kubeconfigConnection({ text: kubeconfig }, systemClock)
   if (kubeconfigPath === undefined) throw new KubeconfigError('no kubeconfig was given, and inCluster is not set')
   return kubeconfigConnection(readKubeconfigFile(kubeconfigPath), systemClock)

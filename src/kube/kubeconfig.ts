@@ -48,7 +48,7 @@ function named(config: Fields, list: string, name: string | undefined, part: str
   return fieldsOf(entry[part])
 }
 
-function parseText(source: KubeconfigSource): Fields {
+export function parseKubeconfig(source: KubeconfigSource): Fields {
   try {
     return fieldsOf(parse(source.text))
   } catch (cause) {
@@ -128,7 +128,7 @@ function needsPlugin(user: Fields, cluster: Fields): boolean {
 
 /** @throws KubeconfigError naming the field that is missing or wrong. */
 export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Connection {
-  const config = parseText(source)
+  const config = parseKubeconfig(source)
   const context = named(config, 'contexts', text(config, 'current-context'), 'context')
   const cluster = named(config, 'clusters', text(context, 'cluster'), 'cluster')
   const user = text(context, 'user') === undefined ? {} : named(config, 'users', text(context, 'user'), 'user')
@@ -142,6 +142,8 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Co
     server: server.replace(/\/+$/, ''),
     namespace,
     trust: trustOf(cluster, reader),
-    credentials: needsPlugin(user, cluster) ? pluginCredentials(source) : plainCredentials(user, reader, clock),
+    ...(needsPlugin(user, cluster)
+      ? pluginCredentials(source)
+      : { credentials: plainCredentials(user, reader, clock) }),
   })
 }

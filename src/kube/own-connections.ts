@@ -4,6 +4,7 @@ import https from 'node:https'
 import { type Cancellation, ConnectionFailure } from './cancellation.ts'
 import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
+import { createProxyAgent } from './proxy-agent.ts'
 
 export interface OwnConnections {
   /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
@@ -16,7 +17,7 @@ export function createOwnConnections(connection: Connection, userAgent: string):
   const module = base.protocol === 'http:' ? http : https
   const prefix = pathPrefix(connection.server)
   const tls = { minVersion: 'TLSv1.2' as const, ...connection.trust }
-  const agent = new module.Agent({ keepAlive: false })
+  const agent = connection.proxy ? createProxyAgent(connection.proxy, base) : new module.Agent({ keepAlive: false })
   return {
     open: (request, credentials, cancellation) =>
       new Promise((resolve, reject) => {
@@ -30,7 +31,10 @@ export function createOwnConnections(connection: Connection, userAgent: string):
           agent: credentials.agent ?? agent,
           ...(base.protocol === 'https:' ? { ...tls, cert, key } : {}),
         })
-        outgoing.on('response', resolve)
+        outgoing.on('response', (response) => {
+          if (response.statusCode === 401) connection.rejected?.(credentials)
+          resolve(response)
+        })
         outgoing.on('error', (error) => reject(new ConnectionFailure(error, outgoing.reusedSocket)))
         outgoing.end(request.body)
         cancellation.onCancel((reason) => outgoing.destroy(reason))

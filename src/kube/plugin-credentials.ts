@@ -3,13 +3,19 @@ import type { Agent } from 'node:http'
 import type { RequestOptions } from 'node:https'
 import type { KubeConfig } from '@kubernetes/client-node'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { type Credentials, KubeconfigError } from './connection.ts'
+import { type Connection, type Credentials, KubeconfigError } from './connection.ts'
 
 async function load(source: { readonly text: string; readonly directory?: string }): Promise<KubeConfig> {
   const { KubeConfig } = await import('@kubernetes/client-node')
   const config = new KubeConfig()
   config.loadFromString(source.text)
   if (source.directory !== undefined) config.makePathsAbsolute(source.directory)
+  const exec = config.getCurrentUser()?.exec
+  if (exec) {
+    // Plugins choose their output format by it, and some refuse to run without.
+    const info = { apiVersion: exec.apiVersion, kind: 'ExecCredential', spec: { interactive: false } }
+    exec.env = [{ name: 'KUBERNETES_EXEC_INFO', value: JSON.stringify(info) }, ...(exec.env ?? [])]
+  }
   return config
 }
 
@@ -50,10 +56,27 @@ async function ask(config: KubeConfig): Promise<Credentials> {
 export function pluginCredentials(source: {
   readonly text: string
   readonly directory?: string
-}): () => Promise<Credentials> {
-  let loading: Promise<KubeConfig> | undefined
-  return async () => {
-    loading ??= load(source)
-    return ask(await loading)
+}): Pick<Connection, 'credentials' | 'rejected'> {
+  let config: KubeConfig | undefined
+  let latest: Credentials | undefined
+  /** Requests that come together share one run of the plugin. */
+  let pending: Promise<Credentials> | undefined
+  const fetch = async (): Promise<Credentials> => {
+    config ??= await load(source)
+    latest = await ask(config)
+    return latest
+  }
+  return {
+    credentials() {
+      pending ??= fetch().finally(() => {
+        pending = undefined
+      })
+      return pending
+    },
+    // Loading anew is the only way to empty client-node's cache. An auth-provider would lose its rotated refresh token by it.
+    rejected({ headers, cert }) {
+      const isLatest = headers['authorization'] === latest?.headers['authorization'] && cert === latest?.cert
+      if (isLatest && pending === undefined && config?.getCurrentUser()?.exec) config = undefined
+    },
   }
 }

@@ -40,8 +40,11 @@ export function createTransport({ connection, userAgent, requestTimeoutMs: timeo
     const credentials = await connection.credentials()
     // A read that is sent again, or whose credentials took their time, may come after the end.
     refuseWhenClosed(request)
-    if (credentials.agent === undefined) return await kept.send(request, credentials, cancellation)
-    return await readAnswer(await own.open(request, credentials, cancellation))
+    if (credentials.agent ?? connection.proxy)
+      return await readAnswer(await own.open(request, credentials, cancellation))
+    const answer = await kept.send(request, credentials, cancellation)
+    if (answer.status === 401) connection.rejected?.(credentials)
+    return answer
   }
   return {
     async send(request) {

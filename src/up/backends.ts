@@ -2,8 +2,9 @@
 import type { Backend } from '../backends/backend.ts'
 import type { EmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
 import { destroyOrphans } from '../backends/embedded/lifecycle/orphans.ts'
+import { processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
-import { IN_CLUSTER_SERVER } from '../kube/in-cluster.ts'
+import { IN_CLUSTER_SERVER, inClusterServer } from '../kube/in-cluster.ts'
 import type { ClosableKubeClient } from '../kube/kube-client.ts'
 import { type BackendContext, createBackends } from '../operator/catalog.ts'
 import { readHostFeatures } from '../operator/host-features.ts'
@@ -26,7 +27,7 @@ interface OpenBackendsOptions
 }
 
 export async function openBackends(options: OpenBackendsOptions): Promise<OpenBackends> {
-  const inCluster = options.client.server === IN_CLUSTER_SERVER
+  const inCluster = [IN_CLUSTER_SERVER, inClusterServer(processEnv())].includes(options.client.server)
   const context = { ...options, inCluster, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
   const host = await readHostFeatures(options.client)
   const all = await createBackends(host, { simulateWorkloads: !host.real, ...context })

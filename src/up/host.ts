@@ -1,9 +1,11 @@
 /** The host control plane of `kobe up`. */
-import { readFileSync } from 'node:fs'
+
 import { type HostHandle, HostStartError, startHost } from '../backends/embedded/host-process.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
+import { processEnv } from '../config.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
+import { mergeKubeconfigFiles } from '../kube/kubeconfig-files.ts'
 import { compileCacheDir } from './compile-cache.ts'
 import type { UpSettings } from './settings.ts'
 import type { StateDir } from './state-dir.ts'
@@ -26,8 +28,8 @@ export function storageOf(options: UpOptions, settings: UpSettings, dir: StateDi
 /** Uses an external API server as the host, and never stops it. */
 function givenHost(path: string): HostHandle {
   try {
-    const kubeconfig = readFileSync(path, 'utf8')
-    const client = createKubeClient({ kubeconfigPath: path })
+    const kubeconfig = mergeKubeconfigFiles([path])
+    const client = createKubeClient({ kubeconfig, env: processEnv() })
     const { server: url } = client
     client.close()
     const leaveIt = () => Promise.resolve()

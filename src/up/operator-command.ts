@@ -5,6 +5,7 @@ import { type LogLevel, processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
 import { KubeconfigError } from '../kube/connection.ts'
 import { type ClosableKubeClient, createKubeClient } from '../kube/kube-client.ts'
+import { mergeKubeconfigFiles } from '../kube/kubeconfig-files.ts'
 import { startOperator } from '../operator/operator.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
@@ -15,7 +16,7 @@ import { readServing } from './serving-config.ts'
 import { openStateDir } from './state-dir.ts'
 
 export interface OperatorCommandOptions extends ListenerOptions {
-  readonly kubeconfig?: string
+  readonly kubeconfig?: readonly string[]
   readonly inCluster: boolean
   readonly namespace: string
   readonly stateDir: string
@@ -73,8 +74,8 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
 
 function connect({ kubeconfig, inCluster }: OperatorCommandOptions): ClosableKubeClient {
   try {
-    const source = kubeconfig === undefined ? { inCluster } : { kubeconfigPath: kubeconfig }
-    return createKubeClient({ ...source, userAgent: `kobe/${KOBE_VERSION}` })
+    const source = kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }
+    return createKubeClient({ ...source, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
   } catch (error) {
     if (!(error instanceof KubeconfigError)) throw error
     throw new UserError(error.message, {

@@ -83,7 +83,11 @@ interface OnHost {
 async function runOnHost(up: Up, on: OnHost): Promise<void> {
   const { options, dir } = up
   writePrivate(dir.hostKubeconfig, on.host.kubeconfig)
-  const client = createKubeClient({ kubeconfig: on.host.kubeconfig, userAgent: `kobe/${KOBE_VERSION}` })
+  const client = createKubeClient({
+    kubeconfig: on.host.kubeconfig,
+    env: processEnv(),
+    userAgent: `kobe/${KOBE_VERSION}`,
+  })
   let backends: OpenBackends | undefined
   try {
     backends = await openBackends({

@@ -50,7 +50,7 @@ export const WebhookSettingsSchema = object(
       'secret',
     ),
     caSecretRef: optional(
-      secretKey('Secret with the CA certificates to trust, in PEM; the well-known ones when left out.', 'ca.crt'),
+      secretKey('Secret with the CA certificates to trust, in PEM; those of the system when left out.', 'ca.crt'),
     ),
     timeout: defaulted(duration('How long one request may take.'), '15s'),
     allowTerminate: defaulted(flag('Whether machines may be created and terminated. A Destroy needs it.'), false),

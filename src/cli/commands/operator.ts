@@ -1,4 +1,4 @@
-import { resolve } from 'node:path'
+import { delimiter, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Environment, parseLogLevel, parsePort } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
@@ -41,10 +41,11 @@ export const operatorCommand = defineCommand({
     requireServerRuntime('operator')
     const { runOperatorCommand } = await import('../../up/operator-command.ts')
     const level = stringOption(input, 'logLevel')
-    const kubeconfig = stringOption(input, 'kubeconfig') ?? context.env.kubeconfig
+    const named = stringOption(input, 'kubeconfig')
+    const kubeconfig = named === undefined ? context.env.kubeconfig?.split(delimiter).filter(Boolean) : [named]
     await runOperatorCommand(
       omitUndefined({
-        kubeconfig: kubeconfig === undefined ? undefined : resolve(context.cwd, kubeconfig),
+        kubeconfig: kubeconfig?.map((path) => resolve(context.cwd, path)),
         inCluster: context.env.inCluster,
         namespace: stringOption(input, 'namespace') ?? context.env.namespace,
         stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),

@@ -34,6 +34,7 @@ export const podsOf = ({ pods }: ClusterApi, component: string): readonly Cluste
 /** Why the container of a pod does not run, in the kubelet's words. */
 export function whyNotRunning(pod: ClusterPod | undefined): string {
   if (pod === undefined) return 'it has no pod'
-  const { reason = 'its pod is starting', message } = pod.status?.containerStatuses?.[0]?.state?.waiting ?? pod.status ?? {}
+  const { reason = 'its pod is starting', message } =
+    pod.status?.containerStatuses?.[0]?.state?.waiting ?? pod.status ?? {}
   return message === undefined ? reason : `${reason}: ${message}`
 }

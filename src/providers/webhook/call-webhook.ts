@@ -17,6 +17,7 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
+import { systemCertificates } from '../../net/system-ca.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
 import { ERROR_CODES, invalidResponse, oneLine, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
 import { signatureHeaders } from './signature.ts'
@@ -49,7 +50,7 @@ export async function callWebhook(
   const keys = parseWebhookSecret(await readSecret(client, namespace, settings.secretRef))
   if (keys === undefined)
     throw new ProviderError('Refused', `Secret ${settings.secretRef.name} must hold ${WEBHOOK_SECRET_FORMAT}`)
-  const ca = settings.caSecretRef && (await readSecret(client, namespace, settings.caSecretRef))
+  const ca = settings.caSecretRef ? await readSecret(client, namespace, settings.caSecretRef) : systemCertificates()
   const body = JSON.stringify({ version: PROTOCOL_VERSION, cluster: { namespace, name, uid }, ...message })
   const title = `webhook ${origin}: ${message.action}`
   const response = await post(settings, title, {
@@ -82,7 +83,7 @@ async function readSecret(
 interface SignedRequest {
   readonly body: string
   readonly headers: Record<string, string>
-  readonly ca: string | undefined
+  readonly ca: string | string[]
 }
 
 async function post(
@@ -91,7 +92,11 @@ async function post(
   { body, headers, ca }: SignedRequest,
 ): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
-  const dispatcher = new Agent({ connect: { ca, signal }, maxResponseSize: MAX_RESPONSE_MIB * 2 ** 20, allowH2: false })
+  const dispatcher = new Agent({
+    connect: { ca, signal },
+    maxResponseSize: MAX_RESPONSE_MIB * 2 ** 20,
+    allowH2: false,
+  })
   try {
     const response = await request(url, {
       method: 'POST',
