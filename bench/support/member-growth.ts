@@ -2,10 +2,13 @@
  * What a member of this checkout costs beside one of an earlier commit: started in turn, each alone, so that whatever else
  * the machine does meets both. Medians.
  */
+import { execFileSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
+import { bundleFolder } from '../../src/backends/embedded/processes/program-bundle.ts'
 import { openBaseline } from './baseline.ts'
 import { type Checkout, destroyMember, memoryOf, openCheckout, startMember } from './member-start.ts'
 import { summarize } from './statistics.ts'
@@ -42,13 +45,18 @@ export async function measureGrowth(options: GrowthOptions): Promise<{ readonly 
       ...{ ratio: Object.fromEntries(FIGURES.map((name) => [name, ratio(name)])), bound: BOUND, bounded: BOUNDED },
     }
   } finally {
+    await rm(bundleFolder(baseline.root), { recursive: true, force: true })
     baseline.remove()
     await rm(folder, { recursive: true, force: true })
   }
 }
 
-const open = (root: string, folder: string) =>
-  openCheckout({ root, stateDir: join(folder, 'members'), compileCacheDir: join(folder, 'compile-cache') })
+/** Set up as `npm start` would: a baseline that ran from its sources would flatter a checkout that runs from its bundle. */
+function open(root: string, folder: string): Promise<Checkout> {
+  const bundler = join(root, 'scripts', 'bundle', 'index.ts')
+  if (existsSync(bundler)) execFileSync(process.execPath, [bundler], { stdio: ['ignore', 'ignore', 'inherit'] })
+  return openCheckout({ root, stateDir: join(folder, 'members'), compileCacheDir: join(folder, 'compile-cache') })
+}
 
 async function inTurn(before: Checkout, present: Checkout, options: GrowthOptions) {
   const figures: { readonly earlier: Figures[]; readonly now: Figures[] } = { earlier: [], now: [] }
