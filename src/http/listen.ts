@@ -2,10 +2,12 @@
  * The listeners: HTTPS with `/connect`, and, for clients that speak the plain API only, HTTP on loopback without it. Both
  * serve the routes of one app. kubectl sends no bearer token to an `http://` server, so `/connect` is always HTTPS.
  */
+
 import { createServer as createHttpServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import type { FastifyInstance } from 'fastify'
+import { readThroughStream } from '../base/read-through-stream.ts'
 import { answerClientErrors } from './server/client-error.ts'
 
 export interface HttpsListener {
@@ -71,6 +73,7 @@ export async function startHttp(
     },
     withConnect(app),
   )
+  secure.on('secureConnection', readThroughStream)
   acceptUpgrades(app, secure)
   const servers: Server[] = [secure]
   secure.headersTimeout = headersTimeoutMs
