@@ -11,6 +11,7 @@ import { type Clock, systemClock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { createEventRecorder, type EventRecorder } from '../kube/event-recorder.ts'
 import { type Log, silentLog } from '../kube/log.ts'
+import { awaitNodes } from './await-nodes.ts'
 import { createCronJobController } from './cron-job/controller.ts'
 import { createDaemonSetController } from './daemon-set/controller.ts'
 import { createDeploymentController } from './deployment/controller.ts'
@@ -81,6 +82,11 @@ export interface SimulatedWorldOptions {
   readonly timings?: Partial<Timings>
   /** Controllers create no more pods once there are this many. Default: no limit. */
   readonly maxPods?: number
+  /**
+   * Holds workloads back until the nodes are Ready. Otherwise those that already exist crowd on the first node, and a DaemonSet
+   * reports that it has rolled out to none. Default false.
+   */
+  readonly nodesFirst?: boolean
 }
 
 export interface SimulatedWorld {
@@ -101,10 +107,16 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const recorders = createRecorders(options)
   const deps = worldDeps(options, recorders.of)
   const names = options.controllers ?? WORLD_CONTROLLERS
-  const controllers = names.map((name) => CONTROLLERS[name](deps))
+  const controllers = names.map((name) => ({ name, ...CONTROLLERS[name](deps) }))
   const caches = new Set<Cache<KubeObject>>(controllers.flatMap(({ needs }) => needs))
   await Promise.all([...caches].map(({ informer }) => informer.start(signal)))
-  const running = Promise.all(controllers.map(({ controller }) => controller.run(signal)))
+  const nodesUp = options.nodesFirst ? awaitNodes(deps, specs, signal) : undefined
+  const running = Promise.all(
+    controllers.map(async ({ name, controller }) => {
+      if (name !== 'machine' && name !== 'nodelifecycle') await nodesUp
+      if (!signal.aborted) await controller.run(signal)
+    }),
+  )
   const stop = async (): Promise<void> => {
     stopping.abort()
     await running

@@ -46,6 +46,7 @@ describe.skipIf(!hasKubectl)('workloads in embedded members', () => {
     await guest('create', 'deployment', 'web', '--image=web')
     await guest('rollout', 'status', 'deployment/web')
     expect(await guest('get', 'nodes')).toMatch(/simulated-1 +Ready .* v1\.35\.2/)
+    expect(await guest('get', 'events')).not.toContain('FailedScheduling')
     await guest('wait', 'pods', '--all', '--for=condition=Simulated')
     expect(await guest('logs', 'deployment/web')).toContain('is simulated')
     await expect(guest('exec', 'deployment/web', '--', 'true')).rejects.toThrow('is simulated')

@@ -101,6 +101,11 @@ describe.skipIf(!hasKubectl)('manifests on a leased cluster', () => {
 
   test('a Deployment and a Job full of empty values stay as they are, applied again or written back', async () => {
     await kubectl('apply -f -', ZEROS)
+    // Until their controllers are done with them, writing back what was read would conflict.
+    await kubectl('wait job/once --for=condition=Suspended')
+    await kubectl(
+      'wait deployment/web --for=jsonpath={.status.conditions[?(@.type=="Progressing")].reason}=NewReplicaSetAvailable',
+    )
     const before = await revisions()
     await kubectl('apply -f -', ZEROS)
     for (const path of ['apps/v1/namespaces/default/deployments/web', 'batch/v1/namespaces/default/jobs/once']) {

@@ -78,6 +78,7 @@ async function simulate(run: Run, { simulatedNodes, version }: WorkloadsOptions)
     })),
     controllers: [...WORLD_CONTROLLERS, ...CLOUD_CONTROLLERS],
     timings: { nodeReadyDelayMs: 0 },
+    nodesFirst: true,
     maxPods: MAX_PODS,
   })
   if (!run.signal.aborted) await once(run.signal, 'abort')
