@@ -194,7 +194,7 @@ async function end(program: Running): Promise<void> {
 }
 
 /** Two ports that were free a moment ago: both programs want theirs named. */
-async function freePorts(): Promise<[number, number]> {
+export async function freePorts(): Promise<[number, number]> {
   const servers = [createServer(), createServer()]
   const [first, second] = await Promise.all(
     servers.map(

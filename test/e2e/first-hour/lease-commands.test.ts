@@ -55,10 +55,10 @@ describe.skipIf(!hasKubectl)('lease commands', () => {
   })
 
   test.runIf(isNamedRun)('a stalled pool ends lease and with-lease, and no request is left', async () => {
-    await applyPool('typo', { size: 1, bootstraps: [{ name: 'nope' }] })
-    const stderr = expect.stringMatching(/pool typo is stalled.*\n.*nope/)
-    expect(await shell(kobe, 'kobe lease typo --wait-timeout 30s')).toMatchObject({ code: 8, stderr })
-    expect(await shell(kobe, 'kobe with-lease typo --wait-timeout 30s -- true')).toMatchObject({ code: 125, stderr })
+    await applyPool('no-dns', { size: 1, readinessGates: [{ type: 'DNSHealthy' }] })
+    const stderr = expect.stringMatching(/pool no-dns is stalled.*\n.*DNSHealthy/)
+    expect(await shell(kobe, 'kobe lease no-dns --wait-timeout 30s')).toMatchObject({ code: 8, stderr })
+    expect(await shell(kobe, 'kobe with-lease no-dns --wait-timeout 30s -- true')).toMatchObject({ code: 125, stderr })
     await noLeases()
   })
 
