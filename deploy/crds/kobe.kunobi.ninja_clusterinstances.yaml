@@ -51,7 +51,7 @@ spec:
                   required:
                     - name
                 backend:
-                  description: What makes the clusters of the pool, and how.
+                  description: The backend that creates the pool's clusters, and its settings.
                   type: object
                   properties:
                     type:
@@ -63,7 +63,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
+                      description: Backend type. Under `kobe up`, the default is `embedded`.
                       default: k3s
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -264,7 +264,7 @@ spec:
                       type: object
                       properties:
                         chartVersion:
-                          description: Version of the Helm chart; the one this operator was tested with when left out.
+                          description: "Helm chart version. Default: the one this operator was tested with."
                           minLength: 1
                           type: string
                         values:
@@ -279,7 +279,7 @@ spec:
                           enum:
                             - process
                             - shared
-                          description: "`process`: each member is a process of its own. `shared`: many members live in one process, each with its own store and CA."
+                          description: "`process`: one process per member. `shared`: members share a process, each with its own store and CA."
                           default: process
                         storage:
                           type: string
@@ -590,7 +590,7 @@ spec:
                       - name
                   default: []
                 healthCheck:
-                  description: How Ready members are probed; they are probed with the defaults when this is left out.
+                  description: Health probes of Ready members. Omit it for the defaults.
                   type: object
                   properties:
                     intervalSeconds:
@@ -601,14 +601,14 @@ spec:
                       type: integer
                       default: 30
                     failureThreshold:
-                      description: Failures in a row after which a member is recycled.
+                      description: Consecutive failures after which a member is recycled.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                       default: 3
                 readinessGates:
-                  description: All must pass, in this order, before a new member is Ready. An empty list stands for the defaults of the backend.
+                  description: Checks that must pass, in order, before a new member is Ready. An empty list means the backend's defaults.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -686,7 +686,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Least number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -1009,7 +1009,7 @@ spec:
                       minLength: 1
                       type: string
                     backend:
-                      description: What makes the clusters of the pool, and how.
+                      description: The backend that creates the pool's clusters, and its settings.
                       type: object
                       properties:
                         type:
@@ -1021,7 +1021,7 @@ spec:
                             - vkobe
                             - vcluster
                             - embedded
-                          description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
+                          description: Backend type. Under `kobe up`, the default is `embedded`.
                           default: k3s
                         datastore:
                           description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -1222,7 +1222,7 @@ spec:
                           type: object
                           properties:
                             chartVersion:
-                              description: Version of the Helm chart; the one this operator was tested with when left out.
+                              description: "Helm chart version. Default: the one this operator was tested with."
                               minLength: 1
                               type: string
                             values:
@@ -1237,7 +1237,7 @@ spec:
                               enum:
                                 - process
                                 - shared
-                              description: "`process`: each member is a process of its own. `shared`: many members live in one process, each with its own store and CA."
+                              description: "`process`: one process per member. `shared`: members share a process, each with its own store and CA."
                               default: process
                             storage:
                               type: string
@@ -1617,7 +1617,7 @@ spec:
                   description: Human-readable status.
                   type: string
                 conditions:
-                  description: What is true of the object right now, by type.
+                  description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -1627,7 +1627,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Name of the aspect in CamelCase.
+                        description: Condition type, in CamelCase.
                         minLength: 1
                         maxLength: 316
                         type: string
@@ -1637,15 +1637,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
-                        description: Stable code of the cause in CamelCase.
+                        description: Stable reason code, in CamelCase.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                         type: string
                       message:
-                        description: A sentence for a person; may be empty.
+                        description: Human-readable message; may be empty.
                         maxLength: 32768
                         type: string
                       lastTransitionTime:
@@ -1671,11 +1671,11 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where in its life the cluster is.
+          description: Lifecycle phase of the cluster.
         - name: Pool
           type: string
           jsonPath: .spec.poolRef.name
-          description: The pool of which it is a member.
+          description: The owning pool.
         - name: Lease
           type: string
           jsonPath: .status.leaseRef.name
@@ -1683,12 +1683,12 @@ spec:
         - name: Hash
           type: string
           jsonPath: .status.specHash
-          description: Hash of the template it was made from.
+          description: Hash of the template it was built from.
           priority: 1
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What is going on.
+          description: Status message.
           priority: 1
         - name: Age
           type: date

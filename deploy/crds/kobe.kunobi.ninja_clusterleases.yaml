@@ -508,7 +508,7 @@ spec:
                     - startedAt
                     - outcome
                 conditions:
-                  description: What is true of the object right now, by type.
+                  description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -518,7 +518,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Name of the aspect in CamelCase.
+                        description: Condition type, in CamelCase.
                         minLength: 1
                         maxLength: 316
                         type: string
@@ -528,15 +528,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
-                        description: Stable code of the cause in CamelCase.
+                        description: Stable reason code, in CamelCase.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                         type: string
                       message:
-                        description: A sentence for a person; may be empty.
+                        description: Human-readable message; may be empty.
                         maxLength: 32768
                         type: string
                       lastTransitionTime:
@@ -562,11 +562,11 @@ spec:
         - name: Pool
           type: string
           jsonPath: .spec.poolRef
-          description: The pool it asks.
+          description: The requested pool.
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: Where in its life the lease is.
+          description: Lifecycle phase of the lease.
         - name: Cluster
           type: string
           jsonPath: .status.clusterName
@@ -578,12 +578,12 @@ spec:
         - name: Idle Timeout
           type: string
           jsonPath: .spec.idleTimeout
-          description: Without use it ends after this time.
+          description: Idle timeout.
           priority: 1
         - name: Last Use
           type: date
           jsonPath: .status.lastHeartbeat
-          description: Time since its last sign of life.
+          description: Time since the last heartbeat or use.
           priority: 1
         - name: Requester
           type: string
@@ -593,7 +593,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What is going on.
+          description: Status message.
           priority: 1
         - name: Age
           type: date

@@ -21,7 +21,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: A number of warm clusters of one shape, kept ready to be leased.
+          description: Identical warm clusters, ready to be leased.
           type: object
           properties:
             apiVersion:
@@ -33,7 +33,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The pool as it is wanted.
+              description: Desired state of the pool.
               type: object
               properties:
                 size:
@@ -50,13 +50,13 @@ spec:
                   maximum: 2147483647
                   type: integer
                 ttl:
-                  description: How long a lease lives when its requester does not say.
+                  description: Default lease duration.
                   pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                   maxLength: 64
                   type: string
                   default: 2h
                 backend:
-                  description: What makes the clusters of the pool, and how.
+                  description: The backend that creates the pool's clusters, and its settings.
                   type: object
                   properties:
                     type:
@@ -68,7 +68,7 @@ spec:
                         - vkobe
                         - vcluster
                         - embedded
-                      description: Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.
+                      description: Backend type. Under `kobe up`, the default is `embedded`.
                       default: k3s
                     datastore:
                       description: A PostgreSQL server on which each member gets a database and a role of its own.
@@ -269,7 +269,7 @@ spec:
                       type: object
                       properties:
                         chartVersion:
-                          description: Version of the Helm chart; the one this operator was tested with when left out.
+                          description: "Helm chart version. Default: the one this operator was tested with."
                           minLength: 1
                           type: string
                         values:
@@ -284,7 +284,7 @@ spec:
                           enum:
                             - process
                             - shared
-                          description: "`process`: each member is a process of its own. `shared`: many members live in one process, each with its own store and CA."
+                          description: "`process`: one process per member. `shared`: members share a process, each with its own store and CA."
                           default: process
                         storage:
                           type: string
@@ -617,7 +617,7 @@ spec:
                           - type: integer
                           - type: string
                 healthCheck:
-                  description: How Ready members are probed; they are probed with the defaults when this is left out.
+                  description: Health probes of Ready members. Omit it for the defaults.
                   type: object
                   properties:
                     intervalSeconds:
@@ -628,7 +628,7 @@ spec:
                       type: integer
                       default: 30
                     failureThreshold:
-                      description: Failures in a row after which a member is recycled.
+                      description: Consecutive failures after which a member is recycled.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
@@ -636,7 +636,7 @@ spec:
                       default: 3
                   default: {}
                 readinessGates:
-                  description: All must pass, in this order, before a new member is Ready. An empty list stands for the defaults of the backend.
+                  description: Checks that must pass, in order, before a new member is Ready. An empty list means the backend's defaults.
                   x-kubernetes-list-type: atomic
                   type: array
                   items:
@@ -714,7 +714,7 @@ spec:
                         minLength: 1
                         type: string
                       count:
-                        description: "Least number of Ready nodes: required for `NodesReady`."
+                        description: "Minimum number of Ready nodes: required for `NodesReady`."
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -743,14 +743,14 @@ spec:
                       type: integer
                       default: 1
                     maxClusters:
-                      description: Most members of the pool in any state.
+                      description: Maximum number of members, in any state.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                       default: 8
                     scaleUpThreshold:
-                      description: When the Ready count has dropped to this number, recently leased members are made good in advance; 0 waits for the queue.
+                      description: When the Ready count drops to this, the pool scales up for recent demand; with 0 it waits until leases queue.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -798,7 +798,7 @@ spec:
                           default: 2m
                       default: {}
                 queueTimeout:
-                  description: How long a lease may wait in the queue of a pool of fixed size; without limit when left out.
+                  description: "How long a lease may wait in the queue of a fixed-size pool. Default: no limit."
                   pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                   maxLength: 64
                   type: string
@@ -807,7 +807,7 @@ spec:
                   type: object
                   properties:
                     maxRecycling:
-                      description: Most members being recycled for a changed template at a time; 0 pauses the upgrade.
+                      description: Maximum number of outdated members recycled at once; 0 pauses the upgrade.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -821,14 +821,14 @@ spec:
                       type: integer
                       default: 1
                     minReadyDuringUpgrade:
-                      description: Least number of Ready members, outdated ones included, during an upgrade; `scaling.minReady` or `size` when left out.
+                      description: "Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`."
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                   default: {}
                 maxConcurrentCreates:
-                  description: Most members being created at a time; what the backend recommends when left out.
+                  description: "Maximum concurrent member creations. Default: set by the backend."
                   format: int32
                   minimum: 1
                   maximum: 2147483647
@@ -842,25 +842,25 @@ spec:
                       type: boolean
                       default: false
                     storage:
-                      description: Another place for diagnostics, such as `s3://bucket/prefix`, for manifests that have it; refused with `enabled`. Diagnostics are kept in the diagnostics directory of the operator (`KOBE_DIAGNOSTICS_DIR`).
+                      description: "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: diagnostics are stored in the operator's `KOBE_DIAGNOSTICS_DIR`."
                       minLength: 1
                       type: string
                     retentionDays:
-                      description: Days after which they are removed.
+                      description: Retention in days.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                       default: 7
                     logLines:
-                      description: Most lines kept of each log.
+                      description: Maximum lines kept per log.
                       format: int32
                       minimum: 1
                       maximum: 2147483647
                       type: integer
                       default: 1000
                     includeSecrets:
-                      description: "Whether Secrets are captured too, for manifests that have it; refused with `enabled`: they never are."
+                      description: "Unsupported, and rejected if `enabled` is true: Secrets are never captured."
                       type: boolean
                       default: false
                   x-kubernetes-validations:
@@ -1145,7 +1145,7 @@ spec:
                   type: integer
                   default: 0
                 conditions:
-                  description: What is true of the object right now, by type.
+                  description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -1155,7 +1155,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Name of the aspect in CamelCase.
+                        description: Condition type, in CamelCase.
                         minLength: 1
                         maxLength: 316
                         type: string
@@ -1165,15 +1165,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
-                        description: Stable code of the cause in CamelCase.
+                        description: Stable reason code, in CamelCase.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                         type: string
                       message:
-                        description: A sentence for a person; may be empty.
+                        description: Human-readable message; may be empty.
                         maxLength: 32768
                         type: string
                       lastTransitionTime:
@@ -1230,20 +1230,20 @@ spec:
         - name: Creating
           type: integer
           jsonPath: .status.creating
-          description: Members on their way to Ready.
+          description: Members being created.
         - name: Failures
           type: integer
           jsonPath: .status.consecutiveFailures
-          description: Creation failures in a row.
+          description: Consecutive creation failures.
         - name: Queue
           type: integer
           jsonPath: .status.queueDepth
-          description: Leases that wait.
+          description: Pending leases.
           priority: 1
         - name: Drifted
           type: integer
           jsonPath: .status.drifted
-          description: Members made from another template.
+          description: Members built from an older template.
           priority: 1
         - name: Quarantined
           type: integer

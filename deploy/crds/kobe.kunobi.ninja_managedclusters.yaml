@@ -711,7 +711,7 @@ spec:
                 - provider
                 - nodeGroups
             status:
-              description: What the operator observes of the cluster.
+              description: Observed state of the cluster.
               type: object
               properties:
                 observedGeneration:
@@ -734,7 +734,7 @@ spec:
                     - Recovering
                     - Error
                     - Destroying
-                  description: Where in its life the cluster is. Moved by compare-and-set only.
+                  description: Lifecycle state of the cluster. Changed only by compare-and-set.
                 operation:
                   description: The operation that holds the cluster.
                   type: object
@@ -744,7 +744,7 @@ spec:
                       minLength: 1
                       type: string
                     uid:
-                      description: "UID of the NodeOperation: a namesake is another one."
+                      description: UID of the NodeOperation.
                       minLength: 1
                       type: string
                     type:
@@ -756,9 +756,9 @@ spec:
                         - Start
                         - Stop
                         - Destroy
-                      description: What it does.
+                      description: Operation type.
                     startedAt:
-                      description: When it took the cluster.
+                      description: When it acquired the cluster.
                       format: date-time
                       type: string
                     from:
@@ -776,7 +776,7 @@ spec:
                         - Recovering
                         - Error
                         - Destroying
-                      description: State the cluster had before; it goes back to it when nothing was begun.
+                      description: The cluster's previous state, restored if the operation never starts.
                     entered:
                       type: string
                       enum:
@@ -794,7 +794,7 @@ spec:
                         - Destroying
                       description: State the operation set; absent when it runs without a change of state.
                     wanted:
-                      description: "What the groups are brought to, fixed when the work began: later changes of the spec wait for the next run."
+                      description: Target settings, fixed when the work began. Later spec changes wait for the next operation.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -842,7 +842,7 @@ spec:
                           - name
                           - settings
                     batch:
-                      description: "The nodes that are worked on now: claimed together, before the first of them is touched."
+                      description: The current batch. Its nodes are claimed together before any is touched.
                       type: object
                       properties:
                         startedAt:
@@ -850,7 +850,7 @@ spec:
                           format: date-time
                           type: string
                         group:
-                          description: Group, or the first of the groups, that the nodes are of.
+                          description: The group of the batch's nodes, or the first if there are several.
                           minLength: 1
                           type: string
                         nodes:
@@ -865,12 +865,12 @@ spec:
                             type: object
                             properties:
                               name:
-                                description: Name of the Node; of the machine, for one without a Node.
+                                description: Node name, or the machine name if it has no Node.
                                 minLength: 1
                                 maxLength: 253
                                 type: string
                               bootId:
-                                description: "Boot ID it had when it was claimed: only another one proves that it was restarted."
+                                description: Its boot ID when it was claimed; a different one proves a restart.
                                 minLength: 1
                                 maxLength: 64
                                 type: string
@@ -916,26 +916,26 @@ spec:
                                 maxLength: 512
                                 type: string
                               restoring:
-                                description: "It could not be started with the wanted settings: those it had before are put back, once."
+                                description: It failed to start with the new settings, so the previous ones are restored, once.
                                 type: boolean
                               failed:
-                                description: Why it is not worked on any more.
+                                description: Why it failed.
                                 type: object
                                 properties:
                                   reason:
-                                    description: Stable code of the cause.
+                                    description: Stable reason code.
                                     minLength: 1
                                     maxLength: 64
                                     type: string
                                   message:
-                                    description: A sentence for a person.
+                                    description: Human-readable message.
                                     maxLength: 512
                                     type: string
                                 required:
                                   - reason
                                   - message
                               skipped:
-                                description: Why it is left out for the rest of this run.
+                                description: Why it is skipped for the rest of this operation.
                                 maxLength: 512
                                 type: string
                             required:
@@ -949,23 +949,23 @@ spec:
                       format: date-time
                       type: string
                     holdSince:
-                      description: Since when the next batch waits for the cluster to be well.
+                      description: When the next batch started waiting for the cluster to be healthy.
                       format: date-time
                       type: string
                     batches:
-                      description: Batches that are over in this run.
+                      description: Completed batches.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     done:
-                      description: Nodes that were brought to the wanted settings in this run.
+                      description: Nodes that this operation has updated.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     skipped:
-                      description: Nodes that are left out of this run, with the reason.
+                      description: Skipped nodes, with the reason.
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
@@ -1006,7 +1006,7 @@ spec:
                         minLength: 1
                         type: string
                     outcome:
-                      description: "How it ends: written first, then everything it holds is released."
+                      description: The outcome, recorded before the operation releases what it holds.
                       type: object
                       properties:
                         phase:
@@ -1018,12 +1018,12 @@ spec:
                             - Superseded
                           description: The end.
                         reason:
-                          description: Stable code of the cause.
+                          description: Stable reason code.
                           minLength: 1
                           maxLength: 64
                           type: string
                         message:
-                          description: A sentence for a person.
+                          description: Human-readable message.
                           maxLength: 4096
                           type: string
                       required:
@@ -1037,7 +1037,7 @@ spec:
                     - startedAt
                     - from
                 lastOperation:
-                  description: The operation that held the cluster before.
+                  description: The previous operation.
                   type: object
                   properties:
                     name:
@@ -1057,7 +1057,7 @@ spec:
                         - Superseded
                       description: How it ended.
                     finishedAt:
-                      description: When it let go of the cluster.
+                      description: When it released the cluster.
                       format: date-time
                       type: string
                   required:
@@ -1072,14 +1072,14 @@ spec:
                     - Rotate
                   description: "`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise."
                 groups:
-                  description: The groups as they are.
+                  description: Observed state of the groups.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   maxItems: 64
                   type: array
                   items:
-                    description: One group as it is observed.
+                    description: Observed state of one group.
                     type: object
                     properties:
                       name:
@@ -1092,7 +1092,7 @@ spec:
                           - control
                           - worker
                           - etcd
-                        description: What its nodes do.
+                        description: Role of the group's nodes.
                       nodes:
                         description: Nodes of the group.
                         format: int32
@@ -1100,7 +1100,7 @@ spec:
                         maximum: 2147483647
                         type: integer
                       ready:
-                        description: Nodes that serve.
+                        description: Available nodes.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -1112,7 +1112,7 @@ spec:
                         maximum: 2147483647
                         type: integer
                       unavailable:
-                        description: Nodes that do not serve, whatever the cause.
+                        description: Nodes that are unavailable for any reason.
                         format: int32
                         minimum: 0
                         maximum: 2147483647
@@ -1125,7 +1125,7 @@ spec:
                       - outOfDate
                       - unavailable
                 capacity:
-                  description: Sum of the machines of control and worker nodes.
+                  description: Total capacity of the control and worker machines.
                   type: object
                   properties:
                     cpu:
@@ -1142,11 +1142,11 @@ spec:
                     - cpu
                     - memory
                 lastError:
-                  description: Why the last run stopped, and which nodes it could not do; absent when all went well.
+                  description: Why the last operation stopped and which nodes failed; absent after a success.
                   maxLength: 8192
                   type: string
                 ungrouped:
-                  description: Nodes and machines that fit no group, the first few.
+                  description: The first few nodes and machines that match no group.
                   x-kubernetes-list-type: atomic
                   maxItems: 16
                   type: array
@@ -1164,7 +1164,7 @@ spec:
                     minLength: 1
                     type: string
                 conditions:
-                  description: What is true of the object right now, by type.
+                  description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -1174,7 +1174,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Name of the aspect in CamelCase.
+                        description: Condition type, in CamelCase.
                         minLength: 1
                         maxLength: 316
                         type: string
@@ -1184,15 +1184,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
-                        description: Stable code of the cause in CamelCase.
+                        description: Stable reason code, in CamelCase.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                         type: string
                       message:
-                        description: A sentence for a person; may be empty.
+                        description: Human-readable message; may be empty.
                         maxLength: 32768
                         type: string
                       lastTransitionTime:
@@ -1218,7 +1218,7 @@ spec:
         - name: State
           type: string
           jsonPath: .status.state
-          description: Where in its life the cluster is.
+          description: Lifecycle phase of the cluster.
         - name: Operation
           type: string
           jsonPath: .status.operation.name
@@ -1226,11 +1226,11 @@ spec:
         - name: Error
           type: string
           jsonPath: .status.lastError
-          description: Why the last run stopped, and what it could not do.
+          description: Why the last operation stopped, and which nodes failed.
         - name: Provider
           type: string
           jsonPath: .spec.provider.type
-          description: What runs its machines.
+          description: The machine provider.
           priority: 1
         - name: Groups
           type: string
@@ -1240,7 +1240,7 @@ spec:
         - name: Out-Of-Date
           type: string
           jsonPath: .status.groups[*].outOfDate
-          description: Nodes that differ from their settings, group by group.
+          description: Outdated nodes per group.
           priority: 1
         - name: Rotation
           type: string

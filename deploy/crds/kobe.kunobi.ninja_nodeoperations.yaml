@@ -21,7 +21,7 @@ spec:
       storage: true
       schema:
         openAPIV3Schema:
-          description: One run over the nodes of a ManagedCluster.
+          description: One operation on the nodes of a ManagedCluster.
           type: object
           properties:
             apiVersion:
@@ -33,7 +33,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The run as it was asked for. Only `cancel` and `settingsStored` can be changed, and only to true.
+              description: The requested operation. Only `cancel` and `settingsStored` can be changed, and only to true.
               type: object
               properties:
                 type:
@@ -45,7 +45,7 @@ spec:
                     - Start
                     - Stop
                     - Destroy
-                  description: What is done.
+                  description: Operation type.
                 clusterRef:
                   description: The ManagedCluster, in the same namespace.
                   type: object
@@ -62,7 +62,7 @@ spec:
                   enum:
                     - Restart
                     - Replace
-                  description: "How nodes get new settings: stopped, changed and started, or replaced by new ones. What the provider can do when left out, a restart first."
+                  description: "How settings are applied: by restarting nodes or by replacing them. Default: restart, if the provider supports it."
                 maxUnavailable:
                   x-kubernetes-int-or-string: true
                   anyOf:
@@ -71,9 +71,9 @@ spec:
                   minimum: 1
                   pattern: ^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$
                   maxLength: 5
-                  description: Most workers of a group at a time, instead of what the group says; a number, or a percentage.
+                  description: "Overrides how many workers per group may be unavailable at once: a number or a percentage."
                 allowLastWorker:
-                  description: "Whether the only worker of the cluster may be taken down: nothing serves meanwhile."
+                  description: Allow taking down the cluster's only worker, which causes downtime.
                   type: boolean
                   default: false
                 selector:
@@ -142,11 +142,11 @@ spec:
                       pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
                       type: string
                 settingsStored:
-                  description: "False: the operation takes the cluster and waits, so that its requester can store the wanted settings in the ManagedCluster; nodes are worked on when this is true. A cancel meanwhile gives the cluster back as it was."
+                  description: While false, the operation holds the cluster and waits for its requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
                   type: boolean
                   default: true
                 cancel:
-                  description: Ends the run after the nodes that are being worked on.
+                  description: Stops the operation after the nodes in progress.
                   type: boolean
                   default: false
                 version:
@@ -264,7 +264,7 @@ spec:
                 - type
                 - clusterRef
             status:
-              description: How far the run is.
+              description: Progress of the operation.
               type: object
               properties:
                 observedGeneration:
@@ -298,9 +298,9 @@ spec:
                     - Recovering
                     - Error
                     - Destroying
-                  description: State that the cluster has for it.
+                  description: The cluster's state during the operation.
                 startedAt:
-                  description: When it took the cluster.
+                  description: When it acquired the cluster.
                   format: date-time
                   type: string
                 finishedAt:
@@ -308,29 +308,29 @@ spec:
                   format: date-time
                   type: string
                 counts:
-                  description: Nodes by where they are.
+                  description: Node counts by progress.
                   type: object
                   properties:
                     total:
-                      description: Nodes that the run is about.
+                      description: Nodes that the operation covers.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     done:
-                      description: Nodes that this run brought to the wanted settings.
+                      description: Nodes that the operation has updated.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     outOfDate:
-                      description: Nodes that are still to be done.
+                      description: Nodes not started yet.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     inFlight:
-                      description: Nodes that are worked on now.
+                      description: Nodes in progress.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -342,13 +342,13 @@ spec:
                       maximum: 2147483647
                       type: integer
                     skipped:
-                      description: Nodes that were left out.
+                      description: Skipped nodes.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
                       type: integer
                     batches:
-                      description: "Batches that are over: with the times of the run, how long one took."
+                      description: Completed batches.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -361,18 +361,18 @@ spec:
                     - failed
                     - skipped
                 nodes:
-                  description: Nodes that are worked on, failed or were skipped; of the others only the counts.
+                  description: Nodes that are in progress, failed or skipped. The others are only counted.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
                   maxItems: 250
                   type: array
                   items:
-                    description: One node that is worked on, failed or was skipped.
+                    description: A node that is in progress, failed or skipped.
                     type: object
                     properties:
                       name:
-                        description: Name of the Node; of the machine, for one without a Node.
+                        description: Node name, or the machine name if it has no Node.
                         minLength: 1
                         maxLength: 253
                         type: string
@@ -396,9 +396,9 @@ spec:
                           - Restoring
                           - Failed
                           - Skipped
-                        description: Where it is.
+                        description: Its current step.
                       since:
-                        description: When it came there.
+                        description: When it entered that step.
                         format: date-time
                         type: string
                       message:
@@ -411,15 +411,15 @@ spec:
                       - step
                       - since
                 eta:
-                  description: When it will be done at the pace so far.
+                  description: Estimated completion time.
                   format: date-time
                   type: string
                 message:
-                  description: What is going on, in a sentence.
+                  description: Human-readable status.
                   maxLength: 4096
                   type: string
                 conditions:
-                  description: What is true of the object right now, by type.
+                  description: Current conditions, keyed by type.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -429,7 +429,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Name of the aspect in CamelCase.
+                        description: Condition type, in CamelCase.
                         minLength: 1
                         maxLength: 316
                         type: string
@@ -439,15 +439,15 @@ spec:
                           - "True"
                           - "False"
                           - Unknown
-                        description: Whether it holds.
+                        description: Status of the condition.
                       reason:
-                        description: Stable code of the cause in CamelCase.
+                        description: Stable reason code, in CamelCase.
                         minLength: 1
                         maxLength: 1024
                         pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
                         type: string
                       message:
-                        description: A sentence for a person; may be empty.
+                        description: Human-readable message; may be empty.
                         maxLength: 32768
                         type: string
                       lastTransitionTime:
@@ -473,15 +473,15 @@ spec:
         - name: Cluster
           type: string
           jsonPath: .spec.clusterRef.name
-          description: The cluster it works on.
+          description: The target cluster.
         - name: Type
           type: string
           jsonPath: .spec.type
-          description: What it does.
+          description: Operation type.
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: How far it is.
+          description: Phase of the operation.
         - name: Done
           type: integer
           jsonPath: .status.counts.done
@@ -489,7 +489,7 @@ spec:
         - name: Left
           type: integer
           jsonPath: .status.counts.outOfDate
-          description: Nodes that are still to be done.
+          description: Nodes not started yet.
         - name: Failed
           type: integer
           jsonPath: .status.counts.failed
@@ -498,12 +498,12 @@ spec:
         - name: ETA
           type: string
           jsonPath: .status.eta
-          description: When it will be done at the pace so far.
+          description: Estimated completion time.
           priority: 1
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What is going on.
+          description: Status message.
           priority: 1
         - name: Age
           type: date

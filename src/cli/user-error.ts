@@ -1,4 +1,4 @@
-/** Errors a user can act on. Anything else that reaches the top is a defect and shows its stack. */
+/** Errors the user can act on. Any other uncaught error is a bug and prints its stack. */
 import type { KobeError } from '../client/errors.ts'
 
 /** Exit codes of the CLI; docs/reference/cli.md lists them. */
@@ -15,7 +15,7 @@ export const EXIT = {
   operationFailed: 9,
   operationCancelled: 10,
   refused: 11,
-  /** Of `kobe with-lease` only: codes below belong to the command that it runs. */
+  /** Only for `kobe with-lease`, where lower codes belong to the wrapped command. */
   withLease: 125,
   hangup: 129,
   interrupted: 130,
@@ -27,25 +27,25 @@ export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 /** What each exit code means, for the reference. */
 export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   0: 'done',
-  1: 'failed for a reason that has no code of its own',
-  2: 'the command line or a configuration file cannot be used: unknown command, missing argument, bad value, unknown target',
+  1: 'any other failure',
+  2: 'usage or configuration error: unknown command, missing argument, invalid value, unknown target',
   3: 'not authenticated, or not allowed',
   4: 'no such pool, lease, cluster or operation',
-  5: 'waited for as long as asked',
-  6: 'Kobe cannot be reached or cannot serve right now, or the lease ended before it was ready',
-  7: 'your quota of leases is used up',
-  8: 'what is waited for is stalled: it needs a person',
-  9: 'the operation on the nodes ended with a failure; what it did to nodes that are through stays',
-  10: 'the operation on the nodes was cancelled, or another one took its place',
-  11: 'refused, and nothing was changed: another operation holds the cluster (it is named), its state has no way there, or the settings are not possible',
-  125: '`kobe with-lease` itself failed; every other code is that of its command (126: cannot be run, 127: not found, 128 + n: ended by signal n)',
+  5: 'timed out',
+  6: 'Kobe is unreachable or unavailable, or the lease ended before it was ready',
+  7: 'lease quota reached',
+  8: 'stalled: someone has to fix the cause',
+  9: 'the node operation failed; nodes that were already done keep their changes',
+  10: 'the node operation was cancelled or superseded',
+  11: 'rejected with no changes: another operation holds the cluster, its state does not allow this, or the settings are invalid',
+  125: '`kobe with-lease` itself failed; other codes come from its command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',
   130: 'interrupted (SIGINT, Ctrl-C)',
   143: 'terminated (SIGTERM)',
 }
 
 export interface UserErrorOptions {
-  /** Why it happened, when that is not plain from the message. */
+  /** The cause, if the message does not make it obvious. */
   readonly why?: string | undefined
   /** What to do about it. */
   readonly fix?: string | undefined
@@ -76,29 +76,29 @@ const CODE_EXITS: Readonly<Record<Exclude<KobeError['code'], 'refused'>, ExitCod
   stalled: EXIT.stalled,
 }
 
-/** The error of the client in the words of the command line: exit code, and the next command to type. */
+/** Maps a client error to an exit code and a suggested next command. */
 export function userErrorOf(error: KobeError): UserError {
-  const { exitCode, fix } = error.code === 'refused' ? meaningOf(error) : { exitCode: CODE_EXITS[error.code] }
+  const { exitCode, fix } = error.code === 'refused' ? adviceFor(error) : { exitCode: CODE_EXITS[error.code] }
   return new UserError(error.message, { why: error.why, fix: error.fix ?? fix, exitCode, cause: error })
 }
 
-interface Meaning {
+interface ExitAdvice {
   readonly exitCode: ExitCode
   readonly fix?: string
 }
 
-const BY_REASON: Readonly<Record<string, Meaning>> = {
+const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   quota_exhausted: {
     exitCode: EXIT.quota,
     fix: 'release a lease you no longer need: `kobe list`, then `kobe release <id>`',
   },
   alias_in_use: {
     exitCode: EXIT.failure,
-    fix: 'release that lease, choose another --name, or take it over with --ensure',
+    fix: 'release that lease, choose another --name, or reuse it with --ensure',
   },
   cleanup_mode_unsupported: {
     exitCode: EXIT.failure,
-    fix: 'leave --verified out, or lease from a pool whose backend can prove the end of its clusters',
+    fix: 'remove --verified, or use a pool whose backend supports VerifiedDestroy',
   },
   extension_budget_exhausted: {
     exitCode: EXIT.failure,
@@ -106,25 +106,25 @@ const BY_REASON: Readonly<Record<string, Meaning>> = {
   },
   diagnostics_not_found: {
     exitCode: EXIT.notFound,
-    fix: 'they are made when the lease ends, if it was made with --diagnostics or its pool asks for them',
+    fix: 'diagnostics are captured when a lease ends, and only if --diagnostics or the pool enables them',
   },
   route_not_found: {
     exitCode: EXIT.unavailable,
-    fix: 'the operator behind this endpoint is older than this command: `kobe version` shows both; update the operator',
+    fix: 'the server is older than this command (see `kobe version`); update the operator',
   },
-  cluster_not_found: { exitCode: EXIT.notFound, fix: '`kobe cluster list` shows the clusters that you may see' },
-  operation_not_found: { exitCode: EXIT.notFound, fix: '`kobe node status` shows the operations that are kept' },
+  cluster_not_found: { exitCode: EXIT.notFound, fix: '`kobe cluster list` shows the clusters available to you' },
+  operation_not_found: { exitCode: EXIT.notFound, fix: '`kobe node status` lists recent operations' },
   cluster_busy: {
     exitCode: EXIT.refused,
-    fix: '`kobe node status <cluster> --follow` watches what holds it, `kobe node cancel <cluster>` ends that',
+    fix: 'watch the running operation with `kobe node status <cluster> --follow`, or stop it with `kobe node cancel <cluster>`',
   },
   cluster_state_refused: {
     exitCode: EXIT.refused,
-    fix: '`kobe cluster show <cluster>` shows its state; a stopped one is started with `kobe cluster start <cluster>`',
+    fix: 'check its state with `kobe cluster show <cluster>`; if it is stopped, run `kobe cluster start <cluster>`',
   },
   operation_unsupported: {
     exitCode: EXIT.refused,
-    fix: 'the provider of the cluster, or the operator, cannot do that; `kobe cluster show <cluster>` names the provider',
+    fix: "the cluster's provider or this operator does not support it; `kobe cluster show <cluster>` names the provider",
   },
   cluster_exists: {
     exitCode: EXIT.refused,
@@ -132,12 +132,12 @@ const BY_REASON: Readonly<Record<string, Meaning>> = {
   },
   invalid_kubeconfig: {
     exitCode: EXIT.refused,
-    fix: '`kubectl config view --flatten --minify --raw` writes one that holds everything itself',
+    fix: 'create a self-contained one with `kubectl config view --flatten --minify --raw`',
   },
   selector_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the nodes' },
   settings_refused: {
     exitCode: EXIT.refused,
-    fix: '`kobe cluster show <cluster>` shows the groups and their settings; ask for others',
+    fix: 'choose other settings; `kobe cluster show <cluster>` lists the current ones',
   },
   cluster_forbidden: {
     exitCode: EXIT.auth,
@@ -145,17 +145,17 @@ const BY_REASON: Readonly<Record<string, Meaning>> = {
   },
 }
 
-const BY_STATUS: Readonly<Record<number, Meaning>> = {
+const BY_STATUS: Readonly<Record<number, ExitAdvice>> = {
   401: { exitCode: EXIT.auth },
   403: { exitCode: EXIT.auth, fix: 'ask for an AccessPolicy that allows it' },
-  404: { exitCode: EXIT.notFound, fix: '`kobe pools` and `kobe list` show what there is' },
+  404: { exitCode: EXIT.notFound, fix: 'check the name with `kobe pools` or `kobe list`' },
   429: { exitCode: EXIT.unavailable, fix: 'try again in a moment' },
 }
 
-function meaningOf({ status = 0, reason = '' }: KobeError): Meaning {
+function adviceFor({ status = 0, reason = '' }: KobeError): ExitAdvice {
   const known = BY_REASON[reason] ?? BY_STATUS[status]
   if (known !== undefined) return known
   return status >= 500
-    ? { exitCode: EXIT.unavailable, fix: '`kobe status` and the operator log say more' }
+    ? { exitCode: EXIT.unavailable, fix: 'check `kobe status` and the operator log' }
     : { exitCode: EXIT.failure }
 }

@@ -1,4 +1,4 @@
-/** Errors of a Kubernetes API, told apart by `code`, never by text. */
+/** Kubernetes API errors. Distinguish them by `code`, never by message. */
 
 export type KubeErrorCode =
   | 'BadRequest'
@@ -11,13 +11,13 @@ export type KubeErrorCode =
   | 'Invalid'
   | 'TooManyRequests'
   | 'Timeout'
-  /** No answer: refused, reset, TLS failure. Whether a write was applied is unknown. */
+  /** No response: connection refused or reset, or a TLS failure. A write may or may not have been applied. */
   | 'Unreachable'
   | 'ServerError'
   | 'Unknown'
 
 export interface KubeErrorDetails {
-  /** HTTP status; absent when there was no answer. */
+  /** HTTP status; absent if there was no response. */
   readonly status?: number
   /** `reason` of the Status object. */
   readonly reason?: string

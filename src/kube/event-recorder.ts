@@ -1,12 +1,9 @@
 /**
- * Events about objects, for `kubectl describe` and `kubectl events`. Written in the background and best effort: nothing a
- * recorder does can block or fail its caller.
+ * Records Events in the background, best effort: it never blocks or fails the caller.
  *
- *   record   -> over the burst limit of the object: dropped
- *            -> the same object, type, reason and message as an event written before: counted on it (one Event, `count`)
- *            -> waiting in the queue already: counted there
- *            -> the queue is full: dropped
- *   sending  -> when it is calm (`event-pace.ts`), one at a time; trouble is retried with growing waits, a refusal is final
+ * An Event is dropped if its object is over the rate limit or the queue is full. A duplicate (same object, type, reason and
+ * message) increments `count` on the queued or written one. Writes are paced by `event-pace.ts`; transient errors are
+ * retried with backoff, and rejections are final.
  */
 import { EVENTS, type KubeEvent } from '../api/core-resources.ts'
 import type { Draft, KubeObject } from '../api/resource.ts'
@@ -21,9 +18,9 @@ import { type Log, silentLog } from './log.ts'
 
 export interface EventContent {
   readonly type: 'Normal' | 'Warning'
-  /** CamelCase, stable: it is filtered by. */
+  /** A stable CamelCase code that users filter by. */
   readonly reason: string
-  /** A sentence for a person. At most 1024 characters are kept. */
+  /** Human-readable; truncated to 1024 characters. */
   readonly message: string
   /** What was done or tried, CamelCase. */
   readonly action?: string
@@ -35,17 +32,17 @@ export type EventSubject = Pick<KubeObject, 'apiVersion' | 'kind' | 'metadata'>
 export interface EventRecorder {
   /** Never throws, never waits. */
   record(about: EventSubject, content: EventContent): void
-  /** Resolves when everything was written or given up, at the latest after `timeoutMs`, default 5 000: for the shutdown. */
+  /** For shutdown: resolves when the queue is empty, or after `timeoutMs` (default 5000). */
   flush(timeoutMs?: number): Promise<void>
-  /** Gives up what is not written. */
+  /** Drops unwritten Events. */
   close(): void
 }
 
 export interface EventRecorderOptions {
   readonly client: KubeClient
-  /** Who reports, such as `kobe-operator`. */
+  /** The reporting component, such as `kobe-operator`. */
   readonly component: string
-  /** Which replica reports. */
+  /** The reporting replica. */
   readonly instance: string
   readonly clock: Clock
   readonly random?: Random
@@ -59,18 +56,18 @@ export interface EventRecorderOptions {
 
 const LONGEST_MESSAGE = 1024
 const QUEUE_SIZE = 1000
-/** Written events that are remembered, to count repetitions on. */
-const REMEMBERED = 4096
+/** Written Events to remember for deduplication. */
+const MAX_WRITTEN_EVENTS = 4096
 const ATTEMPTS = 8
 const FLUSH_TIMEOUT_MS = 5_000
 /** The API puts events about cluster-scoped objects here. */
 const CLUSTER_NAMESPACE = 'default'
 
-/** Trouble that passes. */
-const PASSING = ['Unreachable', 'Timeout', 'TooManyRequests', 'ServerError'] as const
+/** Transient errors. */
+const TRANSIENT_CODES = ['Unreachable', 'Timeout', 'TooManyRequests', 'ServerError'] as const
 
-interface Pending {
-  /** Of the Event. */
+interface QueuedEvent {
+  /** The Event's name. */
   readonly name: string
   readonly about: EventSubject
   readonly content: EventContent
@@ -79,7 +76,7 @@ interface Pending {
   times: number
 }
 
-interface Written {
+interface WrittenEvent {
   readonly namespace: string
   readonly name: string
   count: number
@@ -98,8 +95,8 @@ class Recorder implements EventRecorder {
   readonly #options: EventRecorderOptions
   readonly #log: Log
   readonly #allows: (uid: string) => boolean
-  readonly #queue = new Map<string, Pending>()
-  readonly #written = new Map<string, Written>()
+  readonly #queue = new Map<string, QueuedEvent>()
+  readonly #written = new Map<string, WrittenEvent>()
   readonly #closed = new AbortController()
   readonly #pace: EventPace
   #sending: Promise<void> | undefined
@@ -168,11 +165,11 @@ class Recorder implements EventRecorder {
       this.#queue.delete(key)
       await this.#sendWithRetries(key, pending)
     }
-    // In the same turn as the last look at the queue: what is recorded next starts anew.
+    // In the same tick as the last queue check, so that the next Event restarts the loop.
     this.#sending = undefined
   }
 
-  async #sendWithRetries(key: string, pending: Pending): Promise<void> {
+  async #sendWithRetries(key: string, pending: QueuedEvent): Promise<void> {
     const { clock, random = Math.random } = this.#options
     const backoff = createBackoff({ baseMs: 500, maxMs: 30_000, random })
     for (let attempt = 1; !this.#closed.signal.aborted; attempt++) {
@@ -181,7 +178,7 @@ class Recorder implements EventRecorder {
         (failure: unknown) => failure,
       )
       if (error === undefined) return
-      if (attempt >= ATTEMPTS || !isKubeError(error, ...PASSING)) {
+      if (attempt >= ATTEMPTS || !isKubeError(error, ...TRANSIENT_CODES)) {
         this.#refused(error, pending)
         return
       }
@@ -189,20 +186,20 @@ class Recorder implements EventRecorder {
     }
   }
 
-  #refused(error: unknown, { content }: Pending): void {
+  #refused(error: unknown, { content }: QueuedEvent): void {
     const code = isKubeError(error) ? error.code : undefined
     this.#log.warn({ err: error, code, reason: content.reason }, 'an event could not be written')
     this.#dropped('refused')
   }
 
-  async #send(key: string, pending: Pending): Promise<void> {
+  async #send(key: string, pending: QueuedEvent): Promise<void> {
     const written = this.#written.get(key)
     if (written !== undefined && (await this.#countOn(written, pending))) return
     const event = this.#eventOf(pending)
     try {
       await this.#options.client.create(EVENTS, event)
     } catch (error) {
-      // No other event has this name: an attempt before, whose answer was lost, has made it.
+      // The name is unique, so an earlier attempt whose response was lost created it.
       if (!isKubeError(error, 'AlreadyExists')) throw error
     }
     const { namespace = '', name = '' } = event.metadata
@@ -210,7 +207,7 @@ class Recorder implements EventRecorder {
   }
 
   /** False when the event has expired in the meantime; servers keep them for an hour. */
-  async #countOn(written: Written, pending: Pending): Promise<boolean> {
+  async #countOn(written: WrittenEvent, pending: QueuedEvent): Promise<boolean> {
     const count = written.count + pending.times
     const body = { count, lastTimestamp: seconds(pending.lastAt) }
     try {
@@ -223,14 +220,14 @@ class Recorder implements EventRecorder {
     }
   }
 
-  #remember(key: string, written: Written): void {
+  #remember(key: string, written: WrittenEvent): void {
     this.#written.delete(key)
     this.#written.set(key, written)
     const oldest = this.#written.keys().next()
-    if (this.#written.size > REMEMBERED && !oldest.done) this.#written.delete(oldest.value)
+    if (this.#written.size > MAX_WRITTEN_EVENTS && !oldest.done) this.#written.delete(oldest.value)
   }
 
-  #eventOf({ name: eventName, about, content, firstAt, lastAt, times }: Pending): Draft<KubeEvent> {
+  #eventOf({ name: eventName, about, content, firstAt, lastAt, times }: QueuedEvent): Draft<KubeEvent> {
     const { name, namespace = '', uid, resourceVersion = '' } = about.metadata
     const { component, instance } = this.#options
     const { action } = content
@@ -257,7 +254,7 @@ class Recorder implements EventRecorder {
     })
   }
 
-  /** Unlike any other: the time in nanoseconds as client-go writes it, with a counter in the digits that the clock lacks. */
+  /** A unique name: nanoseconds as in client-go, with a counter in the digits that the clock lacks. */
   #nameFor(name: string, epochMs: number): string {
     const unique = BigInt(Math.floor(epochMs)) * 1_000_000n + BigInt(this.#names++ % 1_000_000)
     return `${name.slice(0, 230)}.${unique.toString(16)}`

@@ -1,10 +1,10 @@
-/** Answers and connection failures as `KubeError`. Texts carry what the server said, never what we sent. */
+/** Converts error responses and connection failures to `KubeError`. Messages never include what we sent. */
 
 import { isRecord } from '../base/is-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from './errors.ts'
 
-/** An `ERROR` event inside a watch: the server gave up on it, so its position is not to be trusted. */
+/** An `ERROR` event in a watch; its resourceVersion can no longer be trusted. */
 export class WatchEventError extends KubeError {}
 
 const CODE_BY_REASON: Readonly<Record<string, KubeErrorCode>> = {
@@ -85,7 +85,7 @@ export interface ErrorAnswer {
   readonly retryAfterSeconds?: number
 }
 
-/** Health endpoints list their checks, `[+]` those that pass and `[-]` those that do not, most of which are of no interest. */
+/** Health endpoints list every check; keep only the failing (`[-]`) ones. */
 function essenceOf(text: string): string {
   const failed = text.split('\n').filter((line) => line.startsWith('[-]'))
   return (failed.length === 0 ? text : failed.join('; ')).trim().slice(0, 200)

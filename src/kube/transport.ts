@@ -1,4 +1,4 @@
-/** HTTP exchanges with the API server. Knows no Kubernetes but its headers. */
+/** HTTP transport to the API server. */
 import type { IncomingMessage } from 'node:http'
 import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
 import type { Connection } from './connection.ts'
@@ -8,9 +8,9 @@ import { createOwnConnections, readAnswer } from './own-connections.ts'
 import { unreachable } from './response-error.ts'
 
 export interface Transport {
-  /** The whole answer. @throws KubeError `Unreachable` or `Timeout`, or the reason of the signal. */
+  /** Returns the full response. @throws KubeError `Unreachable` or `Timeout`, or the signal's reason. */
   send(request: HttpRequest): Promise<HttpAnswer>
-  /** The head of an answer whose body goes on, on a connection of its own. Aborting the signal ends it. */
+  /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
   open(request: HttpRequest): Promise<IncomingMessage>
   /** Ends every connection; the next request opens a new one. */
   disconnect(): void
@@ -38,7 +38,7 @@ export function createTransport({ connection, userAgent, requestTimeoutMs: timeo
   const limitsOf = (request: HttpRequest) => ({ name: requestName(request), timeoutMs, signal: request.signal })
   const sendOnce = async (request: HttpRequest, cancellation: Cancellation): Promise<HttpAnswer> => {
     const credentials = await connection.credentials()
-    // A read that is sent again, or whose credentials took their time, may come after the end.
+    // A retry or a slow credential lookup may get here after `close`.
     refuseWhenClosed(request)
     if (credentials.agent ?? connection.proxy)
       return await readAnswer(await own.open(request, credentials, cancellation))
@@ -57,7 +57,7 @@ export function createTransport({ connection, userAgent, requestTimeoutMs: timeo
     async open(request) {
       refuseWhenClosed(request)
       const { signal } = request
-      // The deadline covers the head only; after that the caller alone ends it.
+      // The deadline covers only the headers.
       const response = await underDeadline(limitsOf(request), async (cancellation) =>
         own.open(request, await connection.credentials(), cancellation),
       )

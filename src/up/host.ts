@@ -9,7 +9,7 @@ import { mergeKubeconfigFiles } from '../kube/kubeconfig-files.ts'
 import { compileCacheDir } from './compile-cache.ts'
 import type { UpSettings } from './settings.ts'
 import type { StateDir } from './state-dir.ts'
-import { EMBEDDED_VERSION, type Up, type UpOptions } from './up-options.ts'
+import { EMBEDDED_VERSION, type UpContext, type UpOptions } from './up-options.ts'
 
 export type Storage = 'sqlite' | 'memory'
 
@@ -51,7 +51,7 @@ function givenHost(path: string): HostHandle {
 }
 
 export async function startHostFor(
-  { options, dir }: Pick<Up, 'options' | 'dir'>,
+  { options, dir }: Pick<UpContext, 'options' | 'dir'>,
   settings: UpSettings,
   storage: Storage,
 ): Promise<HostHandle> {

@@ -14,10 +14,10 @@ import { ensureFirstPool, ensureLocalAdmin } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { shellSetup } from './shell-setup.ts'
 import type { StateDir } from './state-dir.ts'
-import { EMBEDDED_VERSION, type Up } from './up-options.ts'
+import { EMBEDDED_VERSION, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
-export interface Served {
+export interface RunningServices {
   readonly host: HostHandle
   readonly settings: UpSettings
   readonly storage: Storage
@@ -25,7 +25,7 @@ export interface Served {
   readonly operator: RunningOperator
 }
 
-export async function seedAndServe(up: Up, served: Served): Promise<void> {
+export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
   const { options, context, dir, startedAt } = up
   const { client, operator, host } = served
   const { namespace } = options
@@ -65,7 +65,7 @@ export async function seedAndServe(up: Up, served: Served): Promise<void> {
   rmSync(dir.clientFile, { force: true })
 }
 
-function rememberChoices(dir: StateDir, { host, storage, operator }: Served): void {
+function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServices): void {
   writeSettings(dir.settingsFile, {
     storage,
     seeded: true,

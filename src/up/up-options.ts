@@ -31,7 +31,7 @@ export const DEFAULT_HTTP_PORT = 7080
 /** Kubernetes version of the first pool's members and of the host. */
 export { EMBEDDED_VERSION } from '../backends/embedded/git-version.ts'
 
-export interface Up {
+export interface UpContext {
   readonly options: UpOptions
   readonly context: CommandContext
   readonly dir: StateDir

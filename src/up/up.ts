@@ -1,6 +1,6 @@
 /**
- * `kobe up`: host control plane, operator, HTTP and a first pool on one machine, until Ctrl-C.
- * The host runs in a process of its own; after a crash of this one it is found again, and so are the members.
+ * `kobe up`: runs the host API, the operator and a first pool on one machine until Ctrl-C. The host and the members are
+ * separate processes, which the next start adopts after a crash.
  */
 import type { HostHandle } from '../backends/embedded/host-process.ts'
 import type { CommandContext } from '../cli/define-command.ts'
@@ -18,12 +18,12 @@ import { loadListenerTls } from './listener-tls.ts'
 import { createOperatorLog, type OperatorLog } from './operator-log.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { ensureNamespace } from './seed.ts'
-import { type Served, seedAndServe } from './serve.ts'
+import { type RunningServices, seedAndServe } from './serve.ts'
 import { readServing } from './serving-config.ts'
 import { readSettings, type UpSettings } from './settings.ts'
 import { startSimulation } from './simulate.ts'
 import { openStateDir, removeStateDir } from './state-dir.ts'
-import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type Up, type UpOptions } from './up-options.ts'
+import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type UpContext, type UpOptions } from './up-options.ts'
 
 export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
   const startedAt = systemClock.monotonic()
@@ -44,7 +44,7 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
   }
 }
 
-async function runLocked(up: Up): Promise<void> {
+async function runLocked(up: UpContext): Promise<void> {
   const { options, context, dir } = up
   const settings = readSettings(dir.settingsFile)
   const storage = storageOf(options, settings, dir)
@@ -66,21 +66,21 @@ async function runLocked(up: Up): Promise<void> {
 
 function damageNote(damaged: readonly string[], kubeconfig: string): string {
   return [
-    'The storage of the host API is damaged. Set aside were:',
+    'The storage of the host API is damaged. These objects were set aside:',
     ...damaged.map((object) => `  ${object}`),
-    'Everything else is served, and clusters that belong to these objects are kept. To put one back, create it again from a copy; to give',
-    `one up, with its clusters: kubectl --kubeconfig ${kubeconfig} delete <kind> <name> -n <namespace>`,
+    'Everything else is available, and the clusters of these objects are kept. To restore an object, create it again from a backup.',
+    `To discard it and its clusters: kubectl --kubeconfig ${kubeconfig} delete <kind> <name> -n <namespace>`,
   ].join('\n')
 }
 
-interface OnHost {
+interface HostContext {
   readonly host: HostHandle
   readonly settings: UpSettings
   readonly storage: Storage
   readonly operatorLog: OperatorLog
 }
 
-async function runOnHost(up: Up, on: OnHost): Promise<void> {
+async function runOnHost(up: UpContext, on: HostContext): Promise<void> {
   const { options, dir } = up
   writePrivate(dir.hostKubeconfig, on.host.kubeconfig)
   const client = createKubeClient({
@@ -111,7 +111,7 @@ async function runOnHost(up: Up, on: OnHost): Promise<void> {
   }
 }
 
-async function simulateAndServe(up: Up, served: Served & OnHost): Promise<void> {
+async function simulateAndServe(up: UpContext, served: RunningServices & HostContext): Promise<void> {
   const simulation = await startSimulation(up.options, served.client, served.operatorLog.log)
   try {
     await seedAndServe(up, served)
@@ -120,12 +120,16 @@ async function simulateAndServe(up: Up, served: Served & OnHost): Promise<void> 
   }
 }
 
-interface Parts {
+interface OperatorParts {
   readonly client: ReturnType<typeof createKubeClient>
   readonly backends: OpenBackends
 }
 
-async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts): Promise<RunningOperator> {
+async function startOperatorFor(
+  up: UpContext,
+  on: HostContext,
+  { client, backends }: OperatorParts,
+): Promise<RunningOperator> {
   const { options, dir, tls } = up
   const ports = {
     httpsPort: options.httpsPort || on.settings.httpsPort || (options.httpsPort ?? DEFAULT_HTTPS_PORT),
@@ -136,7 +140,7 @@ async function startOperatorFor(up: Up, on: OnHost, { client, backends }: Parts)
       client,
       backends: backends.all,
       namespace: options.namespace,
-      // The run lock makes sure that no other living process has this name, so a restart leads again at once.
+      // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
       identity: `kobe-up-${on.host.url}`,
       listen: { host: options.listen, ...ports },
       tls,

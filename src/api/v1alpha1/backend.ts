@@ -1,4 +1,4 @@
-/** `spec.backend` of a pool: what makes its clusters, and how. */
+/** `spec.backend` of a pool. */
 import type { Static } from '@sinclair/typebox'
 import { anyObject, choice, count, defaulted, flag, list, name, object, optional, text, withRules } from '../field.ts'
 import { K3sSchema } from './backend-k3s.ts'
@@ -52,7 +52,7 @@ const VkobeSchema = object('vkobe: a virtual control plane whose workload runs o
 })
 
 const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm chart.', {
-  chartVersion: optional(name('Version of the Helm chart; the one this operator was tested with when left out.')),
+  chartVersion: optional(name('Helm chart version. Default: the one this operator was tested with.')),
   values: optional(text('Helm values as YAML text, merged over the values of the operator.')),
 })
 
@@ -65,7 +65,7 @@ export const EmbeddedSchema = object(
     isolation: defaulted(
       choice(
         EMBEDDED_ISOLATIONS,
-        '`process`: each member is a process of its own. `shared`: many members live in one process, each with its own store and CA.',
+        '`process`: one process per member. `shared`: members share a process, each with its own store and CA.',
       ),
       'process',
     ),
@@ -87,11 +87,8 @@ export const EmbeddedSchema = object(
 )
 
 export const BackendSchema = withRules(
-  object('What makes the clusters of the pool, and how.', {
-    type: defaulted(
-      choice(BACKEND_TYPES, 'Which backend makes the clusters. On the host of `kobe up` the default is `embedded`.'),
-      'k3s',
-    ),
+  object("The backend that creates the pool's clusters, and its settings.", {
+    type: defaulted(choice(BACKEND_TYPES, 'Backend type. Under `kobe up`, the default is `embedded`.'), 'k3s'),
     datastore: optional(DatastoreSchema),
     k3s: optional(K3sSchema),
     capi: optional(CapiSchema),

@@ -1,4 +1,4 @@
-/** ClusterPool: a number of warm clusters of one shape, kept ready to be leased. */
+/** ClusterPool: identical warm clusters, ready to be leased. */
 import type { Static } from '@sinclair/typebox'
 import { count, defaulted, duration, type Input, object, optional, withRules } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
@@ -30,15 +30,15 @@ export type {
 } from './pool-policy.ts'
 export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
-export const PoolSpecSchema = object('The pool as it is wanted.', {
+export const PoolSpecSchema = object('Desired state of the pool.', {
   size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
     count(
       'Most members of a fixed-size pool, leased and recycling ones included; `size` + 10 when left out. Ignored when `scaling` is set.',
     ),
   ),
-  ttl: defaulted(duration('How long a lease lives when its requester does not say.'), '2h'),
-  // Spelled out: the rules of the block are run over this default before anything is filled in.
+  ttl: defaulted(duration('Default lease duration.'), '2h'),
+  // Explicit, because the block's CEL rules run on this default before nested defaults apply.
   backend: defaulted(BackendSchema, { type: 'k3s' }),
   cluster: ClusterTemplateSchema,
   addons: defaulted(AddonsSchema, []),
@@ -47,12 +47,10 @@ export const PoolSpecSchema = object('The pool as it is wanted.', {
   healthCheck: defaulted(HealthCheckSchema, {}),
   readinessGates: defaulted(ReadinessGatesSchema, []),
   scaling: optional(ScalingSchema),
-  queueTimeout: optional(
-    duration('How long a lease may wait in the queue of a pool of fixed size; without limit when left out.'),
-  ),
+  queueTimeout: optional(duration('How long a lease may wait in the queue of a fixed-size pool. Default: no limit.')),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(
-    count('Most members being created at a time; what the backend recommends when left out.', { minimum: 1 }),
+    count('Maximum concurrent member creations. Default: set by the backend.', { minimum: 1 }),
   ),
   diagnostics: optional(DiagnosticsSchema),
   snapshot: optional(SnapshotSchema),
@@ -62,7 +60,7 @@ export const PoolSpecSchema = object('The pool as it is wanted.', {
 export const POOL_NAME_MAX_LENGTH = 50
 
 export const ClusterPoolSchema = withRules(
-  kindSchema('A number of warm clusters of one shape, kept ready to be leased.', PoolSpecSchema, PoolStatusSchema),
+  kindSchema('Identical warm clusters, ready to be leased.', PoolSpecSchema, PoolStatusSchema),
   [
     {
       rule: `self.metadata.name.size() <= ${POOL_NAME_MAX_LENGTH} && self.metadata.name.matches('^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')`,

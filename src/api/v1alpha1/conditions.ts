@@ -7,29 +7,29 @@ export const CONDITION_STATUSES = ['True', 'False', 'Unknown'] as const
 export type ConditionStatus = (typeof CONDITION_STATUSES)[number]
 
 const ConditionSchema = object('One aspect of the state of the object.', {
-  type: text('Name of the aspect in CamelCase.', { minLength: 1, maxLength: 316 }),
-  status: choice(CONDITION_STATUSES, 'Whether it holds.'),
-  reason: text('Stable code of the cause in CamelCase.', {
+  type: text('Condition type, in CamelCase.', { minLength: 1, maxLength: 316 }),
+  status: choice(CONDITION_STATUSES, 'Status of the condition.'),
+  reason: text('Stable reason code, in CamelCase.', {
     minLength: 1,
     maxLength: 1024,
     pattern: '^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$',
   }),
-  message: text('A sentence for a person; may be empty.', { maxLength: 32_768 }),
+  message: text('Human-readable message; may be empty.', { maxLength: 32_768 }),
   lastTransitionTime: timestamp('When `status` last changed.'),
   observedGeneration: optional(longCount('The `metadata.generation` this was computed from.')),
 })
 
-export const ConditionsSchema = keyedList('What is true of the object right now, by type.', ConditionSchema, ['type'])
+export const ConditionsSchema = keyedList('Current conditions, keyed by type.', ConditionSchema, ['type'])
 
 export type Condition = Static<typeof ConditionSchema>
 
 /** Condition types of the kinds of this group. */
 export const ConditionType = {
-  /** The object is as wanted and usable. */
+  /** The object is in its desired state and usable. */
   Ready: 'Ready',
-  /** Work towards the wanted state goes on; present only while true. */
+  /** Progressing towards the desired state; present only while true. */
   Reconciling: 'Reconciling',
-  /** Cannot progress without a change by a person; present only while true. */
+  /** Cannot progress until someone intervenes; present only while true. */
   Stalled: 'Stalled',
   /** Pool, instance: the most important cause of waiting or failing, or a setting without effect; absent when there is none. */
   Notice: 'Notice',
@@ -39,7 +39,7 @@ export const ConditionType = {
   Upgrading: 'Upgrading',
   /** Pool: the host has no room for another member. */
   CapacityBlocked: 'CapacityBlocked',
-  /** Instance: the backend has made the cluster. */
+  /** Instance: the backend has created the cluster. */
   Provisioned: 'Provisioned',
   /** Instance: every bootstrap has run. */
   Bootstrapped: 'Bootstrapped',
@@ -47,7 +47,7 @@ export const ConditionType = {
   Bound: 'Bound',
   /** Lease: the pool can serve it, now or later. */
   Satisfiable: 'Satisfiable',
-  /** Lease: its diagnostics are stored; present only where they were asked for and the lease has ended. */
+  /** Lease: its diagnostics are stored; present only on an ended lease with diagnostics enabled. */
   DiagnosticsCaptured: 'DiagnosticsCaptured',
 } as const
 export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]

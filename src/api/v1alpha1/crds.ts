@@ -43,7 +43,7 @@ function definition(kind: Kind): Draft<CustomResourceDefinition> {
   }
 }
 
-/** The root of a CRD may say nothing of `metadata` but that it is there. */
+/** A CRD's root schema may not constrain `metadata`. */
 function rootSchema(kind: Kind): Record<string, unknown> {
   const properties = { ...kind.schema.properties, metadata: { type: 'object' }, ...statusDefault(kind) }
   const required = kind.schema.required?.filter((field) => field !== 'metadata') ?? []

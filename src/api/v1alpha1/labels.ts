@@ -33,7 +33,7 @@ export const Label = {
 export const Annotation = {
   /** Leases made through the HTTP API: entry of the admission record that they belong to. */
   admission: `${GROUP}/admission`,
-  /** Leases: present once somebody has read the teardown receipt; the lease may go then. */
+  /** Leases: acknowledges the teardown receipt, which allows the lease to be deleted. */
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
   /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */
   quarantineRelease: `${GROUP}/quarantine-release`,
@@ -51,7 +51,7 @@ export const Annotation = {
   restartRequired: `${GROUP}/restart-required`,
   /** Nodes: ID of the last rolling restart that the node completed. */
   restartId: `${GROUP}/restart-id`,
-  /** Operations: identity of who asked for it, through the HTTP API. */
+  /** Operations: the identity that requested it through the HTTP API. */
   requestedBy: `${GROUP}/requested-by`,
   /** Operations: who cancelled it through the HTTP API, or why the API itself did. */
   cancelReason: `${GROUP}/cancel-reason`,
@@ -68,7 +68,7 @@ export const Finalizer = {
   instanceCleanup: `${GROUP}/instance-cleanup`,
   /** Pools: until the last member is gone. */
   poolCleanup: `${GROUP}/pool-cleanup`,
-  /** Leases: until their instance has been let go. */
+  /** Leases: until their instance is released. */
   leaseCleanup: `${GROUP}/lease-cleanup`,
   /** Node operations: until everything the run holds has been released. */
   nodeOperation: `${GROUP}/node-operation`,

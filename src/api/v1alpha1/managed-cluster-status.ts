@@ -1,6 +1,6 @@
 /**
- * `status` of a ManagedCluster. `operation` is the claim of the operation that holds the cluster and everything it must not
- * forget: it is written by compare-and-set before each effect, so a restarted operator goes on from here and from the nodes.
+ * `status` of a ManagedCluster. `operation` holds the current operation's claim and progress. It is written with
+ * compare-and-set before each side effect, so that a restarted operator can resume.
  */
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
@@ -8,33 +8,29 @@ import { ConditionsSchema } from './conditions.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
 
-/** Most nodes of one batch, so that the status stays small at any size of a cluster. */
+/** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
 
 const BatchNodeSchema = object('One node of the batch.', {
-  name: name('Name of the Node; of the machine, for one without a Node.', { maxLength: 253 }),
-  bootId: optional(
-    name('Boot ID it had when it was claimed: only another one proves that it was restarted.', { maxLength: 64 }),
-  ),
+  name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
+  bootId: optional(name('Its boot ID when it was claimed; a different one proves a restart.', { maxLength: 64 })),
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
   stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
   restoreCause: optional(text('What the provider answered when the new settings failed.', { maxLength: 512 })),
-  restoring: optional(
-    flag('It could not be started with the wanted settings: those it had before are put back, once.'),
-  ),
+  restoring: optional(flag('It failed to start with the new settings, so the previous ones are restored, once.')),
   failed: optional(
-    object('Why it is not worked on any more.', {
-      reason: name('Stable code of the cause.', { maxLength: 64 }),
-      message: text('A sentence for a person.', { maxLength: 512 }),
+    object('Why it failed.', {
+      reason: name('Stable reason code.', { maxLength: 64 }),
+      message: text('Human-readable message.', { maxLength: 512 }),
     }),
   ),
-  skipped: optional(text('Why it is left out for the rest of this run.', { maxLength: 512 })),
+  skipped: optional(text('Why it is skipped for the rest of this operation.', { maxLength: 512 })),
 })
 
-const BatchSchema = object('The nodes that are worked on now: claimed together, before the first of them is touched.', {
+const BatchSchema = object('The current batch. Its nodes are claimed together before any is touched.', {
   startedAt: timestamp('When it was claimed; its deadline is `nodeTimeout` later.'),
-  group: name('Group, or the first of the groups, that the nodes are of.'),
+  group: name("The group of the batch's nodes, or the first if there are several."),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
 
@@ -45,14 +41,14 @@ const GroupSettingsSchema = object('Settings of one group as they were when the 
 
 const HolderSchema = object('The operation that holds the cluster.', {
   name: name('Name of the NodeOperation.'),
-  uid: name('UID of the NodeOperation: a namesake is another one.'),
-  type: choice(OPERATION_TYPES, 'What it does.'),
-  startedAt: timestamp('When it took the cluster.'),
-  from: choice(CLUSTER_STATES, 'State the cluster had before; it goes back to it when nothing was begun.'),
+  uid: name('UID of the NodeOperation.'),
+  type: choice(OPERATION_TYPES, 'Operation type.'),
+  startedAt: timestamp('When it acquired the cluster.'),
+  from: choice(CLUSTER_STATES, "The cluster's previous state, restored if the operation never starts."),
   entered: optional(choice(CLUSTER_STATES, 'State the operation set; absent when it runs without a change of state.')),
   wanted: optional(
     keyedList(
-      'What the groups are brought to, fixed when the work began: later changes of the spec wait for the next run.',
+      'Target settings, fixed when the work began. Later spec changes wait for the next operation.',
       GroupSettingsSchema,
       ['name'],
       { maxItems: 64 },
@@ -60,12 +56,12 @@ const HolderSchema = object('The operation that holds the cluster.', {
   ),
   batch: optional(BatchSchema),
   lastBatchAt: optional(timestamp('When the last batch was done; `bakeTime` runs from here.')),
-  holdSince: optional(timestamp('Since when the next batch waits for the cluster to be well.')),
-  batches: optional(count('Batches that are over in this run.')),
-  done: optional(count('Nodes that were brought to the wanted settings in this run.')),
+  holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
+  batches: optional(count('Completed batches.')),
+  done: optional(count('Nodes that this operation has updated.')),
   skipped: optional(
     keyedList(
-      'Nodes that are left out of this run, with the reason.',
+      'Skipped nodes, with the reason.',
       object('One node.', {
         name: name('Name of the node.', { maxLength: 253 }),
         message: text('Why.', { maxLength: 256 }),
@@ -83,49 +79,49 @@ const HolderSchema = object('The operation that holds the cluster.', {
     list('Nodes that were deleted with their machine during their turn.', name('Node name.'), { maxItems: MAX_BATCH }),
   ),
   outcome: optional(
-    object('How it ends: written first, then everything it holds is released.', {
+    object('The outcome, recorded before the operation releases what it holds.', {
       phase: choice(OPERATION_OUTCOMES, 'The end.'),
-      reason: name('Stable code of the cause.', { maxLength: 64 }),
-      message: text('A sentence for a person.', { maxLength: 4096 }),
+      reason: name('Stable reason code.', { maxLength: 64 }),
+      message: text('Human-readable message.', { maxLength: 4096 }),
     }),
   ),
 })
 
-const GroupStatusSchema = object('One group as it is observed.', {
+const GroupStatusSchema = object('Observed state of one group.', {
   name: name('Name of the group.'),
-  type: choice(NODE_TYPES, 'What its nodes do.'),
+  type: choice(NODE_TYPES, "Role of the group's nodes."),
   nodes: count('Nodes of the group.'),
-  ready: count('Nodes that serve.'),
+  ready: count('Available nodes.'),
   outOfDate: count('Nodes that differ from the settings of the group.'),
-  unavailable: count('Nodes that do not serve, whatever the cause.'),
+  unavailable: count('Nodes that are unavailable for any reason.'),
 })
 
-export const ManagedClusterStatusSchema = object('What the operator observes of the cluster.', {
+export const ManagedClusterStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
-  state: optional(choice(CLUSTER_STATES, 'Where in its life the cluster is. Moved by compare-and-set only.')),
+  state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster. Changed only by compare-and-set.')),
   operation: optional(HolderSchema),
   lastOperation: optional(
-    object('The operation that held the cluster before.', {
+    object('The previous operation.', {
       name: name('Name of the NodeOperation.'),
       uid: name('UID of the NodeOperation.'),
       phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
-      finishedAt: timestamp('When it let go of the cluster.'),
+      finishedAt: timestamp('When it released the cluster.'),
     }),
   ),
   rotation: optional(
     choice(ROTATIONS, '`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise.'),
   ),
-  groups: optional(keyedList('The groups as they are.', GroupStatusSchema, ['name'], { maxItems: 64 })),
+  groups: optional(keyedList('Observed state of the groups.', GroupStatusSchema, ['name'], { maxItems: 64 })),
   capacity: optional(
-    object('Sum of the machines of control and worker nodes.', {
+    object('Total capacity of the control and worker machines.', {
       cpu: count('CPU cores.'),
       memory: name('Memory as a Kubernetes quantity.'),
     }),
   ),
   lastError: optional(
-    text('Why the last run stopped, and which nodes it could not do; absent when all went well.', { maxLength: 8192 }),
+    text('Why the last operation stopped and which nodes failed; absent after a success.', { maxLength: 8192 }),
   ),
-  ungrouped: optional(list('Nodes and machines that fit no group, the first few.', name('Name.'), { maxItems: 16 })),
+  ungrouped: optional(list('The first few nodes and machines that match no group.', name('Name.'), { maxItems: 16 })),
   sameClusterAs: optional(
     list(
       'Other ManagedClusters that refer to the same Kubernetes cluster. Only one of them runs an operation at a time.',

@@ -1,4 +1,4 @@
-/** NodeOperation: one run over the nodes of a ManagedCluster. Its status is the history of the run. */
+/** NodeOperation: one operation on the nodes of a ManagedCluster. Its status records the history. */
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
@@ -89,33 +89,30 @@ export const RestartSchema = object('Rollout: also restart nodes whose settings 
 export type RestartRequest = Static<typeof RestartSchema>
 
 export const NodeOperationSpecSchema = withRules(
-  object('The run as it was asked for. Only `cancel` and `settingsStored` can be changed, and only to true.', {
-    type: choice(OPERATION_TYPES, 'What is done.'),
+  object('The requested operation. Only `cancel` and `settingsStored` can be changed, and only to true.', {
+    type: choice(OPERATION_TYPES, 'Operation type.'),
     clusterRef: object('The ManagedCluster, in the same namespace.', {
       name: name('Name of the ManagedCluster.', { maxLength: 253 }),
     }),
     strategy: optional(
       choice(
         STRATEGIES,
-        'How nodes get new settings: stopped, changed and started, or replaced by new ones. What the provider can do when left out, a restart first.',
+        'How settings are applied: by restarting nodes or by replacing them. Default: restart, if the provider supports it.',
       ),
     ),
     maxUnavailable: optional(
-      amount('Most workers of a group at a time, instead of what the group says; a number, or a percentage.'),
+      amount('Overrides how many workers per group may be unavailable at once: a number or a percentage.'),
     ),
-    allowLastWorker: defaulted(
-      flag('Whether the only worker of the cluster may be taken down: nothing serves meanwhile.'),
-      false,
-    ),
+    allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
     selector: optional(NodeSelectorSchema),
     restart: optional(RestartSchema),
     settingsStored: defaulted(
       flag(
-        'False: the operation takes the cluster and waits, so that its requester can store the wanted settings in the ManagedCluster; nodes are worked on when this is true. A cancel meanwhile gives the cluster back as it was.',
+        'While false, the operation holds the cluster and waits for its requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
       ),
       true,
     ),
-    cancel: defaulted(flag('Ends the run after the nodes that are being worked on.'), false),
+    cancel: defaulted(flag('Stops the operation after the nodes in progress.'), false),
     version: optional(name('Upgrade: the Kubernetes version.', { maxLength: 64 })),
     size: optional(count('Scale: how many workers there should be.', { minimum: 1 })),
     nodes: optional(
@@ -167,7 +164,7 @@ export const NodeOperationSpecSchema = withRules(
   ],
 )
 
-/** Where a node of the batch is, in this order. */
+/** The steps of a node in a batch, in order. */
 export const NODE_STEPS = [
   'Claimed',
   'Marking',
@@ -185,34 +182,34 @@ export const NODE_STEPS = [
 ] as const
 export type NodeStep = (typeof NODE_STEPS)[number]
 
-const OperationNodeSchema = object('One node that is worked on, failed or was skipped.', {
-  name: name('Name of the Node; of the machine, for one without a Node.', { maxLength: 253 }),
+const OperationNodeSchema = object('A node that is in progress, failed or skipped.', {
+  name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
   group: name('Name of its group.'),
-  step: choice(NODE_STEPS, 'Where it is.'),
-  since: timestamp('When it came there.'),
+  step: choice(NODE_STEPS, 'Its current step.'),
+  since: timestamp('When it entered that step.'),
   message: optional(text('What it waits for, or why it failed.', { maxLength: 512 })),
 })
 
-const CountsSchema = object('Nodes by where they are.', {
-  total: count('Nodes that the run is about.'),
-  done: count('Nodes that this run brought to the wanted settings.'),
-  outOfDate: count('Nodes that are still to be done.'),
-  inFlight: count('Nodes that are worked on now.'),
+const CountsSchema = object('Node counts by progress.', {
+  total: count('Nodes that the operation covers.'),
+  done: count('Nodes that the operation has updated.'),
+  outOfDate: count('Nodes not started yet.'),
+  inFlight: count('Nodes in progress.'),
   failed: count('Nodes that failed.'),
-  skipped: count('Nodes that were left out.'),
-  batches: optional(count('Batches that are over: with the times of the run, how long one took.')),
+  skipped: count('Skipped nodes.'),
+  batches: optional(count('Completed batches.')),
 })
 
-export const NodeOperationStatusSchema = object('How far the run is.', {
+export const NodeOperationStatusSchema = object('Progress of the operation.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(OPERATION_PHASES, 'Summary, for display.')),
-  state: optional(choice(CLUSTER_STATES, 'State that the cluster has for it.')),
-  startedAt: optional(timestamp('When it took the cluster.')),
+  state: optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),
+  startedAt: optional(timestamp('When it acquired the cluster.')),
   finishedAt: optional(timestamp('When it ended.')),
   counts: optional(CountsSchema),
   nodes: optional(
     keyedList(
-      'Nodes that are worked on, failed or were skipped; of the others only the counts.',
+      'Nodes that are in progress, failed or skipped. The others are only counted.',
       OperationNodeSchema,
       ['name'],
       {
@@ -220,13 +217,13 @@ export const NodeOperationStatusSchema = object('How far the run is.', {
       },
     ),
   ),
-  eta: optional(timestamp('When it will be done at the pace so far.')),
-  message: optional(text('What is going on, in a sentence.', { maxLength: 4096 })),
+  eta: optional(timestamp('Estimated completion time.')),
+  message: optional(text('Human-readable status.', { maxLength: 4096 })),
   conditions: optional(ConditionsSchema),
 })
 
 export const NodeOperationSchema = kindSchema(
-  'One run over the nodes of a ManagedCluster.',
+  'One operation on the nodes of a ManagedCluster.',
   NodeOperationSpecSchema,
   NodeOperationStatusSchema,
 )

@@ -1,17 +1,17 @@
-/** Stable codes of why a run over nodes did something, or did not. Public, like those of `reasons.ts`. */
+/** Stable, public reason codes of node operations; see also `reasons.ts`. */
 export const NodeReason = {
   // Taking and giving back the cluster
-  /** The operation took the cluster. */
+  /** The operation acquired the cluster. */
   Entered: 'Entered',
   /** Another operation holds the cluster. */
   ClusterBusy: 'ClusterBusy',
   /** The ManagedCluster that the operation names does not exist. */
   ClusterMissing: 'ClusterMissing',
-  /** The state of the cluster has no transition for the operation. */
+  /** The cluster's state does not allow the operation. */
   StateRefused: 'StateRefused',
-  /** The wanted settings break a rule: a disk that would shrink or cannot be resized, a group that dedicates hosts. */
+  /** The settings break a rule: a disk would shrink or cannot be resized, or a group dedicates hosts. */
   SettingsRefused: 'SettingsRefused',
-  /** The provider, or this operator, cannot do what is asked for. */
+  /** The provider or this operator does not support the request. */
   Unsupported: 'Unsupported',
   /** The selector names a node or zone that does not exist, or matches no node. */
   SelectorRefused: 'SelectorRefused',
@@ -19,19 +19,19 @@ export const NodeReason = {
   RegisteredTwice: 'RegisteredTwice',
   /** The settings in the spec changed after the rollout started; it continues with the earlier ones. */
   SettingsChanged: 'SettingsChanged',
-  /** The cluster is held, and its requester still stores the settings. */
+  /** The operation holds the cluster while its requester stores the settings. */
   StoringSettings: 'StoringSettings',
   /** Everything the run held is released. */
   Released: 'Released',
   /** The operation that held the cluster is gone. */
   OperationGone: 'OperationGone',
-  /** A state without an operation: left to whoever set it, as an operation of an older operator may be running. */
+  /** The state has no operation and is left alone, because an older operator may be running one. */
   LeftAlone: 'LeftAlone',
 
   // What is done next
   /** A batch was claimed. */
   BatchClaimed: 'BatchClaimed',
-  /** A node has come through and is in use again. */
+  /** A node is updated and back in service. */
   NodeDone: 'NodeDone',
   /** A node of the batch was deleted with its machine; the rollout continues without it. */
   NodeGone: 'NodeGone',
@@ -39,51 +39,51 @@ export const NodeReason = {
   BatchDone: 'BatchDone',
   /** Nothing is left to do. */
   UpToDate: 'UpToDate',
-  /** A node that an earlier run left behind is in use again. */
+  /** A node left over from an earlier operation is back in service. */
   LeftoverReleased: 'LeftoverReleased',
 
   // One node
-  /** It gets the mark of the run. */
+  /** The node is being marked for this operation. */
   Marking: 'Marking',
-  /** It is cordoned. */
+  /** The node is being cordoned. */
   Cordoning: 'Cordoning',
-  /** What the drain of a node is going to meet, told before the first node is touched. */
+  /** Expected drain obstacles, reported before any node is touched. */
   DrainPreview: 'DrainPreview',
-  /** Its pods are moved. */
+  /** The node is being drained. */
   Draining: 'Draining',
-  /** Its machine is stopped. */
+  /** The machine is stopping. */
   Stopping: 'Stopping',
-  /** Its machine gets the wanted settings. */
+  /** The new settings are being applied to the machine. */
   Changing: 'Changing',
-  /** Its machine is started. */
+  /** The machine is starting. */
   Starting: 'Starting',
   /** The machine is being restarted in place. */
   Restarting: 'Restarting',
   /** Evicted pods were recreated on the cordoned node; they stay there, like DaemonSet pods. */
   PodsReturned: 'PodsReturned',
-  /** Its machine is terminated. */
+  /** The machine is being terminated. */
   Terminating: 'Terminating',
-  /** It has to come back Ready, with a new boot ID. */
+  /** Waiting for the node to be Ready with a new boot ID. */
   Verifying: 'Verifying',
-  /** It is put back in use. */
+  /** The node is being uncordoned. */
   Uncordoning: 'Uncordoning',
-  /** The settings it had before are put back. */
+  /** The previous settings are being restored. */
   Restoring: 'Restoring',
-  /** Somebody else cordoned it: no mark, and it stays cordoned. */
+  /** Someone else cordoned the node, so it stays cordoned. */
   ForeignCordon: 'ForeignCordon',
 
   // Why nothing new starts
-  /** A freeze object or `policy.freeze` is there. */
+  /** A freeze object exists, or `policy.freeze` is set. */
   Frozen: 'Frozen',
-  /** Something else in the cluster is not well. */
+  /** Another part of the cluster is unhealthy. */
   PreflightFailed: 'PreflightFailed',
-  /** As many nodes are unavailable as may be. */
+  /** The limit of unavailable nodes is reached. */
   BudgetSpent: 'BudgetSpent',
-  /** The quorum of the other etcd members is not sure. */
+  /** The remaining etcd members might not have quorum. */
   QuorumAtRisk: 'QuorumAtRisk',
   /** A health check does not pass, or has no data. */
   HealthCheckFailing: 'HealthCheckFailing',
-  /** `bakeTime` since the last batch is not over. */
+  /** Waiting for `bakeTime` after the last batch. */
   Baking: 'Baking',
   /** The nodes or the machines could not be read. */
   NoData: 'NoData',
@@ -93,35 +93,35 @@ export const NodeReason = {
   CannotLoseNode: 'CannotLoseNode',
   /** It is the only worker, and `allowLastWorker` is not set. */
   LastWorker: 'LastWorker',
-  /** It says that it must not be disrupted. */
+  /** The node has opted out of disruption. */
   DoNotDisrupt: 'DoNotDisrupt',
-  /** Its drain took too long, and it is to be skipped then. */
+  /** The drain timed out, and `onTimeout` is `Skip`. */
   DrainSkipped: 'DrainSkipped',
   /** The provider cannot tell whether the node needs a restart. */
   RestartUnknown: 'RestartUnknown',
 
   // Failures
-  /** Its pods could not be moved. */
+  /** The node could not be drained. */
   DrainFailed: 'DrainFailed',
   /** The batch took longer than `nodeTimeout`. */
   NodeTimeout: 'NodeTimeout',
-  /** No room to start it with the wanted settings; it runs with the former ones. */
+  /** There was no capacity for the new settings; the node runs with its previous ones. */
   Restored: 'Restored',
-  /** It could not be started, not even with the former settings. */
+  /** The machine did not start, even with its previous settings. */
   StartFailed: 'StartFailed',
   /** The provider refused a request, or reported that a restart failed. */
   ProviderRefused: 'ProviderRefused',
-  /** It was restarted and still differs. */
+  /** The node restarted but is still outdated. */
   SettingsNotTaken: 'SettingsNotTaken',
-  /** Another node of the batch failed; this one was given back. */
+  /** Another node in the batch failed, so this one was returned to service. */
   BatchFailed: 'BatchFailed',
-  /** Machines that fit no group are left: they are not terminated. */
+  /** Machines that match no group remain and are not terminated. */
   MachinesLeft: 'MachinesLeft',
   /** Too many nodes were skipped to remember them all. */
   TooManySkipped: 'TooManySkipped',
 
   // Ends
-  /** Everything that the run was about is done, or was left out and is named. */
+  /** Every node is done or is listed as skipped. */
   Succeeded: 'Succeeded',
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
@@ -129,9 +129,9 @@ export const NodeReason = {
   // The cluster
   /** Every machine runs and every node is Ready. */
   Healthy: 'Healthy',
-  /** A machine does not run, a node is not Ready, or etcd is not well. */
+  /** A machine is not running, a node is not Ready, or etcd is unhealthy. */
   Unhealthy: 'Unhealthy',
-  /** An operation works on it. */
+  /** An operation is in progress. */
   Operating: 'Operating',
   /** Stopped on purpose. */
   Stopped: 'Stopped',

@@ -45,7 +45,7 @@ export const ReadinessGateSchema = object(
         'Namespace of the object: required for `DeploymentReady` and `DaemonSetReady`; `kube-system` when left out for `SchedulingProbe`, `DNSHealthy` and `InClusterToken`.',
       ),
     ),
-    count: optional(count('Least number of Ready nodes: required for `NodesReady`.')),
+    count: optional(count('Minimum number of Ready nodes: required for `NodesReady`.')),
     url: optional(name('https URL that must answer 2xx: required for `URLHealthy`.', { maxLength: 2048 })),
     serviceAccount: optional(name('Account whose token is tried by `InClusterToken`; `default` when left out.')),
   },
@@ -58,17 +58,14 @@ export const ReadinessGateSchema = object(
 )
 
 export const ReadinessGatesSchema = list(
-  'All must pass, in this order, before a new member is Ready. An empty list stands for the defaults of the backend.',
+  "Checks that must pass, in order, before a new member is Ready. An empty list means the backend's defaults.",
   ReadinessGateSchema,
 )
 
-export const HealthCheckSchema = object(
-  'How Ready members are probed; they are probed with the defaults when this is left out.',
-  {
-    intervalSeconds: defaulted(count('Seconds between two probes of a member.', { minimum: 1 }), 30),
-    failureThreshold: defaulted(count('Failures in a row after which a member is recycled.', { minimum: 1 }), 3),
-  },
-)
+export const HealthCheckSchema = object('Health probes of Ready members. Omit it for the defaults.', {
+  intervalSeconds: defaulted(count('Seconds between two probes of a member.', { minimum: 1 }), 30),
+  failureThreshold: defaulted(count('Consecutive failures after which a member is recycled.', { minimum: 1 }), 3),
+})
 
 const FailureBackoffSchema = object('How long creation pauses after failures.', {
   base: defaulted(duration('Pause after the first failure.'), '5s'),
@@ -85,10 +82,10 @@ const FailureBackoffSchema = object('How long creation pauses after failures.', 
 
 export const ScalingSchema = object('Sizes the pool by demand. When set, `size` is ignored.', {
   minReady: defaulted(count('Members kept Ready; 0 scales to zero.'), 1),
-  maxClusters: defaulted(count('Most members of the pool in any state.'), 8),
+  maxClusters: defaulted(count('Maximum number of members, in any state.'), 8),
   scaleUpThreshold: defaulted(
     count(
-      'When the Ready count has dropped to this number, recently leased members are made good in advance; 0 waits for the queue.',
+      'When the Ready count drops to this, the pool scales up for recent demand; with 0 it waits until leases queue.',
     ),
     0,
   ),
@@ -99,31 +96,28 @@ export const ScalingSchema = object('Sizes the pool by demand. When set, `size` 
 })
 
 export const UpgradePolicySchema = object('How members are replaced when the template of the pool changes.', {
-  maxRecycling: defaulted(
-    count('Most members being recycled for a changed template at a time; 0 pauses the upgrade.'),
-    1,
-  ),
+  maxRecycling: defaulted(count('Maximum number of outdated members recycled at once; 0 pauses the upgrade.'), 1),
   maxSurge: defaulted(count('Members above the warm target while an outdated Ready member remains.'), 1),
   minReadyDuringUpgrade: optional(
     count(
-      'Least number of Ready members, outdated ones included, during an upgrade; `scaling.minReady` or `size` when left out.',
+      'Minimum number of Ready members, outdated or not, during an upgrade. Default: `scaling.minReady` or `size`.',
     ),
   ),
 })
 
-/** What is not done is refused, not ignored: whoever turns diagnostics on would look for them elsewhere, or for more in them. */
+/** Unsupported options are rejected rather than ignored, so that nobody relies on them. */
 export const DiagnosticsSchema = withRules(
   object('Keeps logs and state of a member when its lease ends.', {
     enabled: defaulted(flag('Whether diagnostics are captured.'), false),
     storage: optional(
       name(
-        'Another place for diagnostics, such as `s3://bucket/prefix`, for manifests that have it; refused with `enabled`. Diagnostics are kept in the diagnostics directory of the operator (`KOBE_DIAGNOSTICS_DIR`).',
+        "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: diagnostics are stored in the operator's `KOBE_DIAGNOSTICS_DIR`.",
       ),
     ),
-    retentionDays: defaulted(count('Days after which they are removed.', { minimum: 1 }), 7),
-    logLines: defaulted(count('Most lines kept of each log.', { minimum: 1 }), 1000),
+    retentionDays: defaulted(count('Retention in days.', { minimum: 1 }), 7),
+    logLines: defaulted(count('Maximum lines kept per log.', { minimum: 1 }), 1000),
     includeSecrets: defaulted(
-      flag('Whether Secrets are captured too, for manifests that have it; refused with `enabled`: they never are.'),
+      flag('Unsupported, and rejected if `enabled` is true: Secrets are never captured.'),
       false,
     ),
   }),

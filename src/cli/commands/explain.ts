@@ -11,20 +11,20 @@ type PoolExplanation = Answer<'explainPool'>
 type MemberExplanation = PoolExplanation['members'][number]
 
 const SOURCES = [
-  ['spec', 'what the pool says of the shape of a member'],
+  ['spec', "the pool's cluster template"],
   ['operator', 'KOBE_SYNC_IMAGE; backend vkobe only'],
   ['bootstraps', 'content of the BootstrapConfigs'],
-  ['workload', 'what the backend would make now'],
+  ['workload', 'what the backend would create now'],
 ] as const
 
 export const explainCommand = defineCommand({
   details: [
-    'Of a pool: what shapes its members, which are outdated and by what, and what the operator has to say of it.',
-    'Of a lease: why it waits, is bound or has ended, what is ahead of it and when.',
+    "For a pool: the inputs of its spec hash, which members are outdated and why, and the operator's notes.",
+    'For a lease: why it is waiting, bound or ended, and its upcoming deadlines.',
   ].join('\n'),
   examples: [
-    ['kobe explain pool ci-small', 'why its members are as they are'],
-    ['kobe explain lease dev', 'why it waits, or when it ends'],
+    ['kobe explain pool ci-small', 'why members are outdated or not ready'],
+    ['kobe explain lease dev', 'why it is waiting, or when it expires'],
   ],
   args: SUBJECT_ARGUMENTS,
   async run(context, { args: [kind, name = ''] }) {
@@ -109,7 +109,7 @@ function printPool(context: CommandContext, pool: PoolExplanation): void {
   else output.table(['MEMBER', 'PHASE', 'SPEC HASH', 'STATE', 'BECAUSE OF'], pool.members.map(memberRow))
   for (const member of pool.members.filter(({ changes }) => changes.length > 0)) {
     output.line()
-    output.line(`${member.name}, since it was made:`)
+    output.line(`${member.name}, changes since it was created:`)
     for (const change of member.changes) output.line(`  ${changeText(change)}`)
   }
   printNotes(output, pool.notes ?? [], format === 'wide')

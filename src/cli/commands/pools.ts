@@ -3,8 +3,8 @@ import { printPools } from '../pool-table.ts'
 
 export const poolsCommand = defineCommand({
   examples: [
-    ['kobe pools', 'all of them'],
-    ['kobe pools ci-small -o wide', 'one, with its sizes and times'],
+    ['kobe pools', 'list all pools'],
+    ['kobe pools ci-small -o wide', 'one pool, with its limits and timeouts'],
   ],
   args: [{ name: 'pool', description: 'only this pool', required: false, complete: 'pool' }],
   async run(context, input) {

@@ -950,7 +950,7 @@ export interface Operations {
        */
       leased: number
       /**
-       * Members on their way to Ready.
+       * Members being created.
        */
       creating: number
       /**
@@ -966,7 +966,7 @@ export interface Operations {
        */
       quarantined: number
       /**
-       * Leases that wait.
+       * Pending leases.
        */
       queueDepth: number
       /**
@@ -995,12 +995,12 @@ export interface Operations {
          */
         reason: string
         /**
-         * What a person has to change, in a sentence.
+         * What has to be fixed.
          */
         message: string
       }
       /**
-       * What was configured.
+       * The pool's configuration.
        */
       policy: {
         /**
@@ -1008,7 +1008,7 @@ export interface Operations {
          */
         mode: 'fixed' | 'autoscaled'
         /**
-         * TTL of a lease whose requester does not say.
+         * Default lease TTL.
          */
         ttl: string
         /**
@@ -1020,11 +1020,11 @@ export interface Operations {
          */
         ceiling?: number
         /**
-         * Most members; autoscaled pools.
+         * Maximum number of members; autoscaled pools.
          */
         maxClusters?: number
         /**
-         * Ready count at which demand is made good in advance; autoscaled pools.
+         * Ready count at which the pool scales up ahead of demand; autoscaled pools.
          */
         scaleUpThreshold?: number
         /**
@@ -1069,7 +1069,7 @@ export interface Operations {
        */
       leased: number
       /**
-       * Members on their way to Ready.
+       * Members being created.
        */
       creating: number
       /**
@@ -1085,7 +1085,7 @@ export interface Operations {
        */
       quarantined: number
       /**
-       * Leases that wait.
+       * Pending leases.
        */
       queueDepth: number
       /**
@@ -1114,12 +1114,12 @@ export interface Operations {
          */
         reason: string
         /**
-         * What a person has to change, in a sentence.
+         * What has to be fixed.
          */
         message: string
       }
       /**
-       * What was configured.
+       * The pool's configuration.
        */
       policy: {
         /**
@@ -1127,7 +1127,7 @@ export interface Operations {
          */
         mode: 'fixed' | 'autoscaled'
         /**
-         * TTL of a lease whose requester does not say.
+         * Default lease TTL.
          */
         ttl: string
         /**
@@ -1139,11 +1139,11 @@ export interface Operations {
          */
         ceiling?: number
         /**
-         * Most members; autoscaled pools.
+         * Maximum number of members; autoscaled pools.
          */
         maxClusters?: number
         /**
-         * Ready count at which demand is made good in advance; autoscaled pools.
+         * Ready count at which the pool scales up ahead of demand; autoscaled pools.
          */
         scaleUpThreshold?: number
         /**
@@ -1168,7 +1168,7 @@ export interface Operations {
       name: string
     }
     /**
-     * What shapes the members of a pool, and which are outdated by what.
+     * The inputs of a pool's spec hash, and which members are outdated and why.
      */
     answer: {
       /**
@@ -1176,7 +1176,7 @@ export interface Operations {
        */
       name: string
       /**
-       * Spec hash of the present template; absent before the first observation.
+       * Spec hash of the current template; absent until the pool is first observed.
        */
       specHash?: string
       /**
@@ -1184,15 +1184,15 @@ export interface Operations {
        */
       sources?: {
         /**
-         * Which algorithm made the digests.
+         * Version of the digest algorithm.
          */
         version: number
         /**
-         * Digest of what the pool says of the shape of a member.
+         * Digest of the pool's cluster template.
          */
         spec: string
         /**
-         * Digest of the configuration of the operator that shapes members.
+         * Digest of the operator settings that affect members.
          */
         operator: string
         /**
@@ -1200,7 +1200,7 @@ export interface Operations {
          */
         bootstraps: string
         /**
-         * Digest of what the backend would make now.
+         * Digest of what the backend would create now.
          */
         workload: string
       }
@@ -1245,23 +1245,23 @@ export interface Operations {
          */
         phase: string
         /**
-         * Spec hash it was made with.
+         * Spec hash at its creation.
          */
         specHash?: string
         /**
-         * Whether it was made from the present template.
+         * Whether it was built from the current template.
          */
         state: 'current' | 'drifted' | 'unknown'
         /**
-         * Sources that differ from the present template; empty when nobody can tell.
+         * Sources that differ from the current template; empty if unknown.
          *
          * Items: Source of the spec hash.
          */
         changedSources: ('spec' | 'operator' | 'bootstraps' | 'workload')[]
         /**
-         * Changes of cluster, backend and resources since it was made.
+         * Changes to cluster, backend and resources since its creation.
          *
-         * Items: One difference; without values where they may hold secrets.
+         * Items: One difference. Values that may contain secrets are omitted.
          */
         changes: {
           /**
@@ -1273,17 +1273,17 @@ export interface Operations {
            */
           path: string
           /**
-           * What the member was made with.
+           * The value when the member was created.
            */
           before?: unknown
           /**
-           * What the pool says now.
+           * The pool's current value.
            */
           after?: unknown
         }[]
       }[]
       /**
-       * What the planner has to say of the pool now.
+       * The planner's current notes on the pool.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -1548,15 +1548,15 @@ export interface Operations {
          */
         name: string
         /**
-         * UID of the ManagedCluster: a namesake that is made later is another one.
+         * UID of the ManagedCluster; distinguishes it from a later one with the same name.
          */
         uid: string
         /**
-         * When it was described (RFC 3339).
+         * When it was registered (RFC 3339).
          */
         createdAt?: string
         /**
-         * Where in its life the cluster is.
+         * Lifecycle state of the cluster.
          */
         state:
           | 'Created'
@@ -1572,11 +1572,11 @@ export interface Operations {
           | 'Error'
           | 'Destroying'
         /**
-         * What runs its machines.
+         * The machine provider.
          */
         provider: string
         /**
-         * The operation that holds the cluster; absent: nobody does.
+         * The operation that holds the cluster, if any.
          */
         operation?: {
           /**
@@ -1584,16 +1584,16 @@ export interface Operations {
            */
           name: string
           /**
-           * What it does.
+           * Operation type.
            */
           type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
           /**
-           * When it took the cluster (RFC 3339).
+           * When it acquired the cluster (RFC 3339).
            */
           since: string
         }
         /**
-         * The operation that held the cluster before.
+         * The previous operation.
          */
         lastOperation?: {
           /**
@@ -1605,12 +1605,12 @@ export interface Operations {
            */
           phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
           /**
-           * When it let go of the cluster (RFC 3339).
+           * When it released the cluster (RFC 3339).
            */
           endedAt: string
         }
         /**
-         * Why nothing new starts, as `spec.policy.freeze` says; absent: nothing is frozen.
+         * The reason in `spec.policy.freeze`, if the cluster is frozen.
          */
         frozen?: string
         /**
@@ -1624,15 +1624,15 @@ export interface Operations {
            */
           name: string
           /**
-           * What its nodes do.
+           * Role of the group's nodes.
            */
           type: 'control' | 'worker' | 'etcd'
           /**
-           * Nodes of the group; absent before the first observation, as the other counts.
+           * Number of nodes. All counts are absent until the cluster is first observed.
            */
           nodes?: number
           /**
-           * Nodes that serve.
+           * Available nodes.
            */
           ready?: number
           /**
@@ -1640,15 +1640,15 @@ export interface Operations {
            */
           outOfDate?: number
           /**
-           * Nodes that do not serve, whatever the cause.
+           * Nodes that are unavailable for any reason.
            */
           unavailable?: number
           /**
-           * What every node of the group should have.
+           * Desired settings for every node in the group.
            */
           settings: {
             /**
-             * Size of the machine, as its provider calls it.
+             * Machine size, in the provider's terms.
              */
             offering?: string
             /**
@@ -1656,7 +1656,7 @@ export interface Operations {
              */
             rootDiskSizeGB?: number
             /**
-             * Affinity groups of the machine, all of them.
+             * The complete list of the machine's affinity groups.
              *
              * @maxItems 64
              *
@@ -1669,12 +1669,12 @@ export interface Operations {
             image?: string
           }
           /**
-           * Most nodes that may be unavailable at a time.
+           * Maximum number of unavailable nodes.
            */
           maxUnavailable: number | string
         }[]
         /**
-         * Sum of the machines of control and worker nodes.
+         * Total capacity of the control and worker machines.
          */
         capacity?: {
           /**
@@ -1687,11 +1687,11 @@ export interface Operations {
           memory: string
         }
         /**
-         * Why the last run stopped, and which nodes it could not do; absent when all went well.
+         * Why the last operation stopped and which nodes failed; absent after a success.
          */
         lastError?: string
         /**
-         * Nodes and machines that fit no group, the first few.
+         * The first few nodes and machines that match no group.
          *
          * Items: Name.
          */
@@ -1744,7 +1744,7 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A cluster that exists, and whose nodes are to be looked after. Exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.
+     * An existing cluster whose nodes Kobe should manage. Set exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.
      */
     body: {
       /**
@@ -1752,7 +1752,7 @@ export interface Operations {
        */
       name: string
       /**
-       * The kubeconfig of the cluster, as text. Kept in a Secret and never shown again. One that runs a program, uses an `auth-provider` or names files is refused.
+       * The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths.
        */
       kubeconfig?: string
       /**
@@ -1760,7 +1760,7 @@ export interface Operations {
        */
       kubeconfigSecret?: string
       /**
-       * It is the cluster that the operator runs in; instead of a kubeconfig.
+       * Manage the cluster that the operator runs in, without a kubeconfig.
        */
       inCluster?: boolean
       /**
@@ -1770,7 +1770,7 @@ export interface Operations {
        */
       endpoints?: string[]
       /**
-       * What runs the machines: `type`, and a block of that name with its settings.
+       * The machine provider: `type`, plus a settings block of the same name.
        */
       provider: {
         /**
@@ -1798,21 +1798,21 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
-         * Only the nodes that fit every part that is given.
+         * Selects the nodes that match all given criteria.
          */
         selector?: {
           /**
-           * Labels that the Node has.
+           * Labels the Node must have.
            */
           matchLabels?: {
             [k: string]: string
           }
           /**
-           * Zones, one of which the machine is in.
+           * The machine must be in one of these zones.
            *
            * @maxItems 64
            *
@@ -1820,7 +1820,7 @@ export interface Operations {
            */
           zones?: string[]
           /**
-           * Names, one of which the Node or machine has.
+           * The Node or machine must have one of these names.
            *
            * @maxItems 512
            *
@@ -1829,11 +1829,11 @@ export interface Operations {
           names?: string[]
         }
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         settings?: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -1841,7 +1841,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -1854,7 +1854,7 @@ export interface Operations {
           image?: string
         }
         /**
-         * Most nodes that may be unavailable at a time. Default 1.
+         * Maximum number of unavailable nodes. Default 1.
          */
         maxUnavailable?: number | string
       }[]
@@ -1883,7 +1883,7 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * What goes first. Default etcd, control, worker.
+       * Order of the groups. Default: etcd, control, worker.
        *
        * Items: A type or the name of a group.
        */
@@ -1898,15 +1898,15 @@ export interface Operations {
        */
       name: string
       /**
-       * UID of the ManagedCluster: a namesake that is made later is another one.
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
        */
       uid: string
       /**
-       * When it was described (RFC 3339).
+       * When it was registered (RFC 3339).
        */
       createdAt?: string
       /**
-       * Where in its life the cluster is.
+       * Lifecycle state of the cluster.
        */
       state:
         | 'Created'
@@ -1922,11 +1922,11 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * What runs its machines.
+       * The machine provider.
        */
       provider: string
       /**
-       * The operation that holds the cluster; absent: nobody does.
+       * The operation that holds the cluster, if any.
        */
       operation?: {
         /**
@@ -1934,16 +1934,16 @@ export interface Operations {
          */
         name: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
         /**
-         * When it took the cluster (RFC 3339).
+         * When it acquired the cluster (RFC 3339).
          */
         since: string
       }
       /**
-       * The operation that held the cluster before.
+       * The previous operation.
        */
       lastOperation?: {
         /**
@@ -1955,12 +1955,12 @@ export interface Operations {
          */
         phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
         /**
-         * When it let go of the cluster (RFC 3339).
+         * When it released the cluster (RFC 3339).
          */
         endedAt: string
       }
       /**
-       * Why nothing new starts, as `spec.policy.freeze` says; absent: nothing is frozen.
+       * The reason in `spec.policy.freeze`, if the cluster is frozen.
        */
       frozen?: string
       /**
@@ -1974,15 +1974,15 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
-         * Nodes of the group; absent before the first observation, as the other counts.
+         * Number of nodes. All counts are absent until the cluster is first observed.
          */
         nodes?: number
         /**
-         * Nodes that serve.
+         * Available nodes.
          */
         ready?: number
         /**
@@ -1990,15 +1990,15 @@ export interface Operations {
          */
         outOfDate?: number
         /**
-         * Nodes that do not serve, whatever the cause.
+         * Nodes that are unavailable for any reason.
          */
         unavailable?: number
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         settings: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -2006,7 +2006,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -2019,12 +2019,12 @@ export interface Operations {
           image?: string
         }
         /**
-         * Most nodes that may be unavailable at a time.
+         * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
       }[]
       /**
-       * Sum of the machines of control and worker nodes.
+       * Total capacity of the control and worker machines.
        */
       capacity?: {
         /**
@@ -2037,11 +2037,11 @@ export interface Operations {
         memory: string
       }
       /**
-       * Why the last run stopped, and which nodes it could not do; absent when all went well.
+       * Why the last operation stopped and which nodes failed; absent after a success.
        */
       lastError?: string
       /**
-       * Nodes and machines that fit no group, the first few.
+       * The first few nodes and machines that match no group.
        *
        * Items: Name.
        */
@@ -2101,15 +2101,15 @@ export interface Operations {
        */
       name: string
       /**
-       * UID of the ManagedCluster: a namesake that is made later is another one.
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
        */
       uid: string
       /**
-       * When it was described (RFC 3339).
+       * When it was registered (RFC 3339).
        */
       createdAt?: string
       /**
-       * Where in its life the cluster is.
+       * Lifecycle state of the cluster.
        */
       state:
         | 'Created'
@@ -2125,11 +2125,11 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * What runs its machines.
+       * The machine provider.
        */
       provider: string
       /**
-       * The operation that holds the cluster; absent: nobody does.
+       * The operation that holds the cluster, if any.
        */
       operation?: {
         /**
@@ -2137,16 +2137,16 @@ export interface Operations {
          */
         name: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
         /**
-         * When it took the cluster (RFC 3339).
+         * When it acquired the cluster (RFC 3339).
          */
         since: string
       }
       /**
-       * The operation that held the cluster before.
+       * The previous operation.
        */
       lastOperation?: {
         /**
@@ -2158,12 +2158,12 @@ export interface Operations {
          */
         phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
         /**
-         * When it let go of the cluster (RFC 3339).
+         * When it released the cluster (RFC 3339).
          */
         endedAt: string
       }
       /**
-       * Why nothing new starts, as `spec.policy.freeze` says; absent: nothing is frozen.
+       * The reason in `spec.policy.freeze`, if the cluster is frozen.
        */
       frozen?: string
       /**
@@ -2177,15 +2177,15 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
-         * Nodes of the group; absent before the first observation, as the other counts.
+         * Number of nodes. All counts are absent until the cluster is first observed.
          */
         nodes?: number
         /**
-         * Nodes that serve.
+         * Available nodes.
          */
         ready?: number
         /**
@@ -2193,15 +2193,15 @@ export interface Operations {
          */
         outOfDate?: number
         /**
-         * Nodes that do not serve, whatever the cause.
+         * Nodes that are unavailable for any reason.
          */
         unavailable?: number
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         settings: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -2209,7 +2209,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -2222,12 +2222,12 @@ export interface Operations {
           image?: string
         }
         /**
-         * Most nodes that may be unavailable at a time.
+         * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
       }[]
       /**
-       * Sum of the machines of control and worker nodes.
+       * Total capacity of the control and worker machines.
        */
       capacity?: {
         /**
@@ -2240,11 +2240,11 @@ export interface Operations {
         memory: string
       }
       /**
-       * Why the last run stopped, and which nodes it could not do; absent when all went well.
+       * Why the last operation stopped and which nodes failed; absent after a success.
        */
       lastError?: string
       /**
-       * Nodes and machines that fit no group, the first few.
+       * The first few nodes and machines that match no group.
        *
        * Items: Name.
        */
@@ -2290,7 +2290,7 @@ export interface Operations {
        */
       nodes: {
         /**
-         * Name of the Node; of the machine, for one without a Node.
+         * Node name, or the machine name if it has no Node.
          */
         name: string
         /**
@@ -2298,31 +2298,31 @@ export interface Operations {
          */
         group: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
-         * Where its machine is.
+         * Zone of its machine.
          */
         zone?: string
         /**
-         * State of its machine, such as `Running` or `Stopped`; absent: the provider could not be asked, or has none.
+         * Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.
          */
         machine?: string
         /**
-         * Whether its Node is Ready; absent: it has none, or the cluster does not answer.
+         * Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.
          */
         ready?: boolean
         /**
-         * Whose cordon is on it: `ours` of a run, `foreign` of somebody else.
+         * Who cordoned it: `ours` for an operation, `foreign` for anyone else.
          */
         cordon?: 'none' | 'ours' | 'foreign'
         /**
-         * It carries the mark of a run.
+         * Whether an operation has marked it.
          */
         marked?: boolean
         /**
-         * Why a rollout would restart it; empty: it would not.
+         * Why a rollout would restart it; empty if it is up to date.
          *
          * Items: One difference.
          */
@@ -2332,7 +2332,7 @@ export interface Operations {
          */
         restartRequired?: string
         /**
-         * Where the run that holds the cluster is with it.
+         * Its step in the current operation.
          */
         step?:
           | 'Claimed'
@@ -2349,7 +2349,7 @@ export interface Operations {
           | 'Failed'
           | 'Skipped'
         /**
-         * When it came to that step (RFC 3339).
+         * When it entered that step (RFC 3339).
          */
         since?: string
         /**
@@ -2380,7 +2380,7 @@ export interface Operations {
       allowLastWorker?: 'true' | 'false'
     }
     /**
-     * What a rollout would do now. Nothing is done by asking.
+     * A read-only preview of a rollout.
      */
     answer: {
       /**
@@ -2404,7 +2404,7 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * Why a rollout would not start now; absent: it would.
+       * Why a rollout cannot start now; absent if it can.
        */
       refused?: {
         /**
@@ -2427,7 +2427,7 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
@@ -2435,16 +2435,16 @@ export interface Operations {
          */
         nodes: number
         /**
-         * Nodes that differ.
+         * Outdated nodes.
          */
         outOfDate: number
         /**
-         * Why nothing of it is rolled although it differs.
+         * Why the group is skipped although it is outdated.
          */
         skipped?: string
       }[]
       /**
-       * In the order in which they would go.
+       * In rollout order.
        *
        * Items: One batch.
        */
@@ -2470,13 +2470,13 @@ export interface Operations {
            */
           reasons: string[]
           /**
-           * An earlier run left it behind: stopped, or marked.
+           * An earlier operation left it stopped or marked.
            */
           leftover?: boolean
           /**
-           * What its drain would meet.
+           * Obstacles to draining it.
            *
-           * Items: Something that the drain of the node would meet.
+           * Items: An obstacle to draining the node.
            */
           findings: {
             /**
@@ -2518,18 +2518,18 @@ export interface Operations {
           }[]
         }[]
         /**
-         * What the run would wait for before it; empty: nothing.
+         * What the rollout would wait for before this batch.
          *
          * Items: A sentence.
          */
         waitsFor: string[]
         /**
-         * How long the batch takes, milliseconds.
+         * Estimated duration of the batch, in milliseconds.
          */
         estimateMs: number
       }[]
       /**
-       * Nodes that differ, or are stopped, and are not rolled.
+       * Outdated or stopped nodes that would be skipped.
        *
        * Items: One node.
        */
@@ -2552,15 +2552,15 @@ export interface Operations {
        */
       totalNodes: number
       /**
-       * How long the whole run takes, milliseconds.
+       * Estimated total duration, in milliseconds.
        */
       estimateMs: number
       /**
-       * What the estimate comes from, in words.
+       * The basis of the estimate.
        */
       estimateBasis: string
       /**
-       * What else is to be known.
+       * Additional notes.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -2601,19 +2601,19 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A rollout that is only planned. Nothing is stored and no node is touched.
+     * A rollout to preview. Nothing is stored and no node is changed.
      */
     body: {
       /**
-       * Settings by the name of a group, or by a type (`control`, `worker`, `etcd`) for all of its groups. What is left out stays as it is.
+       * Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.
        */
       settings?: {
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         [k: string]: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -2621,7 +2621,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -2635,25 +2635,25 @@ export interface Operations {
         }
       }
       /**
-       * Most workers of a group at a time, instead of what the group says: a number, or a percentage such as `10%`.
+       * Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.
        */
       maxUnavailable?: number | string
       /**
-       * Whether the only worker of the cluster may be taken down: nothing serves meanwhile. Default false.
+       * Allow taking down the cluster's only worker, which causes downtime. Default false.
        */
       allowLastWorker?: boolean
       /**
-       * Only the nodes that fit every part that is given.
+       * Selects the nodes that match all given criteria.
        */
       selector?: {
         /**
-         * Labels that the Node has.
+         * Labels the Node must have.
          */
         matchLabels?: {
           [k: string]: string
         }
         /**
-         * Zones, one of which the machine is in.
+         * The machine must be in one of these zones.
          *
          * @maxItems 64
          *
@@ -2661,7 +2661,7 @@ export interface Operations {
          */
         zones?: string[]
         /**
-         * Names, one of which the Node or machine has.
+         * The Node or machine must have one of these names.
          *
          * @maxItems 512
          *
@@ -2700,7 +2700,7 @@ export interface Operations {
       }
     }
     /**
-     * What a rollout would do now. Nothing is done by asking.
+     * A read-only preview of a rollout.
      */
     answer: {
       /**
@@ -2724,7 +2724,7 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * Why a rollout would not start now; absent: it would.
+       * Why a rollout cannot start now; absent if it can.
        */
       refused?: {
         /**
@@ -2747,7 +2747,7 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
@@ -2755,16 +2755,16 @@ export interface Operations {
          */
         nodes: number
         /**
-         * Nodes that differ.
+         * Outdated nodes.
          */
         outOfDate: number
         /**
-         * Why nothing of it is rolled although it differs.
+         * Why the group is skipped although it is outdated.
          */
         skipped?: string
       }[]
       /**
-       * In the order in which they would go.
+       * In rollout order.
        *
        * Items: One batch.
        */
@@ -2790,13 +2790,13 @@ export interface Operations {
            */
           reasons: string[]
           /**
-           * An earlier run left it behind: stopped, or marked.
+           * An earlier operation left it stopped or marked.
            */
           leftover?: boolean
           /**
-           * What its drain would meet.
+           * Obstacles to draining it.
            *
-           * Items: Something that the drain of the node would meet.
+           * Items: An obstacle to draining the node.
            */
           findings: {
             /**
@@ -2838,18 +2838,18 @@ export interface Operations {
           }[]
         }[]
         /**
-         * What the run would wait for before it; empty: nothing.
+         * What the rollout would wait for before this batch.
          *
          * Items: A sentence.
          */
         waitsFor: string[]
         /**
-         * How long the batch takes, milliseconds.
+         * Estimated duration of the batch, in milliseconds.
          */
         estimateMs: number
       }[]
       /**
-       * Nodes that differ, or are stopped, and are not rolled.
+       * Outdated or stopped nodes that would be skipped.
        *
        * Items: One node.
        */
@@ -2872,15 +2872,15 @@ export interface Operations {
        */
       totalNodes: number
       /**
-       * How long the whole run takes, milliseconds.
+       * Estimated total duration, in milliseconds.
        */
       estimateMs: number
       /**
-       * What the estimate comes from, in words.
+       * The basis of the estimate.
        */
       estimateBasis: string
       /**
-       * What else is to be known.
+       * Additional notes.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -2921,19 +2921,19 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * Settings to keep. No node is touched: a rollout brings the nodes to them.
+     * Settings to store. Nodes change only in a later rollout.
      */
     body: {
       /**
-       * Settings by the name of a group, or by a type (`control`, `worker`, `etcd`) for all of its groups. What is left out stays as it is.
+       * Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.
        */
       groups: {
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         [k: string]: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -2941,7 +2941,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -2964,15 +2964,15 @@ export interface Operations {
        */
       name: string
       /**
-       * UID of the ManagedCluster: a namesake that is made later is another one.
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
        */
       uid: string
       /**
-       * When it was described (RFC 3339).
+       * When it was registered (RFC 3339).
        */
       createdAt?: string
       /**
-       * Where in its life the cluster is.
+       * Lifecycle state of the cluster.
        */
       state:
         | 'Created'
@@ -2988,11 +2988,11 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * What runs its machines.
+       * The machine provider.
        */
       provider: string
       /**
-       * The operation that holds the cluster; absent: nobody does.
+       * The operation that holds the cluster, if any.
        */
       operation?: {
         /**
@@ -3000,16 +3000,16 @@ export interface Operations {
          */
         name: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
         /**
-         * When it took the cluster (RFC 3339).
+         * When it acquired the cluster (RFC 3339).
          */
         since: string
       }
       /**
-       * The operation that held the cluster before.
+       * The previous operation.
        */
       lastOperation?: {
         /**
@@ -3021,12 +3021,12 @@ export interface Operations {
          */
         phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
         /**
-         * When it let go of the cluster (RFC 3339).
+         * When it released the cluster (RFC 3339).
          */
         endedAt: string
       }
       /**
-       * Why nothing new starts, as `spec.policy.freeze` says; absent: nothing is frozen.
+       * The reason in `spec.policy.freeze`, if the cluster is frozen.
        */
       frozen?: string
       /**
@@ -3040,15 +3040,15 @@ export interface Operations {
          */
         name: string
         /**
-         * What its nodes do.
+         * Role of the group's nodes.
          */
         type: 'control' | 'worker' | 'etcd'
         /**
-         * Nodes of the group; absent before the first observation, as the other counts.
+         * Number of nodes. All counts are absent until the cluster is first observed.
          */
         nodes?: number
         /**
-         * Nodes that serve.
+         * Available nodes.
          */
         ready?: number
         /**
@@ -3056,15 +3056,15 @@ export interface Operations {
          */
         outOfDate?: number
         /**
-         * Nodes that do not serve, whatever the cause.
+         * Nodes that are unavailable for any reason.
          */
         unavailable?: number
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         settings: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -3072,7 +3072,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -3085,12 +3085,12 @@ export interface Operations {
           image?: string
         }
         /**
-         * Most nodes that may be unavailable at a time.
+         * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
       }[]
       /**
-       * Sum of the machines of control and worker nodes.
+       * Total capacity of the control and worker machines.
        */
       capacity?: {
         /**
@@ -3103,11 +3103,11 @@ export interface Operations {
         memory: string
       }
       /**
-       * Why the last run stopped, and which nodes it could not do; absent when all went well.
+       * Why the last operation stopped and which nodes failed; absent after a success.
        */
       lastError?: string
       /**
-       * Nodes and machines that fit no group, the first few.
+       * The first few nodes and machines that match no group.
        *
        * Items: Name.
        */
@@ -3154,11 +3154,11 @@ export interface Operations {
   listOperations: {
     query?: {
       /**
-       * Only those of this cluster.
+       * Only operations on this cluster.
        */
       cluster?: string
       /**
-       * At most so many; default 50.
+       * Maximum number of results; default 50.
        */
       limit?: string
     }
@@ -3169,7 +3169,7 @@ export interface Operations {
       /**
        * Newest first.
        *
-       * Items: One run over the nodes of a cluster.
+       * Items: An operation on a cluster's nodes.
        */
       operations: {
         /**
@@ -3185,23 +3185,23 @@ export interface Operations {
          */
         cluster: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
         /**
-         * How nodes get new settings; absent: what the provider can do.
+         * How settings are applied; absent means the provider's default.
          */
         strategy?: 'Restart' | 'Replace'
         /**
-         * How far it is.
+         * Phase of the operation.
          */
         phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
         /**
-         * Nothing changes any more.
+         * Whether the operation has finished.
          */
         ended: boolean
         /**
-         * State that the cluster has for it.
+         * The cluster's state during the operation.
          */
         state?:
           | 'Created'
@@ -3217,19 +3217,19 @@ export interface Operations {
           | 'Error'
           | 'Destroying'
         /**
-         * Stable code of what it does, waits for, or ended with.
+         * Stable reason code for its current state.
          */
         reason?: string
         /**
-         * What is going on, in a sentence.
+         * Human-readable status.
          */
         message?: string
         /**
-         * When it was asked for (RFC 3339).
+         * When it was requested (RFC 3339).
          */
         createdAt?: string
         /**
-         * When it took the cluster (RFC 3339).
+         * When it acquired the cluster (RFC 3339).
          */
         startedAt?: string
         /**
@@ -3237,23 +3237,23 @@ export interface Operations {
          */
         endedAt?: string
         /**
-         * Nodes by where they are; absent before the operation has taken its cluster.
+         * Node counts; absent until the operation acquires its cluster.
          */
         progress?: {
           /**
-           * Nodes that the run is about.
+           * Nodes that the operation covers.
            */
           total: number
           /**
-           * Nodes that this run brought to the wanted settings.
+           * Nodes that the operation has updated.
            */
           done: number
           /**
-           * Nodes that are still to be done.
+           * Nodes not started yet.
            */
           outOfDate: number
           /**
-           * Nodes that are worked on now.
+           * Nodes in progress.
            */
           inFlight: number
           /**
@@ -3261,18 +3261,18 @@ export interface Operations {
            */
           failed: number
           /**
-           * Nodes that were left out.
+           * Skipped nodes.
            */
           skipped: number
           /**
-           * Batches that are over.
+           * Completed batches.
            */
           batches?: number
         }
         /**
-         * Those that are worked on, failed or were skipped.
+         * Nodes that are in progress, failed or skipped.
          *
-         * Items: One node that is worked on, failed or was skipped.
+         * Items: A node that is in progress, failed or skipped.
          */
         nodes: {
           /**
@@ -3284,7 +3284,7 @@ export interface Operations {
            */
           group: string
           /**
-           * Where it is.
+           * Its current step.
            */
           step:
             | 'Claimed'
@@ -3301,7 +3301,7 @@ export interface Operations {
             | 'Failed'
             | 'Skipped'
           /**
-           * When it came there (RFC 3339).
+           * When it entered that step (RFC 3339).
            */
           since: string
           /**
@@ -3309,16 +3309,16 @@ export interface Operations {
            */
           waitingFor?: string
           /**
-           * How long it may still take, milliseconds; absent: nothing is known.
+           * Estimated remaining time in milliseconds, if known.
            */
           estimateMs?: number
         }[]
         /**
-         * When it will be done at the pace so far (RFC 3339).
+         * Estimated completion time (RFC 3339).
          */
         eta?: string
         /**
-         * The same from now, milliseconds.
+         * Estimated remaining time, in milliseconds.
          */
         etaMs?: number
         /**
@@ -3326,7 +3326,7 @@ export interface Operations {
          */
         lastError?: string
         /**
-         * Most workers of a group at a time, where it was asked for.
+         * Maximum unavailable workers per group, if the request set it.
          */
         maxUnavailable?: unknown
         /**
@@ -3363,19 +3363,19 @@ export interface Operations {
           id?: string
         }
         /**
-         * It holds the cluster, or waits for it, until its settings are stored.
+         * The operation does not proceed until its settings are stored.
          */
         storingSettings?: boolean
         /**
-         * It ends after the nodes that are being worked on.
+         * Cancellation was requested; it stops after the nodes in progress.
          */
         cancelRequested: boolean
         /**
-         * Who asked for that, or why its settings were not stored.
+         * Who cancelled it, or why its settings were not stored.
          */
         cancelReason?: string
         /**
-         * Identity of who asked for it; absent: it was not asked for through this API.
+         * The requester's identity; absent if it was not created through this API.
          */
         requestedBy?: string
       }[]
@@ -3400,19 +3400,19 @@ export interface Operations {
        */
       cluster: string
       /**
-       * What is done.
+       * The action.
        */
       type: 'Rollout' | 'Start' | 'Stop' | 'Destroy'
       /**
-       * Settings by the name of a group, or by a type (`control`, `worker`, `etcd`) for all of its groups. What is left out stays as it is.
+       * Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.
        */
       settings?: {
         /**
-         * What every node of the group should have.
+         * Desired settings for every node in the group.
          */
         [k: string]: {
           /**
-           * Size of the machine, as its provider calls it.
+           * Machine size, in the provider's terms.
            */
           offering?: string
           /**
@@ -3420,7 +3420,7 @@ export interface Operations {
            */
           rootDiskSizeGB?: number
           /**
-           * Affinity groups of the machine, all of them.
+           * The complete list of the machine's affinity groups.
            *
            * @maxItems 64
            *
@@ -3434,25 +3434,25 @@ export interface Operations {
         }
       }
       /**
-       * Most workers of a group at a time, instead of what the group says: a number, or a percentage such as `10%`.
+       * Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.
        */
       maxUnavailable?: number | string
       /**
-       * Whether the only worker of the cluster may be taken down: nothing serves meanwhile. Default false.
+       * Allow taking down the cluster's only worker, which causes downtime. Default false.
        */
       allowLastWorker?: boolean
       /**
-       * Only the nodes that fit every part that is given.
+       * Selects the nodes that match all given criteria.
        */
       selector?: {
         /**
-         * Labels that the Node has.
+         * Labels the Node must have.
          */
         matchLabels?: {
           [k: string]: string
         }
         /**
-         * Zones, one of which the machine is in.
+         * The machine must be in one of these zones.
          *
          * @maxItems 64
          *
@@ -3460,7 +3460,7 @@ export interface Operations {
          */
         zones?: string[]
         /**
-         * Names, one of which the Node or machine has.
+         * The Node or machine must have one of these names.
          *
          * @maxItems 512
          *
@@ -3498,12 +3498,12 @@ export interface Operations {
         id?: string
       }
       /**
-       * The same key and body from the same caller answer the same operation. Also as header `Idempotency-Key`.
+       * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
        */
       idempotencyKey?: string
     }
     /**
-     * One run over the nodes of a cluster.
+     * An operation on a cluster's nodes.
      */
     answer: {
       /**
@@ -3519,23 +3519,23 @@ export interface Operations {
        */
       cluster: string
       /**
-       * What it does.
+       * Operation type.
        */
       type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
       /**
-       * How nodes get new settings; absent: what the provider can do.
+       * How settings are applied; absent means the provider's default.
        */
       strategy?: 'Restart' | 'Replace'
       /**
-       * How far it is.
+       * Phase of the operation.
        */
       phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
       /**
-       * Nothing changes any more.
+       * Whether the operation has finished.
        */
       ended: boolean
       /**
-       * State that the cluster has for it.
+       * The cluster's state during the operation.
        */
       state?:
         | 'Created'
@@ -3551,19 +3551,19 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * Stable code of what it does, waits for, or ended with.
+       * Stable reason code for its current state.
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * When it was asked for (RFC 3339).
+       * When it was requested (RFC 3339).
        */
       createdAt?: string
       /**
-       * When it took the cluster (RFC 3339).
+       * When it acquired the cluster (RFC 3339).
        */
       startedAt?: string
       /**
@@ -3571,23 +3571,23 @@ export interface Operations {
        */
       endedAt?: string
       /**
-       * Nodes by where they are; absent before the operation has taken its cluster.
+       * Node counts; absent until the operation acquires its cluster.
        */
       progress?: {
         /**
-         * Nodes that the run is about.
+         * Nodes that the operation covers.
          */
         total: number
         /**
-         * Nodes that this run brought to the wanted settings.
+         * Nodes that the operation has updated.
          */
         done: number
         /**
-         * Nodes that are still to be done.
+         * Nodes not started yet.
          */
         outOfDate: number
         /**
-         * Nodes that are worked on now.
+         * Nodes in progress.
          */
         inFlight: number
         /**
@@ -3595,18 +3595,18 @@ export interface Operations {
          */
         failed: number
         /**
-         * Nodes that were left out.
+         * Skipped nodes.
          */
         skipped: number
         /**
-         * Batches that are over.
+         * Completed batches.
          */
         batches?: number
       }
       /**
-       * Those that are worked on, failed or were skipped.
+       * Nodes that are in progress, failed or skipped.
        *
-       * Items: One node that is worked on, failed or was skipped.
+       * Items: A node that is in progress, failed or skipped.
        */
       nodes: {
         /**
@@ -3618,7 +3618,7 @@ export interface Operations {
          */
         group: string
         /**
-         * Where it is.
+         * Its current step.
          */
         step:
           | 'Claimed'
@@ -3635,7 +3635,7 @@ export interface Operations {
           | 'Failed'
           | 'Skipped'
         /**
-         * When it came there (RFC 3339).
+         * When it entered that step (RFC 3339).
          */
         since: string
         /**
@@ -3643,16 +3643,16 @@ export interface Operations {
          */
         waitingFor?: string
         /**
-         * How long it may still take, milliseconds; absent: nothing is known.
+         * Estimated remaining time in milliseconds, if known.
          */
         estimateMs?: number
       }[]
       /**
-       * When it will be done at the pace so far (RFC 3339).
+       * Estimated completion time (RFC 3339).
        */
       eta?: string
       /**
-       * The same from now, milliseconds.
+       * Estimated remaining time, in milliseconds.
        */
       etaMs?: number
       /**
@@ -3660,7 +3660,7 @@ export interface Operations {
        */
       lastError?: string
       /**
-       * Most workers of a group at a time, where it was asked for.
+       * Maximum unavailable workers per group, if the request set it.
        */
       maxUnavailable?: unknown
       /**
@@ -3697,19 +3697,19 @@ export interface Operations {
         id?: string
       }
       /**
-       * It holds the cluster, or waits for it, until its settings are stored.
+       * The operation does not proceed until its settings are stored.
        */
       storingSettings?: boolean
       /**
-       * It ends after the nodes that are being worked on.
+       * Cancellation was requested; it stops after the nodes in progress.
        */
       cancelRequested: boolean
       /**
-       * Who asked for that, or why its settings were not stored.
+       * Who cancelled it, or why its settings were not stored.
        */
       cancelReason?: string
       /**
-       * Identity of who asked for it; absent: it was not asked for through this API.
+       * The requester's identity; absent if it was not created through this API.
        */
       requestedBy?: string
     }
@@ -3731,7 +3731,7 @@ export interface Operations {
       wait?: string
     }
     /**
-     * One run over the nodes of a cluster.
+     * An operation on a cluster's nodes.
      */
     answer: {
       /**
@@ -3747,23 +3747,23 @@ export interface Operations {
        */
       cluster: string
       /**
-       * What it does.
+       * Operation type.
        */
       type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
       /**
-       * How nodes get new settings; absent: what the provider can do.
+       * How settings are applied; absent means the provider's default.
        */
       strategy?: 'Restart' | 'Replace'
       /**
-       * How far it is.
+       * Phase of the operation.
        */
       phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
       /**
-       * Nothing changes any more.
+       * Whether the operation has finished.
        */
       ended: boolean
       /**
-       * State that the cluster has for it.
+       * The cluster's state during the operation.
        */
       state?:
         | 'Created'
@@ -3779,19 +3779,19 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * Stable code of what it does, waits for, or ended with.
+       * Stable reason code for its current state.
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * When it was asked for (RFC 3339).
+       * When it was requested (RFC 3339).
        */
       createdAt?: string
       /**
-       * When it took the cluster (RFC 3339).
+       * When it acquired the cluster (RFC 3339).
        */
       startedAt?: string
       /**
@@ -3799,23 +3799,23 @@ export interface Operations {
        */
       endedAt?: string
       /**
-       * Nodes by where they are; absent before the operation has taken its cluster.
+       * Node counts; absent until the operation acquires its cluster.
        */
       progress?: {
         /**
-         * Nodes that the run is about.
+         * Nodes that the operation covers.
          */
         total: number
         /**
-         * Nodes that this run brought to the wanted settings.
+         * Nodes that the operation has updated.
          */
         done: number
         /**
-         * Nodes that are still to be done.
+         * Nodes not started yet.
          */
         outOfDate: number
         /**
-         * Nodes that are worked on now.
+         * Nodes in progress.
          */
         inFlight: number
         /**
@@ -3823,18 +3823,18 @@ export interface Operations {
          */
         failed: number
         /**
-         * Nodes that were left out.
+         * Skipped nodes.
          */
         skipped: number
         /**
-         * Batches that are over.
+         * Completed batches.
          */
         batches?: number
       }
       /**
-       * Those that are worked on, failed or were skipped.
+       * Nodes that are in progress, failed or skipped.
        *
-       * Items: One node that is worked on, failed or was skipped.
+       * Items: A node that is in progress, failed or skipped.
        */
       nodes: {
         /**
@@ -3846,7 +3846,7 @@ export interface Operations {
          */
         group: string
         /**
-         * Where it is.
+         * Its current step.
          */
         step:
           | 'Claimed'
@@ -3863,7 +3863,7 @@ export interface Operations {
           | 'Failed'
           | 'Skipped'
         /**
-         * When it came there (RFC 3339).
+         * When it entered that step (RFC 3339).
          */
         since: string
         /**
@@ -3871,16 +3871,16 @@ export interface Operations {
          */
         waitingFor?: string
         /**
-         * How long it may still take, milliseconds; absent: nothing is known.
+         * Estimated remaining time in milliseconds, if known.
          */
         estimateMs?: number
       }[]
       /**
-       * When it will be done at the pace so far (RFC 3339).
+       * Estimated completion time (RFC 3339).
        */
       eta?: string
       /**
-       * The same from now, milliseconds.
+       * Estimated remaining time, in milliseconds.
        */
       etaMs?: number
       /**
@@ -3888,7 +3888,7 @@ export interface Operations {
        */
       lastError?: string
       /**
-       * Most workers of a group at a time, where it was asked for.
+       * Maximum unavailable workers per group, if the request set it.
        */
       maxUnavailable?: unknown
       /**
@@ -3925,19 +3925,19 @@ export interface Operations {
         id?: string
       }
       /**
-       * It holds the cluster, or waits for it, until its settings are stored.
+       * The operation does not proceed until its settings are stored.
        */
       storingSettings?: boolean
       /**
-       * It ends after the nodes that are being worked on.
+       * Cancellation was requested; it stops after the nodes in progress.
        */
       cancelRequested: boolean
       /**
-       * Who asked for that, or why its settings were not stored.
+       * Who cancelled it, or why its settings were not stored.
        */
       cancelReason?: string
       /**
-       * Identity of who asked for it; absent: it was not asked for through this API.
+       * The requester's identity; absent if it was not created through this API.
        */
       requestedBy?: string
     }
@@ -3953,11 +3953,11 @@ export interface Operations {
       name: string
     }
     /**
-     * Why an operation does what it does.
+     * Explanation of an operation's state.
      */
     answer: {
       /**
-       * One run over the nodes of a cluster.
+       * An operation on a cluster's nodes.
        */
       operation: {
         /**
@@ -3973,23 +3973,23 @@ export interface Operations {
          */
         cluster: string
         /**
-         * What it does.
+         * Operation type.
          */
         type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
         /**
-         * How nodes get new settings; absent: what the provider can do.
+         * How settings are applied; absent means the provider's default.
          */
         strategy?: 'Restart' | 'Replace'
         /**
-         * How far it is.
+         * Phase of the operation.
          */
         phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
         /**
-         * Nothing changes any more.
+         * Whether the operation has finished.
          */
         ended: boolean
         /**
-         * State that the cluster has for it.
+         * The cluster's state during the operation.
          */
         state?:
           | 'Created'
@@ -4005,19 +4005,19 @@ export interface Operations {
           | 'Error'
           | 'Destroying'
         /**
-         * Stable code of what it does, waits for, or ended with.
+         * Stable reason code for its current state.
          */
         reason?: string
         /**
-         * What is going on, in a sentence.
+         * Human-readable status.
          */
         message?: string
         /**
-         * When it was asked for (RFC 3339).
+         * When it was requested (RFC 3339).
          */
         createdAt?: string
         /**
-         * When it took the cluster (RFC 3339).
+         * When it acquired the cluster (RFC 3339).
          */
         startedAt?: string
         /**
@@ -4025,23 +4025,23 @@ export interface Operations {
          */
         endedAt?: string
         /**
-         * Nodes by where they are; absent before the operation has taken its cluster.
+         * Node counts; absent until the operation acquires its cluster.
          */
         progress?: {
           /**
-           * Nodes that the run is about.
+           * Nodes that the operation covers.
            */
           total: number
           /**
-           * Nodes that this run brought to the wanted settings.
+           * Nodes that the operation has updated.
            */
           done: number
           /**
-           * Nodes that are still to be done.
+           * Nodes not started yet.
            */
           outOfDate: number
           /**
-           * Nodes that are worked on now.
+           * Nodes in progress.
            */
           inFlight: number
           /**
@@ -4049,18 +4049,18 @@ export interface Operations {
            */
           failed: number
           /**
-           * Nodes that were left out.
+           * Skipped nodes.
            */
           skipped: number
           /**
-           * Batches that are over.
+           * Completed batches.
            */
           batches?: number
         }
         /**
-         * Those that are worked on, failed or were skipped.
+         * Nodes that are in progress, failed or skipped.
          *
-         * Items: One node that is worked on, failed or was skipped.
+         * Items: A node that is in progress, failed or skipped.
          */
         nodes: {
           /**
@@ -4072,7 +4072,7 @@ export interface Operations {
            */
           group: string
           /**
-           * Where it is.
+           * Its current step.
            */
           step:
             | 'Claimed'
@@ -4089,7 +4089,7 @@ export interface Operations {
             | 'Failed'
             | 'Skipped'
           /**
-           * When it came there (RFC 3339).
+           * When it entered that step (RFC 3339).
            */
           since: string
           /**
@@ -4097,16 +4097,16 @@ export interface Operations {
            */
           waitingFor?: string
           /**
-           * How long it may still take, milliseconds; absent: nothing is known.
+           * Estimated remaining time in milliseconds, if known.
            */
           estimateMs?: number
         }[]
         /**
-         * When it will be done at the pace so far (RFC 3339).
+         * Estimated completion time (RFC 3339).
          */
         eta?: string
         /**
-         * The same from now, milliseconds.
+         * Estimated remaining time, in milliseconds.
          */
         etaMs?: number
         /**
@@ -4114,7 +4114,7 @@ export interface Operations {
          */
         lastError?: string
         /**
-         * Most workers of a group at a time, where it was asked for.
+         * Maximum unavailable workers per group, if the request set it.
          */
         maxUnavailable?: unknown
         /**
@@ -4151,24 +4151,24 @@ export interface Operations {
           id?: string
         }
         /**
-         * It holds the cluster, or waits for it, until its settings are stored.
+         * The operation does not proceed until its settings are stored.
          */
         storingSettings?: boolean
         /**
-         * It ends after the nodes that are being worked on.
+         * Cancellation was requested; it stops after the nodes in progress.
          */
         cancelRequested: boolean
         /**
-         * Who asked for that, or why its settings were not stored.
+         * Who cancelled it, or why its settings were not stored.
          */
         cancelReason?: string
         /**
-         * Identity of who asked for it; absent: it was not asked for through this API.
+         * The requester's identity; absent if it was not created through this API.
          */
         requestedBy?: string
       }
       /**
-       * What it does, waits for or refuses now, and why.
+       * What it is doing or waiting for, and why.
        *
        * Items: One decision, or one decision not to act, and why.
        */
@@ -4203,7 +4203,7 @@ export interface Operations {
       name: string
     }
     /**
-     * One run over the nodes of a cluster.
+     * An operation on a cluster's nodes.
      */
     answer: {
       /**
@@ -4219,23 +4219,23 @@ export interface Operations {
        */
       cluster: string
       /**
-       * What it does.
+       * Operation type.
        */
       type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
       /**
-       * How nodes get new settings; absent: what the provider can do.
+       * How settings are applied; absent means the provider's default.
        */
       strategy?: 'Restart' | 'Replace'
       /**
-       * How far it is.
+       * Phase of the operation.
        */
       phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
       /**
-       * Nothing changes any more.
+       * Whether the operation has finished.
        */
       ended: boolean
       /**
-       * State that the cluster has for it.
+       * The cluster's state during the operation.
        */
       state?:
         | 'Created'
@@ -4251,19 +4251,19 @@ export interface Operations {
         | 'Error'
         | 'Destroying'
       /**
-       * Stable code of what it does, waits for, or ended with.
+       * Stable reason code for its current state.
        */
       reason?: string
       /**
-       * What is going on, in a sentence.
+       * Human-readable status.
        */
       message?: string
       /**
-       * When it was asked for (RFC 3339).
+       * When it was requested (RFC 3339).
        */
       createdAt?: string
       /**
-       * When it took the cluster (RFC 3339).
+       * When it acquired the cluster (RFC 3339).
        */
       startedAt?: string
       /**
@@ -4271,23 +4271,23 @@ export interface Operations {
        */
       endedAt?: string
       /**
-       * Nodes by where they are; absent before the operation has taken its cluster.
+       * Node counts; absent until the operation acquires its cluster.
        */
       progress?: {
         /**
-         * Nodes that the run is about.
+         * Nodes that the operation covers.
          */
         total: number
         /**
-         * Nodes that this run brought to the wanted settings.
+         * Nodes that the operation has updated.
          */
         done: number
         /**
-         * Nodes that are still to be done.
+         * Nodes not started yet.
          */
         outOfDate: number
         /**
-         * Nodes that are worked on now.
+         * Nodes in progress.
          */
         inFlight: number
         /**
@@ -4295,18 +4295,18 @@ export interface Operations {
          */
         failed: number
         /**
-         * Nodes that were left out.
+         * Skipped nodes.
          */
         skipped: number
         /**
-         * Batches that are over.
+         * Completed batches.
          */
         batches?: number
       }
       /**
-       * Those that are worked on, failed or were skipped.
+       * Nodes that are in progress, failed or skipped.
        *
-       * Items: One node that is worked on, failed or was skipped.
+       * Items: A node that is in progress, failed or skipped.
        */
       nodes: {
         /**
@@ -4318,7 +4318,7 @@ export interface Operations {
          */
         group: string
         /**
-         * Where it is.
+         * Its current step.
          */
         step:
           | 'Claimed'
@@ -4335,7 +4335,7 @@ export interface Operations {
           | 'Failed'
           | 'Skipped'
         /**
-         * When it came there (RFC 3339).
+         * When it entered that step (RFC 3339).
          */
         since: string
         /**
@@ -4343,16 +4343,16 @@ export interface Operations {
          */
         waitingFor?: string
         /**
-         * How long it may still take, milliseconds; absent: nothing is known.
+         * Estimated remaining time in milliseconds, if known.
          */
         estimateMs?: number
       }[]
       /**
-       * When it will be done at the pace so far (RFC 3339).
+       * Estimated completion time (RFC 3339).
        */
       eta?: string
       /**
-       * The same from now, milliseconds.
+       * Estimated remaining time, in milliseconds.
        */
       etaMs?: number
       /**
@@ -4360,7 +4360,7 @@ export interface Operations {
        */
       lastError?: string
       /**
-       * Most workers of a group at a time, where it was asked for.
+       * Maximum unavailable workers per group, if the request set it.
        */
       maxUnavailable?: unknown
       /**
@@ -4397,19 +4397,19 @@ export interface Operations {
         id?: string
       }
       /**
-       * It holds the cluster, or waits for it, until its settings are stored.
+       * The operation does not proceed until its settings are stored.
        */
       storingSettings?: boolean
       /**
-       * It ends after the nodes that are being worked on.
+       * Cancellation was requested; it stops after the nodes in progress.
        */
       cancelRequested: boolean
       /**
-       * Who asked for that, or why its settings were not stored.
+       * Who cancelled it, or why its settings were not stored.
        */
       cancelReason?: string
       /**
-       * Identity of who asked for it; absent: it was not asked for through this API.
+       * The requester's identity; absent if it was not created through this API.
        */
       requestedBy?: string
     }
@@ -4430,7 +4430,7 @@ export interface Operations {
    */
   getStatus: {
     /**
-     * What this server is and who the caller is to it.
+     * Server information and the caller's identity.
      */
     answer: {
       /**
@@ -4495,7 +4495,7 @@ export interface Operations {
          */
         leased: number
         /**
-         * Members on their way.
+         * Members being created.
          */
         creating: number
         /**
@@ -4504,7 +4504,7 @@ export interface Operations {
         total: number
       }[]
       /**
-       * What an administrator should look at; absent when there is nothing.
+       * Problems for an administrator to check; absent if there are none.
        *
        * Items: One note.
        */

@@ -1,4 +1,4 @@
-/** Bodies and answers of the routes of standing clusters: camelCase on the wire. */
+/** Request and response schemas of the cluster routes (camelCase). */
 import { type Static, Type } from '@sinclair/typebox'
 import { PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
@@ -20,34 +20,41 @@ const Amount = (description: string) =>
 
 const SettingsView = Type.Object(
   {
-    offering: Type.Optional(text('Size of the machine, as its provider calls it.')),
+    offering: Type.Optional(text("Machine size, in the provider's terms.")),
     rootDiskSizeGB: Type.Optional(Type.Integer({ description: 'Size of the root disk in GB.', minimum: 1 })),
     affinityGroups: Type.Optional(
-      Type.Array(text('One group.'), { description: 'Affinity groups of the machine, all of them.', maxItems: 64 }),
+      Type.Array(text('One group.'), {
+        description: "The complete list of the machine's affinity groups.",
+        maxItems: 64,
+      }),
     ),
     image: Type.Optional(text('Image of the machine. Only a replacement changes it.')),
   },
-  { description: 'What every node of the group should have.', additionalProperties: false },
+  { description: 'Desired settings for every node in the group.', additionalProperties: false },
 )
 
 export const SettingsByGroup = Type.Record(Type.String(), SettingsView, {
-  description:
-    'Settings by the name of a group, or by a type (`control`, `worker`, `etcd`) for all of its groups. What is left out stays as it is.',
+  description: 'Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.',
   minProperties: 1,
 })
 export type SettingsByGroup = Static<typeof SettingsByGroup>
 
 export const SelectorBody = Type.Object(
   {
-    matchLabels: Type.Optional(Type.Record(Type.String(), Type.String(), { description: 'Labels that the Node has.' })),
+    matchLabels: Type.Optional(
+      Type.Record(Type.String(), Type.String(), { description: 'Labels the Node must have.' }),
+    ),
     zones: Type.Optional(
-      Type.Array(text('One zone.'), { description: 'Zones, one of which the machine is in.', maxItems: 64 }),
+      Type.Array(text('One zone.'), { description: 'The machine must be in one of these zones.', maxItems: 64 }),
     ),
     names: Type.Optional(
-      Type.Array(text('One name.'), { description: 'Names, one of which the Node or machine has.', maxItems: 512 }),
+      Type.Array(text('One name.'), {
+        description: 'The Node or machine must have one of these names.',
+        maxItems: 512,
+      }),
     ),
   },
-  { description: 'Only the nodes that fit every part that is given.', additionalProperties: false },
+  { description: 'Selects the nodes that match all given criteria.', additionalProperties: false },
 )
 
 const { when, id, conditions, annotations } = RestartSchema.properties
@@ -60,10 +67,10 @@ export const RestartBody = Type.Object(
 )
 
 export const MaxUnavailable = Amount(
-  'Most workers of a group at a time, instead of what the group says: a number, or a percentage such as `10%`.',
+  'Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.',
 )
 export const AllowLastWorker = Type.Boolean({
-  description: 'Whether the only worker of the cluster may be taken down: nothing serves meanwhile. Default false.',
+  description: "Allow taking down the cluster's only worker, which causes downtime. Default false.",
 })
 
 export const CreateClusterBody = Type.Object(
@@ -71,14 +78,14 @@ export const CreateClusterBody = Type.Object(
     name: text('Name of the cluster; a DNS label.'),
     kubeconfig: Type.Optional(
       text(
-        'The kubeconfig of the cluster, as text. Kept in a Secret and never shown again. One that runs a program, uses an `auth-provider` or names files is refused.',
+        "The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths.",
       ),
     ),
     kubeconfigSecret: Type.Optional(
       text('Name of a Secret that holds the kubeconfig under the key `kubeconfig`, instead of the text.'),
     ),
     inCluster: Type.Optional(
-      Type.Boolean({ description: 'It is the cluster that the operator runs in; instead of a kubeconfig.' }),
+      Type.Boolean({ description: 'Manage the cluster that the operator runs in, without a kubeconfig.' }),
     ),
     endpoints: Type.Optional(
       Type.Array(text('URL, https.'), {
@@ -87,7 +94,7 @@ export const CreateClusterBody = Type.Object(
     ),
     provider: Type.Unsafe<{ type: (typeof PROVIDER_TYPES)[number]; [block: string]: unknown }>({
       type: 'object',
-      description: 'What runs the machines: `type`, and a block of that name with its settings.',
+      description: 'The machine provider: `type`, plus a settings block of the same name.',
       properties: { type: { type: 'string', enum: [...PROVIDER_TYPES], description: 'Which provider.' } },
       required: ['type'],
       additionalProperties: true,
@@ -102,10 +109,10 @@ export const CreateClusterBody = Type.Object(
       Type.Object(
         {
           name: text('Name of the group.'),
-          type: choice(NODE_TYPES, 'What its nodes do.'),
+          type: choice(NODE_TYPES, "Role of the group's nodes."),
           selector: Type.Optional(SelectorBody),
           settings: Type.Optional(SettingsView),
-          maxUnavailable: Type.Optional(Amount('Most nodes that may be unavailable at a time. Default 1.')),
+          maxUnavailable: Type.Optional(Amount('Maximum number of unavailable nodes. Default 1.')),
         },
         { description: 'One group.' },
       ),
@@ -119,51 +126,51 @@ export const CreateClusterBody = Type.Object(
     pace: Type.Optional(partOfKind('As `spec.pace` of a ManagedCluster.')),
     order: Type.Optional(
       Type.Array(text('A type or the name of a group.'), {
-        description: 'What goes first. Default etcd, control, worker.',
+        description: 'Order of the groups. Default: etcd, control, worker.',
       }),
     ),
   },
   {
     description:
-      'A cluster that exists, and whose nodes are to be looked after. Exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.',
+      'An existing cluster whose nodes Kobe should manage. Set exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.',
   },
 )
 export type CreateClusterBody = Static<typeof CreateClusterBody>
 
 export const StoreSettingsBody = Type.Object(
   { groups: SettingsByGroup },
-  { description: 'Settings to keep. No node is touched: a rollout brings the nodes to them.' },
+  { description: 'Settings to store. Nodes change only in a later rollout.' },
 )
 export type StoreSettingsBody = Static<typeof StoreSettingsBody>
 
 const GroupView = Type.Object(
   {
     name: text('Name of the group.'),
-    type: choice(NODE_TYPES, 'What its nodes do.'),
-    nodes: Type.Optional(count('Nodes of the group; absent before the first observation, as the other counts.')),
-    ready: Type.Optional(count('Nodes that serve.')),
+    type: choice(NODE_TYPES, "Role of the group's nodes."),
+    nodes: Type.Optional(count('Number of nodes. All counts are absent until the cluster is first observed.')),
+    ready: Type.Optional(count('Available nodes.')),
     outOfDate: Type.Optional(count('Nodes that differ from the settings of the group.')),
-    unavailable: Type.Optional(count('Nodes that do not serve, whatever the cause.')),
+    unavailable: Type.Optional(count('Nodes that are unavailable for any reason.')),
     settings: SettingsView,
-    maxUnavailable: Amount('Most nodes that may be unavailable at a time.'),
+    maxUnavailable: Amount('Maximum number of unavailable nodes.'),
   },
   { description: 'One group.' },
 )
 
 const clusterFields = {
   name: text('Name of the cluster.'),
-  uid: text('UID of the ManagedCluster: a namesake that is made later is another one.'),
-  createdAt: Type.Optional(text('When it was described (RFC 3339).')),
-  state: choice(CLUSTER_STATES, 'Where in its life the cluster is.'),
-  provider: text('What runs its machines.'),
+  uid: text('UID of the ManagedCluster; distinguishes it from a later one with the same name.'),
+  createdAt: Type.Optional(text('When it was registered (RFC 3339).')),
+  state: choice(CLUSTER_STATES, 'Lifecycle state of the cluster.'),
+  provider: text('The machine provider.'),
   operation: Type.Optional(
     Type.Object(
       {
         name: text('Name of the operation.'),
-        type: choice(OPERATION_TYPES, 'What it does.'),
-        since: text('When it took the cluster (RFC 3339).'),
+        type: choice(OPERATION_TYPES, 'Operation type.'),
+        since: text('When it acquired the cluster (RFC 3339).'),
       },
-      { description: 'The operation that holds the cluster; absent: nobody does.' },
+      { description: 'The operation that holds the cluster, if any.' },
     ),
   ),
   lastOperation: Type.Optional(
@@ -171,24 +178,22 @@ const clusterFields = {
       {
         name: text('Name of the operation.'),
         phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
-        endedAt: text('When it let go of the cluster (RFC 3339).'),
+        endedAt: text('When it released the cluster (RFC 3339).'),
       },
-      { description: 'The operation that held the cluster before.' },
+      { description: 'The previous operation.' },
     ),
   ),
-  frozen: Type.Optional(text('Why nothing new starts, as `spec.policy.freeze` says; absent: nothing is frozen.')),
+  frozen: Type.Optional(text('The reason in `spec.policy.freeze`, if the cluster is frozen.')),
   groups: Type.Array(GroupView, { description: 'The groups, in the order of the ManagedCluster.' }),
   capacity: Type.Optional(
     Type.Object(
       { cpu: count('CPU cores.'), memory: text('Memory as a Kubernetes quantity.') },
-      { description: 'Sum of the machines of control and worker nodes.' },
+      { description: 'Total capacity of the control and worker machines.' },
     ),
   ),
-  lastError: Type.Optional(
-    text('Why the last run stopped, and which nodes it could not do; absent when all went well.'),
-  ),
+  lastError: Type.Optional(text('Why the last operation stopped and which nodes failed; absent after a success.')),
   ungrouped: Type.Optional(
-    Type.Array(text('Name.'), { description: 'Nodes and machines that fit no group, the first few.' }),
+    Type.Array(text('Name.'), { description: 'The first few nodes and machines that match no group.' }),
   ),
   sameClusterAs: Type.Optional(
     Type.Array(text('Name.'), { description: 'Other registrations of the same Kubernetes cluster.' }),
@@ -198,28 +203,30 @@ const clusterFields = {
 
 const NodeView = Type.Object(
   {
-    name: text('Name of the Node; of the machine, for one without a Node.'),
+    name: text('Node name, or the machine name if it has no Node.'),
     group: text('Name of its group.'),
-    type: choice(NODE_TYPES, 'What it does.'),
-    zone: Type.Optional(text('Where its machine is.')),
+    type: choice(NODE_TYPES, 'Operation type.'),
+    zone: Type.Optional(text('Zone of its machine.')),
     machine: Type.Optional(
       text(
-        'State of its machine, such as `Running` or `Stopped`; absent: the provider could not be asked, or has none.',
+        'Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.',
       ),
     ),
     ready: Type.Optional(
-      Type.Boolean({ description: 'Whether its Node is Ready; absent: it has none, or the cluster does not answer.' }),
+      Type.Boolean({
+        description: 'Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.',
+      }),
     ),
     cordon: Type.Optional(
-      choice(['none', 'ours', 'foreign'], 'Whose cordon is on it: `ours` of a run, `foreign` of somebody else.'),
+      choice(['none', 'ours', 'foreign'], 'Who cordoned it: `ours` for an operation, `foreign` for anyone else.'),
     ),
-    marked: Type.Optional(Type.Boolean({ description: 'It carries the mark of a run.' })),
+    marked: Type.Optional(Type.Boolean({ description: 'Whether an operation has marked it.' })),
     outOfDate: Type.Array(text('One difference.'), {
-      description: 'Why a rollout would restart it; empty: it would not.',
+      description: 'Why a rollout would restart it; empty if it is up to date.',
     }),
     restartRequired: Type.Optional(text('How it requests a restart; absent if it does not.')),
-    step: Type.Optional(choice(NODE_STEPS, 'Where the run that holds the cluster is with it.')),
-    since: Type.Optional(text('When it came to that step (RFC 3339).')),
+    step: Type.Optional(choice(NODE_STEPS, 'Its step in the current operation.')),
+    since: Type.Optional(text('When it entered that step (RFC 3339).')),
     waitingFor: Type.Optional(text('What that step waits for, or why it failed.')),
   },
   { description: 'One node.' },

@@ -9,23 +9,27 @@ export const CLUSTER_ERRORS = {
   cluster_not_found: define(
     404,
     'Cluster not found',
-    'There is no such ManagedCluster among those that the caller may view. The same answer for a missing one.',
+    'The ManagedCluster does not exist, or the caller may not view it.',
   ),
   cluster_exists: define(
     409,
     'The cluster exists already',
-    'There is a ManagedCluster of this name. Choose another name.',
+    'A ManagedCluster with this name exists. Choose another name.',
   ),
-  cluster_busy: define(409, 'An operation holds the cluster', '`detail` names it. Wait for its end, or cancel it.'),
+  cluster_busy: define(
+    409,
+    'An operation holds the cluster',
+    '`detail` names the operation. Wait for it to finish, or cancel it.',
+  ),
   cluster_state_refused: define(
     409,
     'The state of the cluster does not allow it',
-    '`detail` names the state, and those in which it may be done.',
+    '`detail` names the current state and the states that allow the request.',
   ),
   invalid_kubeconfig: define(
     422,
     'The kubeconfig is refused',
-    'It is incomplete, it would run a program or read a file of the operator, or the Secret that is named cannot be used. `detail` names the field.',
+    'The kubeconfig is incomplete, would run a program or read a file on the operator, or its Secret is unusable. `detail` names the field.',
   ),
   selector_refused: define(
     422,
@@ -35,11 +39,11 @@ export const CLUSTER_ERRORS = {
   settings_refused: define(
     422,
     'The settings are refused',
-    'The provider, or a rule of rollouts, refuses them; `detail` has every reason. Nothing was stored, and the cluster is as it was.',
+    'The provider or a rollout rule rejects the settings; `detail` lists the reasons. Nothing was changed.',
   ),
   cluster_unreachable: define(
     503,
     'The cluster cannot be judged now',
-    'The cluster, or the provider of its machines, does not answer. Carries `Retry-After`; nothing was stored.',
+    'The cluster or its machine provider is unreachable. Nothing was stored. Sets `Retry-After`.',
   ),
 }

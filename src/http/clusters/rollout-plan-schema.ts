@@ -1,4 +1,4 @@
-/** What a rollout would do, and the question for it: camelCase on the wire. */
+/** Request and response schemas of rollout plans (camelCase). */
 import { type Static, Type } from '@sinclair/typebox'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
@@ -19,7 +19,7 @@ export const PlanBody = Type.Object(
     selector: Type.Optional(SelectorBody),
     restart: Type.Optional(RestartBody),
   },
-  { description: 'A rollout that is only planned. Nothing is stored and no node is touched.' },
+  { description: 'A rollout to preview. Nothing is stored and no node is changed.' },
 )
 export type PlanBody = Static<typeof PlanBody>
 
@@ -31,15 +31,15 @@ const FindingView = Type.Object(
     budgets: Type.Array(text('`namespace/name`.'), { description: 'The PodDisruptionBudgets.' }),
     message: text('A sentence.'),
   },
-  { description: 'Something that the drain of the node would meet.' },
+  { description: 'An obstacle to draining the node.' },
 )
 
 const PlannedNodeView = Type.Object(
   {
     name: text('Name of the node.'),
     reasons: Type.Array(text('One difference.'), { description: 'Why it is rolled.' }),
-    leftover: Type.Optional(Type.Boolean({ description: 'An earlier run left it behind: stopped, or marked.' })),
-    findings: Type.Array(FindingView, { description: 'What its drain would meet.' }),
+    leftover: Type.Optional(Type.Boolean({ description: 'An earlier operation left it stopped or marked.' })),
+    findings: Type.Array(FindingView, { description: 'Obstacles to draining it.' }),
   },
   { description: 'One node.' },
 )
@@ -51,17 +51,17 @@ export const RolloutPlanView = Type.Object(
     refused: Type.Optional(
       Type.Object(
         { reason: text('Stable code.'), message: text('A sentence.') },
-        { description: 'Why a rollout would not start now; absent: it would.' },
+        { description: 'Why a rollout cannot start now; absent if it can.' },
       ),
     ),
     groups: Type.Array(
       Type.Object(
         {
           name: text('Name of the group.'),
-          type: choice(NODE_TYPES, 'What its nodes do.'),
+          type: choice(NODE_TYPES, "Role of the group's nodes."),
           nodes: count('Its nodes.'),
-          outOfDate: count('Nodes that differ.'),
-          skipped: Type.Optional(text('Why nothing of it is rolled although it differs.')),
+          outOfDate: count('Outdated nodes.'),
+          skipped: Type.Optional(text('Why the group is skipped although it is outdated.')),
         },
         { description: 'One group.' },
       ),
@@ -73,26 +73,26 @@ export const RolloutPlanView = Type.Object(
           group: text('Group of the nodes.'),
           nodes: Type.Array(PlannedNodeView, { description: 'Nodes that are down together.' }),
           waitsFor: Type.Array(text('A sentence.'), {
-            description: 'What the run would wait for before it; empty: nothing.',
+            description: 'What the rollout would wait for before this batch.',
           }),
-          estimateMs: count('How long the batch takes, milliseconds.'),
+          estimateMs: count('Estimated duration of the batch, in milliseconds.'),
         },
         { description: 'One batch.' },
       ),
-      { description: 'In the order in which they would go.' },
+      { description: 'In rollout order.' },
     ),
     leftOut: Type.Array(
       Type.Object(
         { node: text('Name of the node.'), reason: text('Stable code.'), message: text('A sentence.') },
         { description: 'One node.' },
       ),
-      { description: 'Nodes that differ, or are stopped, and are not rolled.' },
+      { description: 'Outdated or stopped nodes that would be skipped.' },
     ),
     totalNodes: count('Nodes in all batches.'),
-    estimateMs: count('How long the whole run takes, milliseconds.'),
-    estimateBasis: text('What the estimate comes from, in words.'),
-    notes: Type.Array(NoteView, { description: 'What else is to be known.' }),
+    estimateMs: count('Estimated total duration, in milliseconds.'),
+    estimateBasis: text('The basis of the estimate.'),
+    notes: Type.Array(NoteView, { description: 'Additional notes.' }),
   },
-  { description: 'What a rollout would do now. Nothing is done by asking.' },
+  { description: 'A read-only preview of a rollout.' },
 )
 export type RolloutPlanView = Static<typeof RolloutPlanView>

@@ -1,4 +1,4 @@
-/** What becomes of an operation that was asked for: it takes its cluster, or it ends without. Told by the caches, not polled. */
+/** Waits, on cache events, for a new operation to acquire its cluster or end. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -9,7 +9,7 @@ import { waitForObject } from '../server/wait.ts'
 import type { Stores } from './create-operation.ts'
 import { reasonOf } from './operation-view.ts'
 
-/** Resolves when the operation holds its cluster or has ended, when it is gone, or after `ms`. Answers its state then. */
+/** Resolves with the operation once it holds its cluster, ends or is deleted, or after `ms`. */
 export async function untilDecided(services: Stores, operation: NodeOperation, ms: number): Promise<NodeOperation> {
   return await until(services, operation, { ms, done: (current) => hasEnded(current) || holds(services, current) })
 }
@@ -44,7 +44,7 @@ export function holds({ clusters }: Pick<Stores, 'clusters'>, { metadata, spec }
   return cluster !== undefined && holderOf(cluster)?.uid === metadata.uid
 }
 
-/** An end without having begun, by its reason. */
+/** API errors for an operation that ended before it started, by reason. */
 const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
   [NodeReason.ClusterBusy]: 'cluster_busy',
   [NodeReason.StateRefused]: 'cluster_state_refused',
@@ -55,7 +55,7 @@ const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
 
 const FIELDS: Partial<Record<ApiErrorReason, string>> = { settings_refused: 'settings', selector_refused: 'selector' }
 
-/** Why it was refused; undefined: it was not. */
+/** The error for a rejected operation; otherwise undefined. */
 export function refusalOf(operation: NodeOperation): ApiError | undefined {
   const { status } = operation
   const reason = REFUSALS[reasonOf(operation) ?? '']

@@ -1,10 +1,9 @@
 /**
- * An operation that is asked for: it is created, and its fate is awaited. In this order: free and in a state it may start from ·
- * settings that nothing speaks against now · created · it takes the cluster, or loses · its settings are judged and stored · it is told that they are.
+ * Creates an operation: check that the cluster is free and in a valid state, validate the settings, create the object, wait
+ * for it to acquire the cluster, validate again and store the settings, confirm them.
  *
- * Between taking the cluster and the stored settings nothing has been changed: whatever fails there cancels the operation, and the
- * cluster goes back to where it was. When this process dies there, the operation gives up by itself after `nodeTimeout`; a
- * repeated request with the same idempotency key goes on where the first one was.
+ * Any failure before the settings are stored cancels the operation and restores the cluster's state. If this process dies
+ * then, the operation gives up after `nodeTimeout`; a retry with the same idempotency key resumes it.
  */
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -23,7 +22,7 @@ import type { OperationRequest } from './operation-request.ts'
 
 export type Stores = Pick<ClusterServices, 'deps' | 'clusters' | 'operations' | 'limits' | 'closing'>
 
-/** The operation of the request: a new one, or the earlier one of the same idempotency key. @throws ApiError: why not */
+/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
 export async function createOperation(
   services: Stores,
   request: OperationRequest,
@@ -36,7 +35,7 @@ export async function createOperation(
   }
   const current = await fresh(services, cluster)
   requireEnterable(request, current)
-  // Judged again when the operation holds the cluster: until then anybody may change it.
+  // Validated again once the operation holds the cluster, which may change until then.
   if (request.settings !== undefined)
     await acceptedGroups(services, current, { settings: request.settings, rollout: true })
   try {
@@ -50,7 +49,7 @@ export async function createOperation(
   }
 }
 
-/** Sees at once what would be refused after a while, so that a request that cannot win leaves no operation behind. */
+/** Fails early, so that a request that cannot succeed leaves no operation behind. */
 function requireEnterable({ type }: OperationRequest, cluster: ManagedCluster): void {
   requireFree(cluster)
   const entry = entryOf(type, stateOf(cluster))
@@ -63,7 +62,7 @@ async function fresh({ clusters }: Stores, { metadata }: ManagedCluster): Promis
   throw new ApiError('cluster_not_found', { field: 'cluster' })
 }
 
-/** With an idempotency key the name follows from it alone: the API server's AlreadyExists is the arbiter. */
+/** An idempotency key determines the name, so the API server's AlreadyExists detects duplicates. */
 function nameFor({ deps }: Stores, { type, idempotency }: OperationRequest): string {
   return idempotency === undefined
     ? `${type.toLowerCase()}-${deps.random.hex(6)}`
@@ -93,7 +92,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       selector,
     }),
   }
-  // Every field with a default is given: what the API server answers is a whole NodeOperation.
+  // All defaulted fields are set, and the API server returns a complete NodeOperation.
   return operation as NodeOperation
 }
 

@@ -1,4 +1,4 @@
-/** `POST /v1/operations` from body to request: what can be checked without looking at the cluster. */
+/** Parses and validates `POST /v1/operations` without reading the cluster. */
 import { createHash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../api/v1alpha1/node-operation.ts'
@@ -26,7 +26,7 @@ export interface OperationRequest {
 
 const FOR_ROLLOUT = ['settings', 'maxUnavailable', 'allowLastWorker', 'selector', 'restart'] as const
 
-/** @throws ApiError: the first that is wrong */
+/** @throws ApiError for the first invalid field */
 export function parseOperationRequest(
   principal: Principal,
   body: CreateOperationBody,

@@ -1,4 +1,4 @@
-/** Bodies and answers of the routes of operations on the nodes of standing clusters: camelCase on the wire. */
+/** Request and response schemas of the operation routes (camelCase). */
 import { type Static, Type } from '@sinclair/typebox'
 import { NODE_STEPS, STRATEGIES } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
@@ -16,20 +16,22 @@ const count = (description: string) => Type.Integer({ description, minimum: 0 })
 const choice = <const V extends readonly string[]>(values: V, description: string) =>
   Type.Unsafe<V[number]>({ type: 'string', enum: [...values], description })
 
-/** Those that can be asked for here. */
+/** The types that this API can create. */
 export const REQUESTED_TYPES = ['Rollout', 'Start', 'Stop', 'Destroy'] as const
 
 export const CreateOperationBody = Type.Object(
   {
     cluster: text('Name of the cluster.'),
-    type: choice(REQUESTED_TYPES, 'What is done.'),
+    type: choice(REQUESTED_TYPES, 'The action.'),
     settings: Type.Optional(SettingsByGroup),
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
     restart: Type.Optional(RestartBody),
     idempotencyKey: Type.Optional(
-      text('The same key and body from the same caller answer the same operation. Also as header `Idempotency-Key`.'),
+      text(
+        'Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.',
+      ),
     ),
   },
   {
@@ -43,25 +45,25 @@ const OperationNodeView = Type.Object(
   {
     name: text('Name of the node.'),
     group: text('Name of its group.'),
-    step: choice(NODE_STEPS, 'Where it is.'),
-    since: text('When it came there (RFC 3339).'),
+    step: choice(NODE_STEPS, 'Its current step.'),
+    since: text('When it entered that step (RFC 3339).'),
     waitingFor: Type.Optional(text('What it waits for, or why it failed.')),
-    estimateMs: Type.Optional(count('How long it may still take, milliseconds; absent: nothing is known.')),
+    estimateMs: Type.Optional(count('Estimated remaining time in milliseconds, if known.')),
   },
-  { description: 'One node that is worked on, failed or was skipped.' },
+  { description: 'A node that is in progress, failed or skipped.' },
 )
 
 const ProgressView = Type.Object(
   {
-    total: count('Nodes that the run is about.'),
-    done: count('Nodes that this run brought to the wanted settings.'),
-    outOfDate: count('Nodes that are still to be done.'),
-    inFlight: count('Nodes that are worked on now.'),
+    total: count('Nodes that the operation covers.'),
+    done: count('Nodes that the operation has updated.'),
+    outOfDate: count('Nodes not started yet.'),
+    inFlight: count('Nodes in progress.'),
     failed: count('Nodes that failed.'),
-    skipped: count('Nodes that were left out.'),
-    batches: Type.Optional(count('Batches that are over.')),
+    skipped: count('Skipped nodes.'),
+    batches: Type.Optional(count('Completed batches.')),
   },
-  { description: 'Nodes by where they are; absent before the operation has taken its cluster.' },
+  { description: 'Node counts; absent until the operation acquires its cluster.' },
 )
 
 export const OperationView = Type.Object(
@@ -69,34 +71,34 @@ export const OperationView = Type.Object(
     name: text('Name of the operation.'),
     uid: text('UID of the NodeOperation.'),
     cluster: text('Name of the cluster.'),
-    type: choice(OPERATION_TYPES, 'What it does.'),
-    strategy: Type.Optional(choice(STRATEGIES, 'How nodes get new settings; absent: what the provider can do.')),
-    phase: choice(OPERATION_PHASES, 'How far it is.'),
-    ended: Type.Boolean({ description: 'Nothing changes any more.' }),
-    state: Type.Optional(choice(CLUSTER_STATES, 'State that the cluster has for it.')),
-    reason: Type.Optional(text('Stable code of what it does, waits for, or ended with.')),
-    message: Type.Optional(text('What is going on, in a sentence.')),
-    createdAt: Type.Optional(text('When it was asked for (RFC 3339).')),
-    startedAt: Type.Optional(text('When it took the cluster (RFC 3339).')),
+    type: choice(OPERATION_TYPES, 'Operation type.'),
+    strategy: Type.Optional(choice(STRATEGIES, "How settings are applied; absent means the provider's default.")),
+    phase: choice(OPERATION_PHASES, 'Phase of the operation.'),
+    ended: Type.Boolean({ description: 'Whether the operation has finished.' }),
+    state: Type.Optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),
+    reason: Type.Optional(text('Stable reason code for its current state.')),
+    message: Type.Optional(text('Human-readable status.')),
+    createdAt: Type.Optional(text('When it was requested (RFC 3339).')),
+    startedAt: Type.Optional(text('When it acquired the cluster (RFC 3339).')),
     endedAt: Type.Optional(text('When it ended (RFC 3339).')),
     progress: Type.Optional(ProgressView),
-    nodes: Type.Array(OperationNodeView, { description: 'Those that are worked on, failed or were skipped.' }),
-    eta: Type.Optional(text('When it will be done at the pace so far (RFC 3339).')),
-    etaMs: Type.Optional(count('The same from now, milliseconds.')),
+    nodes: Type.Array(OperationNodeView, { description: 'Nodes that are in progress, failed or skipped.' }),
+    eta: Type.Optional(text('Estimated completion time (RFC 3339).')),
+    etaMs: Type.Optional(count('Estimated remaining time, in milliseconds.')),
     lastError: Type.Optional(text('Why it failed.')),
     maxUnavailable: Type.Optional(
-      Type.Unsafe<number | string>({ description: 'Most workers of a group at a time, where it was asked for.' }),
+      Type.Unsafe<number | string>({ description: 'Maximum unavailable workers per group, if the request set it.' }),
     ),
     allowLastWorker: Type.Boolean({ description: 'Whether the only worker may be taken down.' }),
     restart: Type.Optional(RestartBody),
     storingSettings: Type.Optional(
-      Type.Boolean({ description: 'It holds the cluster, or waits for it, until its settings are stored.' }),
+      Type.Boolean({ description: 'The operation does not proceed until its settings are stored.' }),
     ),
-    cancelRequested: Type.Boolean({ description: 'It ends after the nodes that are being worked on.' }),
-    cancelReason: Type.Optional(text('Who asked for that, or why its settings were not stored.')),
-    requestedBy: Type.Optional(text('Identity of who asked for it; absent: it was not asked for through this API.')),
+    cancelRequested: Type.Boolean({ description: 'Cancellation was requested; it stops after the nodes in progress.' }),
+    cancelReason: Type.Optional(text('Who cancelled it, or why its settings were not stored.')),
+    requestedBy: Type.Optional(text("The requester's identity; absent if it was not created through this API.")),
   },
-  { description: 'One run over the nodes of a cluster.' },
+  { description: "An operation on a cluster's nodes." },
 )
 export type OperationView = Static<typeof OperationView>
 
@@ -109,8 +111,8 @@ export type OperationList = Static<typeof OperationList>
 export const OperationExplanation = Type.Object(
   {
     operation: OperationView,
-    notes: Type.Array(NoteView, { description: 'What it does, waits for or refuses now, and why.' }),
+    notes: Type.Array(NoteView, { description: 'What it is doing or waiting for, and why.' }),
   },
-  { description: 'Why an operation does what it does.' },
+  { description: "Explanation of an operation's state." },
 )
 export type OperationExplanation = Static<typeof OperationExplanation>

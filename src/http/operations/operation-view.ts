@@ -46,7 +46,7 @@ export function nodesOf(operation: NodeOperation): readonly OperationNode[] {
   return hasEnded(operation) ? nodes.filter(isUnfinished) : nodes
 }
 
-/** Every status says why in the reason of its condition Ready. */
+/** The reason of the Ready condition. */
 export function reasonOf({ status }: NodeOperation): string | undefined {
   return status?.conditions?.find(({ type }) => type === ConditionType.Ready)?.reason
 }

@@ -1,4 +1,4 @@
-/** Answer of `GET /v1/pools/:name/explain`. */
+/** Response schema of `GET /v1/pools/:name/explain`. */
 
 import { type Static, Type } from '@sinclair/typebox'
 import { SPEC_SOURCES, type SpecSource } from '../../core/pool/spec-hash.ts'
@@ -13,27 +13,27 @@ const ChangeView = Type.Object(
   {
     source: source('Source of the spec hash.'),
     path: text('Where in the source, such as `cluster.version`.'),
-    before: Type.Optional(Type.Unknown({ description: 'What the member was made with.' })),
-    after: Type.Optional(Type.Unknown({ description: 'What the pool says now.' })),
+    before: Type.Optional(Type.Unknown({ description: 'The value when the member was created.' })),
+    after: Type.Optional(Type.Unknown({ description: "The pool's current value." })),
   },
-  { description: 'One difference; without values where they may hold secrets.' },
+  { description: 'One difference. Values that may contain secrets are omitted.' },
 )
 
 const MemberExplanationView = Type.Object(
   {
     name: text('Name of the ClusterInstance.'),
     phase: text('Phase of the member.'),
-    specHash: Type.Optional(text('Spec hash it was made with.')),
+    specHash: Type.Optional(text('Spec hash at its creation.')),
     state: Type.Unsafe<'current' | 'drifted' | 'unknown'>({
       type: 'string',
       enum: ['current', 'drifted', 'unknown'],
-      description: 'Whether it was made from the present template.',
+      description: 'Whether it was built from the current template.',
     }),
     changedSources: Type.Array(source('Source of the spec hash.'), {
-      description: 'Sources that differ from the present template; empty when nobody can tell.',
+      description: 'Sources that differ from the current template; empty if unknown.',
     }),
     changes: Type.Array(ChangeView, {
-      description: 'Changes of cluster, backend and resources since it was made.',
+      description: 'Changes to cluster, backend and resources since its creation.',
     }),
   },
   { description: 'One member.' },
@@ -42,15 +42,15 @@ const MemberExplanationView = Type.Object(
 export const PoolExplanation = Type.Object(
   {
     name: text('Name of the pool.'),
-    specHash: Type.Optional(text('Spec hash of the present template; absent before the first observation.')),
+    specHash: Type.Optional(text('Spec hash of the current template; absent until the pool is first observed.')),
     sources: Type.Optional(
       Type.Object(
         {
-          version: Type.Integer({ description: 'Which algorithm made the digests.', minimum: 1 }),
-          spec: text('Digest of what the pool says of the shape of a member.'),
-          operator: text('Digest of the configuration of the operator that shapes members.'),
+          version: Type.Integer({ description: 'Version of the digest algorithm.', minimum: 1 }),
+          spec: text("Digest of the pool's cluster template."),
+          operator: text('Digest of the operator settings that affect members.'),
           bootstraps: text('Digest of the content of the BootstrapConfigs.'),
-          workload: text('Digest of what the backend would make now.'),
+          workload: text('Digest of what the backend would create now.'),
         },
         { description: 'The sources of the spec hash.' },
       ),
@@ -63,8 +63,8 @@ export const PoolExplanation = Type.Object(
       ),
     ),
     members: Type.Array(MemberExplanationView, { description: 'By number.' }),
-    notes: Type.Array(NoteView, { description: 'What the planner has to say of the pool now.' }),
+    notes: Type.Array(NoteView, { description: "The planner's current notes on the pool." }),
   },
-  { description: 'What shapes the members of a pool, and which are outdated by what.' },
+  { description: "The inputs of a pool's spec hash, and which members are outdated and why." },
 )
 export type PoolExplanation = Static<typeof PoolExplanation>

@@ -1,4 +1,4 @@
-/** Why which members of a pool are outdated, read off the objects. */
+/** Explains which members of a pool are outdated, and why. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'

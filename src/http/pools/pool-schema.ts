@@ -1,4 +1,4 @@
-/** Answers of the pool and status routes: camelCase on the wire. Counters are always present and never null. */
+/** Response schemas of the pool and status routes (camelCase). Counters are always present and never null. */
 import { type Static, Type } from '@sinclair/typebox'
 import { POOL_PHASES } from '../../api/v1alpha1/phases.ts'
 
@@ -12,19 +12,21 @@ const PolicyView = Type.Object(
       enum: ['fixed', 'autoscaled'],
       description: 'How the pool is sized.',
     }),
-    ttl: text('TTL of a lease whose requester does not say.'),
+    ttl: text('Default lease TTL.'),
     warmTarget: count('Members kept Ready.'),
     ceiling: Type.Optional(count('Most members in any state, for both modes.')),
-    maxClusters: Type.Optional(count('Most members; autoscaled pools.')),
-    scaleUpThreshold: Type.Optional(count('Ready count at which demand is made good in advance; autoscaled pools.')),
+    maxClusters: Type.Optional(count('Maximum number of members; autoscaled pools.')),
+    scaleUpThreshold: Type.Optional(
+      count('Ready count at which the pool scales up ahead of demand; autoscaled pools.'),
+    ),
     scaleDownAfter: Type.Optional(text('How long a surplus member stays idle; autoscaled pools.')),
     queueTimeout: Type.Optional(text('How long a lease may wait in the queue.')),
   },
-  { description: 'What was configured.' },
+  { description: "The pool's configuration." },
 )
 
 const StalledView = Type.Object(
-  { reason: text('Stable code.'), message: text('What a person has to change, in a sentence.') },
+  { reason: text('Stable code.'), message: text('What has to be fixed.') },
   { description: 'Why the pool cannot progress by itself; absent while it can.' },
 )
 
@@ -45,11 +47,11 @@ export const PoolView = Type.Object(
     ),
     ready: count('Members that are warm and free.'),
     leased: count('Members that are bound to a lease.'),
-    creating: count('Members on their way to Ready.'),
+    creating: count('Members being created.'),
     recycling: count('Members that are being destroyed.'),
     unhealthy: count('Members that failed.'),
     quarantined: count('Members whose cleanup could not be proven.'),
-    queueDepth: count('Leases that wait.'),
+    queueDepth: count('Pending leases.'),
     outdated: Type.Optional(count('Members made from an earlier template; absent when there are none.')),
     notice: Type.Optional(NoticeView),
     stalled: Type.Optional(StalledView),
@@ -94,7 +96,7 @@ export const StatusView = Type.Object(
           name: text('Name.'),
           ready: count('Free members.'),
           leased: count('Leased members.'),
-          creating: count('Members on their way.'),
+          creating: count('Members being created.'),
           total: count('All three.'),
         },
         { description: 'One pool the caller may use.' },
@@ -105,11 +107,11 @@ export const StatusView = Type.Object(
       Type.Array(
         Type.Object({ reason: text('Stable code.'), message: text('A sentence.') }, { description: 'One note.' }),
         {
-          description: 'What an administrator should look at; absent when there is nothing.',
+          description: 'Problems for an administrator to check; absent if there are none.',
         },
       ),
     ),
   },
-  { description: 'What this server is and who the caller is to it.' },
+  { description: "Server information and the caller's identity." },
 )
 export type StatusView = Static<typeof StatusView>

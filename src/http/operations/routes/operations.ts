@@ -1,4 +1,4 @@
-/** `/v1/operations`: runs over the nodes of standing clusters. */
+/** `/v1/operations`: create and list. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
 import { requireVerbs, verbsFor } from '../../auth/cluster-access.ts'
@@ -14,8 +14,10 @@ import { CreateOperationBody, OperationList, OperationView } from '../operation-
 import { operationView } from '../operation-view.ts'
 
 const ListQuery = Type.Object({
-  cluster: Type.Optional(Type.String({ description: 'Only those of this cluster.' })),
-  limit: Type.Optional(Type.String({ description: 'At most so many; default 50.', pattern: '^[1-9][0-9]{0,3}$' })),
+  cluster: Type.Optional(Type.String({ description: 'Only operations on this cluster.' })),
+  limit: Type.Optional(
+    Type.String({ description: 'Maximum number of results; default 50.', pattern: '^[1-9][0-9]{0,3}$' }),
+  ),
 })
 
 const DEFAULT_LIMIT = 50
@@ -24,21 +26,21 @@ const LIST_SCHEMA = {
   tags: ['operations'],
   operationId: 'listOperations',
   summary: 'List operations on the clusters you may see',
-  description: 'The last ten of each cluster are kept after their end.',
+  description: 'The last ten ended operations of each cluster are kept.',
   security: BEARER,
   querystring: ListQuery,
   response: { 200: OperationList, ...errorResponses('unauthorized', 'invalid_request', 'internal', 'starting') },
 }
 
 const CreateHeaders = Type.Object({
-  'idempotency-key': Type.Optional(Type.String({ description: 'Another place for `idempotencyKey`.' })),
+  'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
 })
 const CREATE_SCHEMA = {
   tags: ['operations'],
   operationId: 'createOperation',
   summary: 'Start an operation on a cluster',
   description:
-    'Answers when the operation has taken the cluster, or has lost it to another. With `settings` it takes the cluster first, then stores them, then rolls; when they are refused, or cannot be stored, it is cancelled and the cluster is as it was. Needs the verb `rollout`, with settings `set` as well; `power` for Start and Stop, `destroy` for Destroy.',
+    'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings), `power` for Start and Stop, or `destroy` for Destroy.',
   security: BEARER,
   headers: CreateHeaders,
   querystring: FieldValidation,
