@@ -7,7 +7,7 @@ import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
-import type { ProbeSeen } from '../core/lease/probe-seen.ts'
+import type { LastProbe } from '../core/lease/last-probe.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { EventRecorder } from '../kube/event-recorder.ts'
@@ -16,8 +16,8 @@ import type { Log } from '../kube/log.ts'
 import type { OwnWrites } from '../kube/own-writes.ts'
 import type { CrdGuard } from './crd-guard.ts'
 import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
+import type { LeaseActivity } from './lease/lease-activity.ts'
 import type { OwnTokens } from './lease/own-tokens.ts'
-import type { SignsOfLife } from './lease/signs-of-life.ts'
 import type { OperatorMetrics } from './metrics.ts'
 import type { SpecInputs } from './pool/spec-inputs.ts'
 
@@ -60,8 +60,8 @@ export interface ControllerDeps {
   readonly caches: ControllerCaches
   readonly own: OwnObjects
   /** Last probes by instance UID, whoever made them. */
-  readonly probes: Map<string, ProbeSeen>
-  readonly signs: SignsOfLife
+  readonly probes: Map<string, LastProbe>
+  readonly signs: LeaseActivity
   /** What makes clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>
   /** Tells what a backend would make, by type: every backend of `backends`, and more that this operator cannot run. */

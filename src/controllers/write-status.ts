@@ -1,4 +1,4 @@
-/** The one way in which a controller writes the status of the object it planned for. */
+/** Every status write of a controller goes through here. */
 
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client.ts'
@@ -13,7 +13,7 @@ export type WriteResult = 'written' | 'unchanged' | 'gone'
 export interface StatusWrite<T extends KubeObject> {
   readonly client: KubeClient
   readonly type: ResourceType<T>
-  /** Hears the server's answer. */
+  /** Receives the server's response. */
   readonly record: (written: T) => void
 }
 

@@ -9,7 +9,7 @@ import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
 import { createLeaseController } from '../controllers/lease/controller.ts'
-import { followSignsOfLife } from '../controllers/lease/signs-of-life.ts'
+import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
 import { createOperatorMetrics } from '../controllers/metrics.ts'
 import { createPoolController } from '../controllers/pool/controller.ts'
 import { createSpecInputs } from '../controllers/pool/spec-inputs.ts'
@@ -48,7 +48,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     random,
     own: createOwnObjects(caches),
     probes: new Map(),
-    signs: followSignsOfLife(caches.leases, clock),
+    signs: followLeaseActivity(caches.leases, clock),
     backends: new Map(options.backends.map((backend) => [backend.type, backend])),
     // A runnable backend overrides the renderer of the same type.
     renderers: new Map(

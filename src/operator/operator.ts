@@ -12,7 +12,7 @@ import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import { engineMetrics } from '../controllers/engine-metrics.ts'
-import { lookAtLease } from '../controllers/lease/look.ts'
+import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { field } from '../core/optional-field.ts'
 import { createApp } from '../http/app.ts'
@@ -218,7 +218,7 @@ async function serve(
     ...field('diagnostics', diagnostics),
     ...field('limits', options.limits),
     observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
-    observeLease: (name) => lookAtLease(deps, { namespace, name }),
+    observeLease: (name) => inspectLease(deps, { namespace, name }),
   })
   const running = await startHttp(app, {
     https: { host: listen.host, port: listen.httpsPort, cert: tls.cert, key: tls.key },

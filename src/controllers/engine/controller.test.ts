@@ -115,7 +115,7 @@ describe('a controller', () => {
     controller.enqueue('a')
     await clock.advance(1_000)
     expect(passes).toEqual(['0 a', '2.5 a', '7.5 a', '17.5 a'])
-    expect(lines).toEqual(Array(3).fill('error a ServerError: a pass failed: trying again'))
+    expect(lines).toEqual(Array(3).fill('error a ServerError: reconcile failed; retrying'))
     expect(results).toEqual(['error', 'error', 'error', 'success'])
     failures = 1
     controller.enqueue('a')
@@ -144,7 +144,7 @@ describe('a controller', () => {
     controller.enqueue('a')
     await clock.advance(10)
     expect(passes).toEqual(['0 a', '10 a'])
-    expect(lines).toEqual(['debug a Conflict: somebody else wrote first: trying again'])
+    expect(lines).toEqual(['debug a Conflict: write conflict; retrying'])
     expect(results).toEqual(['conflict', 'success'])
   })
 
@@ -174,7 +174,7 @@ describe('a controller', () => {
     controller.enqueue('a')
     await clock.advance(3_600_000)
     expect(passes).toHaveLength(1)
-    expect(lines).toEqual(['error a -: a pass failed for good: waiting for a change of the object'])
+    expect(lines).toEqual(['error a -: reconcile failed permanently; not retrying until the object changes'])
     controller.enqueue('a')
     await clock.settle()
     expect(results).toEqual(['terminal', 'terminal'])
@@ -196,7 +196,7 @@ describe('a controller', () => {
     await clock.advance(59_999)
     expect(lines).toEqual([])
     await clock.advance(300_000)
-    expect(lines).toEqual(['warn a -: a pass is slow: it waits for something it should not wait for'])
+    expect(lines).toEqual(['warn a -: reconcile is slow; it may be blocked on I/O'])
     gate.resolve()
   })
 
@@ -227,7 +227,7 @@ describe('a controller', () => {
     await running
     expect(passes).toEqual(['0 a'])
     expect(clock.pending).toBe(0)
-    expect(lines).toEqual(['debug a -: a pass was interrupted'])
+    expect(lines).toEqual(['debug a -: reconcile interrupted by shutdown'])
   })
 
   it('counts how long a pass took and how many keys wait', async () => {

@@ -19,11 +19,11 @@ import { isTerminalError } from './terminal-error.ts'
 export type { ControllerMetrics, PassResult } from './controller-metrics.ts'
 
 export interface ReconcileResult {
-  /** Look again after so long, even without an event. Milliseconds; absent: only an event can change anything. */
+  /** Reconcile again after this many milliseconds, even without an event. */
   readonly requeueAfterMs?: number | undefined
 }
 
-/** One pass over the object behind `key`. Re-reads everything. The signal aborts when the controller is to stop. */
+/** Reconciles the object with this key from scratch. The signal aborts on shutdown. */
 // biome-ignore lint/suspicious/noConfusingVoidType: a pass that has nothing to say returns nothing
 export type Reconcile = (key: string, signal: AbortSignal) => Promise<ReconcileResult | void>
 
@@ -31,21 +31,21 @@ export interface ControllerOptions {
   /** Label of its metrics and log lines. */
   readonly name: string
   readonly reconcile: Reconcile
-  /** Passes at the same time, of different keys. Default 4. */
+  /** Concurrent reconciles, each of a different key. Default 4. */
   readonly concurrency?: number
   readonly clock: Clock
   readonly random?: Random
   readonly log: Log
   readonly metrics?: ControllerMetrics
-  /** A pass that takes longer is warned about: passes must not wait for anything. Milliseconds, default 60 000. */
+  /** Slower reconciles are logged, because a reconcile must not block. Milliseconds, default 60 000. */
   readonly slowAfterMs?: number
 }
 
 export interface Controller {
   readonly name: string
-  /** Something about the object may have changed. Also before `run`. */
+  /** Schedules a reconcile. May be called before `run`. */
   enqueue(key: string): void
-  /** Like `enqueue`, before all keys that were enqueued without haste. */
+  /** Like `enqueue`, but at the front of the queue. */
   enqueueFirst(key: string): void
   enqueueAfter(key: string, ms: number): void
   /** Works until the signal aborts; resolves when the passes under way have ended. Called once. */
@@ -53,9 +53,9 @@ export interface Controller {
 }
 
 const DEFAULT_CONCURRENCY = 4
-/** A pass that asks for no wait at all, for ever, would take a whole core. */
+/** Keeps a reconciler that always requeues at once from spinning. */
 const SHORTEST_REQUEUE_MS = 10
-/** Jittered, since two writers that lost together would meet again; and apart from the waits of real failures. */
+/** Jittered so that conflicting writers do not collide again; separate from the backoff for failures. */
 const CONFLICT_WAIT = { baseMs: 20, maxMs: 1_000 }
 const DEFAULT_SLOW_AFTER_MS = 60_000
 
@@ -110,10 +110,7 @@ class QueueController {
     const { clock, reconcile, slowAfterMs = DEFAULT_SLOW_AFTER_MS } = this.#options
     const startedAt = clock.monotonic()
     const cancelWarning = clock.setTimer(slowAfterMs, () => {
-      this.#log.warn(
-        { key, seconds: slowAfterMs / 1000 },
-        'a pass is slow: it waits for something it should not wait for',
-      )
+      this.#log.warn({ key, seconds: slowAfterMs / 1000 }, 'reconcile is slow; it may be blocked on I/O')
     })
     let result: PassResult
     try {
@@ -139,15 +136,15 @@ class QueueController {
     this.#conflicts.delete(key)
     if (isTerminalError(error)) {
       this.#queue.forget(key)
-      this.#log.error({ key, err: error }, 'a pass failed for good: waiting for a change of the object')
+      this.#log.error({ key, err: error }, 'reconcile failed permanently; not retrying until the object changes')
       return 'terminal'
     }
     this.#queue.addRateLimited(key)
     const code = isKubeError(error) ? error.code : undefined
     const fields = { key, code, failures: this.#queue.failures(key), err: error }
     // A pass that is interrupted by the stop is no failure.
-    if (signal.aborted) this.#log.debug(fields, 'a pass was interrupted')
-    else this.#log.error(fields, 'a pass failed: trying again')
+    if (signal.aborted) this.#log.debug(fields, 'reconcile interrupted by shutdown')
+    else this.#log.error(fields, 'reconcile failed; retrying')
     return 'error'
   }
 
@@ -156,7 +153,7 @@ class QueueController {
     this.#conflicts.set(key, before + 1)
     const random = this.#options.random ?? Math.random
     this.#queue.addAfter(key, backoffMs(before, { ...CONFLICT_WAIT, random }))
-    this.#log.debug({ key, code: error.code, conflicts: before + 1 }, 'somebody else wrote first: trying again')
+    this.#log.debug({ key, code: error.code, conflicts: before + 1 }, 'write conflict; retrying')
     return 'conflict'
   }
 }

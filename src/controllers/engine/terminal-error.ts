@@ -1,4 +1,4 @@
-/** A failure that trying again cannot mend: the object has to change first. It is reported and not retried. */
+/** A failure that retrying cannot fix. It is logged, and not retried until the object changes. */
 export class TerminalError extends Error {
   override readonly name = 'TerminalError'
   readonly code = 'Terminal'

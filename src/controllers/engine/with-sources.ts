@@ -1,7 +1,7 @@
 /** A controller that listens only while it runs, so that leading a second time does not leave the listeners of the first. */
 import type { Controller } from './controller.ts'
 
-/** `connect` subscribes to whatever wakes the controller and answers how to end each subscription. */
+/** `connect` subscribes to whatever wakes the controller and returns how to end each subscription. */
 export function withSources(controller: Controller, connect: () => readonly (() => void)[]): Controller {
   return {
     name: controller.name,

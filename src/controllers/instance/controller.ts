@@ -1,4 +1,4 @@
-/** The instance controller: when an instance is looked at, and what it remembers of one. */
+/** The instance controller: its event sources, its reconcile function and its in-memory state. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
@@ -17,7 +17,7 @@ import { observeInstance } from './observe.ts'
 import { runHostJob } from './setup/bootstraps/host-job.ts'
 import { createMemberSetup, type MemberSetup } from './setup/member-setup.ts'
 
-/** A member goes through fewer stages than this without waiting for anything outside. */
+/** More than the number of stages that a member can pass without waiting. */
 const MAX_PASSES = 12
 
 export function createInstanceController(deps: ControllerDeps): Controller {
@@ -53,10 +53,7 @@ async function reconcile(parts: InstanceParts, key: string): Promise<ReconcileRe
     if (result === 'gone') return {}
     if (result === 'done') return { requeueAfterMs }
   }
-  parts.deps.log.warn(
-    { instance: key, passes: MAX_PASSES },
-    'the plan keeps finding something to do; going on in a moment',
-  )
+  parts.deps.log.warn({ instance: key, passes: MAX_PASSES }, 'reconcile did not settle; requeueing')
   return { requeueAfterMs: 1_000 }
 }
 
@@ -80,7 +77,7 @@ async function pass({ deps, memories, notes, setup, metrics }: InstanceParts, ke
   return { result, requeueAfterMs: plan.requeueAfterMs }
 }
 
-/** An instance is looked at when it, its lease, its pool or, as its backend says, its cluster changes. */
+/** An instance is reconciled when it, its lease, its pool or, as its backend says, its cluster changes. */
 function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
   const { caches, backends } = parts.deps
   return [

@@ -1,6 +1,6 @@
 /**
- * Carries out an instance plan: side effects first, what they answer becomes evidence; then one fenced status write.
- * Answers whether there is something new to plan from.
+ * Executes an instance plan: side effects first, what they answer becomes evidence; then one fenced status write.
+ * Returns whether there is something new to plan from.
  */
 
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
@@ -103,10 +103,10 @@ function note(pass: InstancePass, evidence: Partial<InstanceMemory['evidence']>)
   pass.memory.evidence = { ...pass.memory.evidence, ...evidence }
 }
 
-/** A backend that this operator does not have: said in the member's own state, so that the pool sees it fail. */
+/** A missing backend is reported as a failure of the member. */
 function withBackend(pass: InstancePass): ServedMember | { readonly missing: string } {
   const member = memberOf(pass.deps, pass.observed.instance)
-  if (member === undefined) return { missing: 'it is not recorded what the instance is made with' }
+  if (member === undefined) return { missing: 'status.createdWith is missing' }
   if (member.backend === undefined) return { missing: `this operator has no backend ${member.target.backend.type}` }
   return { target: member.target, backend: member.backend }
 }
@@ -117,7 +117,7 @@ async function ensureMember(pass: InstancePass): Promise<void> {
   if ('missing' in member) return note(pass, { member: { state: 'Failed', message: member.missing, at } })
   const before = pass.memory.changes
   const state = await tryEnsure(pass, member)
-  // Told of a change while asking: the answer may be from before it, and nobody would tell again.
+  // The member changed during the call, so the result may be stale and no further notification would follow.
   if (pass.memory.changes !== before) return
   note(pass, { member: { ...state, at: pass.deps.clock.now() } })
 }
@@ -178,7 +178,7 @@ async function destroy(pass: InstancePass): Promise<void> {
   note(pass, { destroy: { ...state, at: pass.deps.clock.now() } })
 }
 
-/** A destroy that fails becomes evidence: it is said on the object, and tried again as long as it takes. */
+/** A failed destroy becomes evidence: it is shown on the object and retried indefinitely. */
 async function tryDestroy(backend: Backend, target: MemberTarget): Promise<Omit<DestroyEvidence, 'at'>> {
   try {
     return await backend.destroy(target)

@@ -21,7 +21,7 @@ export async function publishKubeconfig(
     await client.create(SECRETS, secret)
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
-    // Left by a predecessor of the same name, or by ourselves before a crash: written anew, fenced to what is there.
+    // Left by a predecessor of the same name, or by ourselves before a crash: written again, fenced to what is there.
     const present = await client.get(SECRETS, {
       name: secret.metadata.name ?? '',
       namespace: secret.metadata.namespace ?? '',

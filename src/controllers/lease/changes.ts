@@ -27,12 +27,12 @@ function whyLeasesWait({ status }: ClusterPool): string {
   return JSON.stringify([phase, notice, creating > 0, currentSpecHash, nextAttemptAt, conditions])
 }
 
-/** Whether both wait in the same way: what a waiting lease is told changes nothing for the others. */
+/** Whether the lease was and still is queued. Its reason and position do not affect other leases. */
 export function waitsAsBefore(now: ClusterLease, before: ClusterLease | undefined): boolean {
   return before !== undefined && isQueued(before) && isQueued(now) && before.metadata.uid === now.metadata.uid
 }
 
-/** Whether the queue is as before but for a lease that has, or is about to have, the member that fell to it; or was not in it. */
+/** Whether the change leaves the queue as it was, apart from a lease taking its assigned member. */
 export function tookMember({ type, object, old }: Change<ClusterLease>): boolean {
   if (old !== undefined && !isPending(old)) return true
   const { phase = 'Pending', binding } = object.status ?? {}

@@ -20,7 +20,7 @@ export async function createConnectToken(deps: ControllerDeps, lease: ClusterLea
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
     const present = await client.get(SECRETS, tokenRef(lease))
-    // Ourselves, before a crash or a lost answer: that token is the one that counts.
+    // Keep a token that we created before a crash or a lost response.
     if (!isTokenOf(present, lease)) await replaceForeign(deps, present, lease)
   }
   own.tokens.created(lease.metadata.uid)

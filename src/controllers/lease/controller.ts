@@ -1,4 +1,4 @@
-/** The lease controller: when a lease is looked at, and one pass over it. */
+/** The lease controller: its event sources and its reconcile function. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { ownerOf } from '../../core/access/owner.ts'
@@ -19,10 +19,10 @@ import { createHolders, type Holders } from './holders.ts'
 import { observeLeaseMetrics } from './lease-metrics.ts'
 import { observeLease } from './observe.ts'
 import { createPoolQueues, type PoolQueues } from './pool-queues.ts'
+import { createQueueStatusThrottle, type QueueStatusThrottle } from './queue-status-throttle.ts'
 import { createQueueWaker } from './queue-waker.ts'
-import { createWaitingNews, type WaitingNews } from './waiting-news.ts'
 
-/** Tries of one pass over: a lost race takes the next candidate at once, but not for ever. */
+/** Bounds the immediate retries after lost races. */
 const MAX_PASSES = 20
 
 export function createLeaseController(deps: ControllerDeps): Controller {
@@ -31,10 +31,10 @@ export function createLeaseController(deps: ControllerDeps): Controller {
   const holders = createHolders(deps)
   const queues = createPoolQueues(deps, { lastServed, holders })
   const captures = createCaptures(deps)
-  const news = createWaitingNews(deps.clock)
+  const throttle = createQueueStatusThrottle(deps.clock)
   const memory: LeaseMemory = {
     captures,
-    news,
+    throttle,
     lastServed,
     holders,
     queues,
@@ -58,32 +58,32 @@ export function createLeaseController(deps: ControllerDeps): Controller {
   })
 }
 
-/** Whoever made them: the HTTP API writes the end of a lease itself, and a lease can be deleted by hand. */
+/** Counted from the cache, because the HTTP API and kubectl also end leases. */
 function countTransitions({ caches, metrics, clock }: ControllerDeps): () => void {
   return caches.leases.on(({ type, object, old }) => {
     if (old !== undefined) observeLeaseMetrics(metrics, old, type === 'DELETED' ? undefined : object, clock.now())
   })
 }
 
-function forgetGone({ caches }: ControllerDeps, { gone, captures, news }: LeaseMemory): () => void {
+function forgetGone({ caches }: ControllerDeps, { gone, captures, throttle }: LeaseMemory): () => void {
   return caches.leases.on(({ type, object }) => {
     if (type !== 'DELETED') return
     gone.delete(object.metadata.uid)
     captures.forget(object.metadata.uid)
-    news.forget(object.metadata.uid)
+    throttle.forget(object.metadata.uid)
   })
 }
 
 interface LeaseMemory {
   readonly captures: Captures
-  readonly news: WaitingNews
+  readonly throttle: QueueStatusThrottle
   /** When a requester was last given a member: a hint for the order of the queue. */
   readonly lastServed: Map<string, number>
   /** UIDs of leases that were deleted and that the cache still shows. */
   readonly gone: Set<string>
   readonly holders: Holders
   readonly queues: PoolQueues
-  /** Requesters of whom a lease waits because they hold all they may. */
+  /** Requesters with a lease that is waiting because of their quota. */
   readonly blocked: Set<string>
   readonly notes: NotePublisher
 }
@@ -104,7 +104,7 @@ interface PassOutcome {
 }
 
 async function pass(deps: ControllerDeps, memory: LeaseMemory, key: string): Promise<PassOutcome> {
-  const { lastServed, notes, gone, holders, queues, blocked, captures, news } = memory
+  const { lastServed, notes, gone, holders, queues, blocked, captures, throttle } = memory
   const { namespace = '', name } = splitKey(key)
   const observed = await observeLease(deps, memory, { namespace, name })
   if (observed === undefined) {
@@ -119,7 +119,7 @@ async function pass(deps: ControllerDeps, memory: LeaseMemory, key: string): Pro
   if (plan.status.phase === 'Pending' && isExhausted(observed)) blocked.add(requester)
   notes.publish(observed.lease, plan.notes)
   const result = await executeLease(
-    { deps, holders, queues, captures, news, observed, now, lease: observed.lease },
+    { deps, holders, queues, captures, throttle, observed, now, lease: observed.lease },
     plan,
   )
   if (result === 'again' && plan.status.phase === 'Bound') {
@@ -129,7 +129,7 @@ async function pass(deps: ControllerDeps, memory: LeaseMemory, key: string): Pro
   // With a finalizer on it the object stays, and there is more to do.
   const done = result === 'gone' && (finalizers.length === 0 || plan.actions.some(isLast))
   if (done && deps.caches.leases.get(namespace, name)?.metadata.uid === uid) gone.add(uid)
-  return { result, requeueAfterMs: soonest(plan.requeueAfterMs, news.holdMs(observed.lease, plan.status)) }
+  return { result, requeueAfterMs: soonest(plan.requeueAfterMs, throttle.holdMs(observed.lease, plan.status)) }
 }
 
 /** `heldMs` 0: nothing was held back. */
@@ -141,7 +141,7 @@ const isExhausted = ({ quota }: LeaseObserved): boolean => quota !== undefined &
 
 const isLast = ({ kind }: LeaseAction): boolean => kind === 'RemoveFinalizer'
 
-/** A lease is looked at when it or its instance changes, and a waiting one when a member of its pool may have become free. */
+/** A lease is reconciled when it or its instance changes, and a waiting one when a member of its pool may have become free. */
 function sources({ caches, clock }: ControllerDeps, memory: LeaseMemory, controller: Controller): (() => void)[] {
   const { holders, queues, blocked } = memory
   const waker = createQueueWaker({ caches, clock }, queues, controller)

@@ -1,5 +1,5 @@
 /**
- * Carries out a lease plan: actions in order, then the status. The first write that is lost to another writer ends the pass
+ * Executes a lease plan: actions in order, then the status. The first write that is lost to another writer ends the pass
  * without a status; what is half done is finished or given up by the next pass, from what is observed then.
  */
 
@@ -25,16 +25,16 @@ import type { Holders } from './holders.ts'
 import { policyOf } from './policy.ts'
 import type { PoolQueues } from './pool-queues.ts'
 import { probeCandidates } from './probe-candidates.ts'
-import type { WaitingNews } from './waiting-news.ts'
+import type { QueueStatusThrottle } from './queue-status-throttle.ts'
 
 export interface LeasePass {
   readonly deps: ControllerDeps
   readonly holders: Holders
   readonly queues: PoolQueues
-  /** Absent: none are made. */
+  /** Absent when diagnostics are disabled. */
   readonly captures?: Captures
-  /** Absent: nothing is held back. */
-  readonly news?: WaitingNews
+  /** Absent: status writes are not throttled. */
+  readonly throttle?: QueueStatusThrottle
   readonly observed: LeaseObserved
   readonly now: number
   /** The lease as this pass last wrote it; each write is fenced with it. At first the observed one. */
@@ -58,7 +58,7 @@ export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, Leas
 async function writeLeaseStatus(pass: LeasePass, status: LeaseStatus): Promise<WriteResult> {
   const { lease } = pass
   if (!leaseStatusChanged(lease, status)) return 'unchanged'
-  if ((pass.news?.holdMs(lease, status) ?? 0) > 0) return 'unchanged'
+  if ((pass.throttle?.holdMs(lease, status) ?? 0) > 0) return 'unchanged'
   return await writeStatus(leaseTarget(pass), lease, status)
 }
 
@@ -73,7 +73,7 @@ function wrote(pass: LeasePass, lease: ClusterLease): void {
   pass.lease = lease
   pass.deps.own.leases.record(lease)
   if (waitsAsBefore(lease, before)) {
-    pass.news?.told(lease)
+    pass.throttle?.recordWrite(lease)
     return
   }
   pass.holders.note(lease)
@@ -131,7 +131,7 @@ async function probe({ deps, queues, observed }: LeasePass, { uid }: Action<'Pro
   return true
 }
 
-/** Several leases of one requester are planned at the same time, each seeing room for itself: here they come one by one. */
+/** Leases of one requester are planned concurrently, so the quota is checked again here, synchronously. */
 async function recordWithinQuota(pass: LeasePass, action: Action<'RecordIntent'>): Promise<boolean> {
   const { deps, holders, queues, lease } = pass
   const { refusal, quota } = policyOf(deps, holders, lease)
@@ -172,7 +172,7 @@ async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'
   }
 }
 
-/** What falls to the lease comes first: all members of its pool are only gone through when it is none of the expected. */
+/** Checks the assigned and the bound member first, to avoid scanning the pool. */
 function chosenMember(
   observed: LeaseObserved,
   isIt: (instance: ClusterInstance) => boolean,

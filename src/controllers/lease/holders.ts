@@ -1,4 +1,4 @@
-/** Which leases hold a member or are about to, by requester: what counts against a quota, known without looking at every lease. */
+/** An index of the leases that hold a member or are about to, by requester, for quota checks. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { isQueued } from '../../core/lease/queue.ts'
@@ -11,13 +11,13 @@ export interface Holders {
   /** As this process has just written it. */
   note(lease: ClusterLease): void
   /**
-   * Its choice of a member is being written right now: it counts already, and nobody else is to choose the same member.
-   * `lease`: as it will be. The answer takes that back.
+   * Marks a binding whose write is in flight: it counts against the quota, and its member is not offered to others. Takes
+   * the lease as it will be, and returns the function that removes the mark.
    */
   choosing(lease: ClusterLease): () => void
   /** The lease as it will be when the choice that is being written has landed; else as it is. */
   withChoice(lease: ClusterLease): ClusterLease
-  /** Follows the cache until the answer is called. */
+  /** Subscribes to the cache; returns the function that unsubscribes. */
   follow(): () => void
 }
 

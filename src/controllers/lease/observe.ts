@@ -22,8 +22,8 @@ import type { Holders } from './holders.ts'
 import { policyOf } from './policy.ts'
 import type { PoolQueues } from './pool-queues.ts'
 
-interface Shared {
-  /** Absent: none are made. */
+interface LeaseControllerState {
+  /** Absent when diagnostics are disabled. */
   readonly captures?: Captures
   readonly lastServed: ReadonlyMap<string, number>
   readonly holders: Holders
@@ -33,14 +33,14 @@ interface Shared {
 /** Undefined: the lease is gone. */
 export async function observeLease(
   deps: ControllerDeps,
-  { lastServed, holders, queues, captures }: Shared,
+  { lastServed, holders, queues, captures }: LeaseControllerState,
   ref: { namespace: string; name: string },
 ): Promise<LeaseObserved | undefined> {
   const cached = deps.caches.leases.get(ref.namespace, ref.name)
   if (cached === undefined) return undefined
   const lease = await unlessIdle(deps, deps.own.leases.latest(cached))
   const bound = await boundOf(deps, lease)
-  // From here on in one turn, so that the parts belong together.
+  // No awaits below, so that the observation is consistent.
   const cachedPool = deps.caches.pools.get(ref.namespace, lease.spec.poolRef)
   const pool = cachedPool === undefined ? undefined : deps.own.pools.latest(cachedPool)
   const queue = isPending(lease) ? queues.of(ref.namespace, lease.spec.poolRef) : undefined
@@ -79,7 +79,7 @@ async function unlessIdle(deps: ControllerDeps, lease: ClusterLease): Promise<Cl
     deps.own.leases.record(read)
     return read
   } catch (error) {
-    // Nobody else could store anything either.
+    // The API server is unreachable, so no use could be recorded either.
     deps.signs.interrupted()
     throw error
   }

@@ -1,6 +1,6 @@
 /**
  * What the queue of a pool is put together from, kept up to date by the changes of the caches: a pool of thousands of members is
- * not gone through for every lease. Without following it is found anew each time, which is the same at another price.
+ * not gone through forevery lease. Without following it is found again each time, which is the same at another price.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -17,7 +17,7 @@ export interface PoolParts {
   /** Free members that none of `pending` has chosen and that no other lease has, or had, best first. */
   candidates(pool: ClusterPool, pending: readonly ClusterLease[]): Iterable<Candidate>
   instances(pool: string): readonly ClusterInstance[]
-  /** Until the answer is called. */
+  /** Subscribes to the caches; returns the function that unsubscribes. */
   follow(): () => void
 }
 
@@ -82,7 +82,7 @@ function* asWritten(own: Deps['own'], pool: ClusterPool, candidates: Iterable<Ca
   }
 }
 
-/** Both best first, and so is the answer: of a large pool no more is looked at than somebody asks for. */
+/** Lazily merges two sorted sequences, so that a large pool is not scanned. */
 function* merged(candidates: Iterable<Candidate>, few: readonly Candidate[]): Iterable<Candidate> {
   const rest = [...few]
   for (const candidate of candidates) {

@@ -1,10 +1,8 @@
 /**
- * The queue of each pool, put together once and shared by the passes over its leases until something in it changes.
- *   somebody may get what he did not get before (a new or cancelled lease, a free member, a probe, a pool) -> made anew when asked for
- *   a waiting lease was told its place or why it waits -> the view stays as it is
- *   a lease took the member that fell to it -> the others keep theirs and only move up, so the view stays good for a moment
- * A burst of bindings then costs a few views, not several for each lease. What another controller wrote a moment ago and the
- * caches do not show yet is missing in it; the reservation of a member is a compare-and-swap and finds that out.
+ * Caches the queue view of each pool, so that a burst of bindings builds a few views instead of several per lease. A view
+ * is invalidated when an assignment may change (a new or cancelled lease, a free member, a probe result, a pool change).
+ * It stays valid briefly after a lease takes its assigned member, because the others only move up. A stale view is safe:
+ * reserving a member is a compare-and-swap.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -29,15 +27,15 @@ export interface PoolQueues {
   of(namespace: string, pool: string): PoolQueue
   /** How many leases waited when it was last looked at. */
   lengthOf(pool: string): number
-  /** Something was written or learned that the caches do not tell. */
+  /** Invalidates the view after a change that the caches do not show. */
   outdated(pool: string): void
-  /** A lease took what fell to it. */
+  /** A lease took its assigned member. */
   shrunk(pool: string): void
-  /** Follows the caches until the answer is called. */
+  /** Subscribes to the caches; returns the function that unsubscribes. */
   follow(): () => void
 }
 
-interface Held {
+interface CachedQueue {
   readonly queue: PoolQueue
   /** Epoch milliseconds. */
   readonly madeAt: number
@@ -51,7 +49,7 @@ export function createPoolQueues(
   deps: ControllerDeps,
   { lastServed, holders }: { readonly lastServed: ReadonlyMap<string, number>; readonly holders: Holders },
 ): PoolQueues {
-  const held = new Map<string, Held>()
+  const held = new Map<string, CachedQueue>()
   const lengths = new Map<string, number>()
   const { caches, clock } = deps
   const parts = createPoolParts(deps)

@@ -1,6 +1,6 @@
 /**
- * Wakes waiting leases, however many changes come at once: in the same turn of the event loop those that a member falls to now;
- * a little later everybody in the queue, to learn a new place or another reason.
+ * Wakes queued leases in batches: at once those that have been assigned a member, and the rest shortly afterwards to
+ * update their position and reason.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -9,11 +9,11 @@ import type { Controller } from '../engine/controller.ts'
 import { isPending } from './changes.ts'
 import type { PoolQueues } from './pool-queues.ts'
 
-/** A queue tells its places so often at most; a long one less often, so that its passes stay a small part of the work. */
+/** The shortest interval between position updates. It grows with the queue, to bound their cost. */
 const PLACES_MS = 100
 const PLACES_MS_PER_LEASE = 5
 const PLACES_LONGEST_MS = 5_000
-/** They are told a few at a time over that while: all at once would stand in the way of those that are being bound. */
+/** Updates are spread over the interval so that they do not delay bindings. */
 const SLICE_MS = 25
 
 export interface QueueWaker {

@@ -1,4 +1,4 @@
-/** The pool controller: when a pool is looked at, and one pass over it. */
+/** The pool controller: its event sources and its reconcile function. */
 
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
@@ -19,7 +19,7 @@ import { executePool } from './execute.ts'
 import { observePool } from './observe.ts'
 import { observePoolMetrics } from './pool-metrics.ts'
 
-/** Milliseconds between the passes over one pool in a burst of changes: so much longer than its last pass took, within bounds. */
+/** During a burst of changes, the pause between two reconciles of a pool is this multiple of the last one's duration. */
 const BURST_FACTOR = 16
 const BURST_MS = { least: 100, most: 1_000 }
 
@@ -37,7 +37,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
   })
 
   const nextPass = new Map<string, number>()
-  /** One pass looks at every member, so a burst of changes is worth one pass at its begin, and then one in a while. */
+  /** A reconcile visits every member, so bursts are throttled: once at the start, then periodically. */
   const enqueueInBurst = (key: string): void => {
     const wait = (nextPass.get(key) ?? Number.NEGATIVE_INFINITY) - deps.clock.monotonic()
     if (wait > 0) controller.enqueueAfter(key, wait)
@@ -75,7 +75,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
 const pauseAfter = (spentMs: number): number =>
   Math.min(BURST_MS.most, Math.max(BURST_MS.least, spentMs * BURST_FACTOR))
 
-/** Not a decision: a broken one is a defect, and somebody has to hear of it. */
+/** A violated invariant is a bug. It is logged and counted, and does not affect the plan. */
 function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserved, status: PoolStatus): void {
   for (const { invariant, message } of brokenInvariants(observed, status)) {
     metrics.invariantViolations.inc({ invariant })
@@ -83,7 +83,7 @@ function checkInvariants({ metrics, log }: ControllerDeps, observed: PoolObserve
   }
 }
 
-/** A pool is looked at when it, one of its members, one of its leases or one of its bootstraps changes. */
+/** A pool is reconciled when it, one of its members, one of its leases or one of its bootstraps changes. */
 function sources(
   { caches, crdGuard }: ControllerDeps,
   controller: Controller,
@@ -111,7 +111,7 @@ function sources(
   ]
 }
 
-/** Written by a pass, most of the time: it is no reason for another one at once. */
+/** Status-only changes are usually our own writes and need no immediate reconcile. */
 const isOnlyStatus = (now: ClusterPool, before: ClusterPool): boolean =>
   now.metadata.uid === before.metadata.uid &&
   now.metadata.generation === before.metadata.generation &&

@@ -1,5 +1,5 @@
 /**
- * Carries out a pool plan, in the order of `writeOrder`. A lost write ends the pass; the next one plans from what is there then.
+ * Executes a pool plan, in the order of `writeOrder`. A lost write ends the pass; the next one plans from what is there then.
  */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -89,7 +89,7 @@ async function createInstance(pass: PoolPass, action: Create): Promise<void> {
   } catch (error) {
     // An earlier answer was lost: the member is in the cache soon, and is stamped by the pass that sees it.
     if (isKubeError(error, 'AlreadyExists')) return
-    // Any answer but these says that nothing was made; after these the same create is sent again, which settles it.
+    // Any other error means that nothing was created. After these two the create is retried.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
     // Without the member's name, which differs with every attempt.
     if (isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'ServerError'))
@@ -102,8 +102,8 @@ async function createInstance(pass: PoolPass, action: Create): Promise<void> {
 }
 
 /**
- * Creates whose answers were lost are sent again. Each has its own name, so that makes the member once, whether or not the
- * first one arrived; without it the pool would stand still until the expectation times out.
+ * Retries creates whose responses were lost. Names are fixed, so this is idempotent. Without it the pool would stall until
+ * the expectation times out.
  */
 async function repeatLostCreates(pass: PoolPass): Promise<void> {
   const { expectations, observed } = pass

@@ -47,7 +47,7 @@ function membersOf(deps: ControllerDeps, pool: ClusterPool): readonly ClusterIns
   return named.filter(({ spec }) => spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid)
 }
 
-/** One that cannot be read holds the pool for that reason already. */
+/** A missing BootstrapConfig is skipped: it already blocks the pool. */
 function jobsOf({ caches }: ControllerDeps, { metadata, spec }: ClusterPool): ReadonlySet<string> {
   const configs = spec.bootstraps.map(({ name }) => caches.bootstraps.get(metadata.namespace, name))
   return new Set(configs.flatMap((config) => (config?.spec.job === undefined ? [] : [config.metadata.name ?? ''])))

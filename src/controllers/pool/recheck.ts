@@ -1,4 +1,4 @@
-/** The last look before a member is recycled: whether the plan of the present moment would still do it. */
+/** Plans again just before a member is recycled, to confirm the decision. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -13,9 +13,9 @@ import type { PoolPass } from './pool-pass.ts'
 type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
 
 /**
- * A lease may have taken a member since the plan was made. A drift recycle counts on the members that stay Ready, and the write
- * is fenced with the one that goes alone: so for it they are listed from the API, as a watch that lags would still show one
- * that somebody has deleted by hand, and Ready would drop below the floor.
+ * A lease may have taken a member since planning. A drift recycle also relies on other members staying Ready, but its
+ * write is fenced only on the recycled one. So members are listed from the API: a stale cache could still show a deleted
+ * member, and Ready would drop below the floor.
  */
 export async function stillPlanned(pass: PoolPass, action: Recycle): Promise<boolean> {
   const observed = action.cause === Reason.DriftedReady ? await observeExactly(pass) : observe(pass)
@@ -39,7 +39,7 @@ async function observeExactly(pass: PoolPass): Promise<PoolObserved | undefined>
   return after === undefined ? undefined : { ...after, instances }
 }
 
-/** Those without our label (somebody took it off) are not in the list: of these what is cached has to do. */
+/** Members whose pool label was removed are not listed, so their cached state is used. */
 async function listMembers({ deps }: PoolPass, { pool, instances }: PoolObserved): Promise<ClusterInstance[]> {
   const { namespace, name, uid } = pool.metadata
   const labelSelector = `${Label.pool}=${name}`

@@ -18,22 +18,24 @@ export const GATE_POLL_MS = 2_000
 export function planCreating(observed: InstanceObserved, now: number): Step {
   const step = nextStage(observed, now)
   // Without the first stamp there is nothing to tell yet.
-  const told = arrival(observed, { reason: Reason.Provisioning, message: 'its cluster is being made' }, now)
-  return { ...step, notes: [...told, ...(step.notes ?? [])] }
+  const arrivalNotes = arrival(observed, { reason: Reason.Provisioning, message: 'provisioning the cluster' }, now)
+  return { ...step, notes: [...arrivalNotes, ...(step.notes ?? [])] }
 }
 
 function nextStage(observed: InstanceObserved, now: number): Step {
   const { instance, evidence } = observed
   const { poolRef } = instance.spec
   if (poolRef !== undefined && instance.status?.createdWith === undefined) {
-    // What it is made with is written before anything is made, or a crash would leave something nobody can tear down.
-    return { notes: [note({ reason: Reason.Provisioning, message: 'waiting to be stamped by its pool' }, 'Debug')] }
+    // `createdWith` is stored before provisioning; otherwise a crash could leave a cluster that cannot be torn down.
+    return {
+      notes: [note({ reason: Reason.Provisioning, message: 'waiting for its pool to record the template' }, 'Debug')],
+    }
   }
   const { member } = evidence
   if (member === undefined) return { actions: [{ kind: 'EnsureMember' }] }
   if (member.state === 'Failed')
     return failed(observed, { reason: member.reason ?? Reason.ProvisioningFailed, message: member.message }, now)
-  if (member.state !== 'Running') return onItsWay(observed, member, now)
+  if (member.state !== 'Running') return provisioning(observed, member, now)
   return running(observed, member, now)
 }
 
@@ -47,7 +49,7 @@ function running(observed: InstanceObserved, { creationManifest }: MemberEvidenc
   return hasGates(observed) ? throughGates(observed, now) : ready(observed, now)
 }
 
-function onItsWay(observed: InstanceObserved, member: MemberEvidence, now: number): Step {
+function provisioning(observed: InstanceObserved, member: MemberEvidence, now: number): Step {
   const { instance } = observed
   const blocked = member.state === 'Unschedulable'
   const reason = blocked ? Reason.Unschedulable : Reason.Provisioning

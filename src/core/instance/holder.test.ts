@@ -4,7 +4,7 @@ import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { isFree } from '../lease/candidates.ts'
-import { holderOf, isToBeMended } from './holder.ts'
+import { holderOf, needsRepair } from './holder.ts'
 import { recyclingStatus } from './instance-status.ts'
 import type { LeaseOfInstance } from './observed.ts'
 import { planInstance } from './plan-instance.ts'
@@ -67,7 +67,7 @@ describe('a leased member whose status was changed by hand is given back to its 
     const [first, second] = [boundTo(leased, 'lease-1'), boundTo(leased, 'lease-2', '2026-01-05T11:00:00Z')]
     expect(holderOf(leased, [second, first])).toBe(first)
     expect(holderOf(aReady({ n: 1 }), [first, second])).toBe(second)
-    expect(isToBeMended(leased, second)).toBe(false)
+    expect(needsRepair(leased, second)).toBe(false)
   })
 
   test('one that is being destroyed waits until the lease has heard of it', () => {

@@ -1,6 +1,6 @@
 /**
- * Who has a member when its own status does not say so. A status can be changed by hand, restored from a backup or cut down by
- * an API server; the lease holds the same binding, so the member is never taken from whoever uses it, nor given to another.
+ * Finds a member's lease when the member's status does not name it. A status can be edited, restored from a backup or
+ * pruned. The lease has a copy of the binding, so the member is neither taken from its user nor given to another.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -19,10 +19,7 @@ export function takenBy({ status }: ClusterLease): string | undefined {
   return took ? binding?.instance.uid : undefined
 }
 
-/**
- * Of the leases that are bound to the instance the one that it names itself, else the one that was first; without any, one that
- * had it.
- */
+/** Prefers the bound lease that the instance names, then the earliest bound one, then one that has ended. */
 export function holderOf(instance: ClusterInstance, leases: readonly ClusterLease[]): ClusterLease | undefined {
   const { uid } = instance.metadata
   const took = leases.filter((lease) => uid !== undefined && takenBy(lease) === uid)
@@ -40,17 +37,17 @@ export function holderOf(instance: ClusterInstance, leases: readonly ClusterLeas
 const names = ({ status }: ClusterInstance, lease: ClusterLease): boolean =>
   status?.binding?.bindingId === lease.status?.binding?.bindingId
 
-/** Whether the instance says of itself that this lease has it. */
+/** Whether the instance's status fully records this lease. */
 export const isLeasedTo = (instance: ClusterInstance, lease: ClusterLease): boolean =>
   instance.status?.phase === InstancePhase.Leased &&
   instance.status.leaseRef?.uid === lease.metadata.uid &&
   names(instance, lease)
 
 /**
- * Whether the record of a member is to be put right from the lease that is bound to it. Not when the member is on its way out,
- * and not when it is whole and names another lease: then this one has lost it.
+ * Whether a member's status must be restored from its bound lease. Not if the member is being removed, or consistently
+ * names another lease.
  */
-export function isToBeMended(instance: ClusterInstance, lease: ClusterLease): boolean {
+export function needsRepair(instance: ClusterInstance, lease: ClusterLease): boolean {
   const { phase, leaseRef, binding } = instance.status ?? {}
   if (phase === InstancePhase.Recycling || phase === InstancePhase.Quarantined) return false
   if (isLeasedTo(instance, lease)) return false
@@ -59,8 +56,8 @@ export function isToBeMended(instance: ClusterInstance, lease: ClusterLease): bo
 }
 
 /**
- * Whether a member that calls itself free, or new, was in use or on its way out before. Each phase is written together with its
- * conditions, so a phase that somebody changed by hand does not fit them.
+ * Whether a Ready or Creating member was leased or recycled before. The phase is always written together with the
+ * conditions, so a manual edit shows as a mismatch.
  */
 export function wasUsed({ status }: ClusterInstance): boolean {
   const phase = status?.phase ?? InstancePhase.Creating

@@ -37,7 +37,7 @@ export const instanceStatusChanged = (instance: ClusterInstance, planned: Instan
 export function settle(instance: ClusterInstance, status: InstanceStatus, cause: Cause, now: number): InstanceStatus {
   const generation = field('observedGeneration', instance.metadata.generation)
   const message = cause.message.slice(0, 4096)
-  // Nothing makes these Ready any more; whoever waits for it is told.
+  // These phases never lead to Ready, so tools that wait should stop.
   const stalled = status.phase === InstancePhase.Failed || status.phase === InstancePhase.Quarantined
   const conditions = withFindings(
     status.conditions,

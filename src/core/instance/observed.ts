@@ -3,7 +3,7 @@
  *
  * How a controller drives it: side effects on a cluster (ensure, probe, gates, destroy) are *actions*; the executor keeps what
  * each of them answered as `Evidence`, in memory, by instance UID, and runs the plan again at once. So a pass is short, a call
- * is made only when the plan asks for it, and after a restart the evidence is simply gathered anew: no decision depends on
+ * is made only when the plan asks for it, and after a restart the evidence is simply gathered again: no decision depends on
  * having been there before. When the backend says that a member may have changed, the controller drops `evidence.member`.
  */
 
@@ -14,7 +14,7 @@ import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { BackendSet } from './unmanaged.ts'
 
-/** What `Backend.ensure` answered. */
+/** What `Backend.ensure` returned. */
 export interface MemberEvidence {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
   /** Absent during normal progress. */
@@ -48,7 +48,7 @@ export interface GateEvidence {
   readonly at: number
 }
 
-/** What `Backend.destroy` answered since the member went to Recycling. Never reused for another UID. */
+/** What `Backend.destroy` returned since the member went to Recycling. Never reused for another UID. */
 export interface DestroyEvidence {
   readonly gone: boolean
   readonly remaining: readonly string[]
@@ -68,9 +68,8 @@ export interface Evidence {
 }
 
 /**
- * The lease that has the instance, or had it (`holderOf`), whatever the instance says; else the one that it names, by exact UID. What ends the use of a member must come from a read of the API, as a cache
- * may lag behind the write that bound it: a cached lease is good when `leaseHolds` is true of it; otherwise the lease is read,
- * and it is that answer (the lease as it is, or `absent`) that goes in here.
+ * The lease that holds or held the instance (`holderOf`), else the one that the instance names. A cache may lag behind the
+ * binding, so anything that would end the member's use must come from a live read.
  */
 export type LeaseOfInstance =
   | { readonly state: 'none' }
@@ -92,7 +91,7 @@ export interface InstanceObserved {
   readonly pool: PoolOfInstance
   readonly lease: LeaseOfInstance
   readonly evidence: Evidence
-  /** Gates of the backend, for a member whose pool names none. Left out: none. */
+  /** Gates of the backend, for a member whose pool names none. Default: none. */
   readonly defaultGates?: readonly ReadinessGate[]
   /** Since when this process has known the instance, epoch milliseconds: first probes are spread from here on. */
   readonly watchingSince: number

@@ -1,8 +1,7 @@
 /**
- * `planInstance`: what one pass over a ClusterInstance does. First match:
- * Recycling -> teardown · does not name the lease that has it -> put right · in use -> kept until its lease ends ·
- * Quarantined -> held · deleted, or its pool is gone, or used before -> Recycling · no finalizer yet -> finalizer, alone ·
- * Creating · Ready · Failed or Unhealthy -> waits for its pool.
+ * Plans one reconcile of a ClusterInstance. The first match applies: unmanaged or CRD outdated -> no writes · Recycling ->
+ * teardown · does not name its lease -> repair · in use -> keep · Quarantined -> hold · deleted, orphaned or used before
+ * -> Recycling · no finalizer -> add it · Creating · Ready · Failed or Unhealthy -> wait for the pool.
  */
 
 import { parseTimestamp } from '../../api/timestamp.ts'
@@ -16,7 +15,7 @@ import type { Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
 import type { InstanceAction } from './action.ts'
 import { planCreating } from './creating.ts'
-import { heldBy, isToBeMended, takenBy, wasUsed } from './holder.ts'
+import { heldBy, needsRepair, takenBy, wasUsed } from './holder.ts'
 import { type Cause, leasedStatus, statusOf } from './instance-status.ts'
 import { planLeased } from './leased.ts'
 import type { InstanceObserved } from './observed.ts'
@@ -53,8 +52,8 @@ function stepOf(observed: InstanceObserved, now: number): Step {
   const { instance } = observed
   const { phase } = statusOf(instance)
   if (phase === InstancePhase.Recycling) return planTeardown(observed, now)
-  const mended = mendedFromLease(observed, now)
-  if (mended !== undefined) return mended
+  const repaired = repairFromLease(observed, now)
+  if (repaired !== undefined) return repaired
   if (isInUse(observed)) return planLeased(observed, now)
   if (phase === InstancePhase.Quarantined) return quarantined(observed, now)
   const end = endOfService(observed)
@@ -72,7 +71,7 @@ function endOfService(observed: InstanceObserved): Cause | undefined {
   }
   if (pool.state === 'absent') return { reason: Reason.PoolNotFound, message: 'its pool is gone: recycling' }
   if (!wasUsed(instance) && !hadLease(observed)) return undefined
-  const message = `it was in use, or on its way out, before somebody made it ${statusOf(instance).phase}: recycling`
+  const message = `it had been leased or recycled before its phase was changed to ${statusOf(instance).phase}: recycling`
   return { reason: Reason.StatusChanged, message }
 }
 
@@ -80,13 +79,13 @@ const hadLease = ({ instance, lease }: InstanceObserved): boolean =>
   lease.state === 'found' && takenBy(lease.lease) === instance.metadata.uid
 
 /** Whoever changed the status did not end the lease: its requester still works in the cluster. */
-function mendedFromLease({ instance, lease }: InstanceObserved, now: number): Step | undefined {
+function repairFromLease({ instance, lease }: InstanceObserved, now: number): Step | undefined {
   if (lease.state !== 'found' || heldBy(lease.lease) !== instance.metadata.uid) return undefined
   const { binding } = lease.lease.status ?? {}
-  if (binding === undefined || !isToBeMended(instance, lease.lease)) return undefined
-  const message = `its status did not say that lease ${binding.lease.name} has it: put right from the lease`
-  const mended = note({ reason: Reason.StatusChanged, message }, 'Warning')
-  return { status: leasedStatus(instance, binding, now), notes: [mended] }
+  if (binding === undefined || !needsRepair(instance, lease.lease)) return undefined
+  const message = `its status did not name lease ${binding.lease.name}; restored from the lease`
+  const repaired = note({ reason: Reason.StatusChanged, message }, 'Warning')
+  return { status: leasedStatus(instance, binding, now), notes: [repaired] }
 }
 
 /** Held until a person gives up on it: the annotation names the reason, which goes into the Event for the audit. */

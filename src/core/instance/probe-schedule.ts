@@ -9,7 +9,7 @@ export interface ProbePolicy {
   readonly failureThreshold: number
 }
 
-/** Used when a pool says nothing: members are probed all the same. [ours] */
+/** Used when a pool says nothing: members are probed all the same. */
 export const DEFAULT_PROBE_POLICY: ProbePolicy = { intervalMs: 30_000, failureThreshold: 3 }
 
 /** The first slot of the member after `after`. Slots lie one interval apart, at an offset drawn from the UID. */

@@ -4,7 +4,7 @@ import type { InstanceObserved } from './observed.ts'
 
 type Asked = Pick<InstanceObserved, 'instance' | 'pool' | 'defaultGates'>
 
-/** A list that names any replaces the defaults of the backend. [C] */
+/** A list that names any replaces the defaults of the backend. */
 export function requiredGates({ instance, pool, defaultGates = [] }: Asked): readonly ReadinessGate[] {
   const { readinessGates } = pool.state === 'found' ? pool.pool.spec : instance.spec
   return readinessGates.length > 0 ? readinessGates : defaultGates

@@ -1,4 +1,4 @@
-/** What one stage of an instance plan answers. */
+/** What one stage of an instance plan returns. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
@@ -12,7 +12,7 @@ export interface Step {
   readonly notes?: readonly Note[]
   /** Absent: the status stays as it is. */
   readonly status?: InstanceStatus
-  /** Moments at which something may change without an event. */
+  /** Times at which something may change without an event. */
   readonly wakeAt?: readonly (number | undefined)[]
 }
 
@@ -35,24 +35,21 @@ export function isInUse({ instance }: InstanceObserved): boolean {
 }
 
 /**
- * How long after a change of phase a pass still tells of it. Whoever makes the change (the pool, a lease) leaves the telling to
- * the instance; a restart later must not tell it anew.
+ * How long a transition written by the pool or lease controller is still reported, so that a later restart does not repeat
+ * the Event.
  */
-const TOLD_FOR_MS = 60_000
+const REPORT_WINDOW_MS = 60_000
 
 /** The Event of a transition that is not written by a pass over the instance itself. */
 export function arrival({ instance }: InstanceObserved, cause: Cause, now: number): Note[] {
   const since = parseTimestamp(instance.status?.stateSince)
-  return since !== undefined && now - since < TOLD_FOR_MS ? [note(cause)] : []
+  return since !== undefined && now - since < REPORT_WINDOW_MS ? [note(cause)] : []
 }
 
-/** How soon a member that does not run is asked for again; usually the backend reports before that. */
+/** Polling interval for a member that is not running; the backend usually notifies sooner. */
 export const ENSURE_POLL_MS = 2_000
 
-/**
- * Keeps a member running that was made before: asks for it once after a restart of the operator, and again for as long as it
- * does not run (its process died, its host was restarted).
- */
+/** Ensures an existing member once after an operator restart, and repeatedly while it is not running. */
 export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<Step, 'actions' | 'wakeAt'> {
   const { member, kubeconfigPublished } = evidence
   if (member?.state === 'Failed') return {}

@@ -13,7 +13,7 @@ import { leaseHolds } from './lease-holds.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
 import { note, type Step } from './step.ts'
 
-/** How soon a destroy that is under way is asked for again; usually the backend reports before that. */
+/** Polling interval for a destroy in progress; the backend usually notifies sooner. */
 export const DESTROY_POLL_MS = 1_000
 /** Pause after a destroy that failed. */
 export const DESTROY_RETRY_MS = 5_000
@@ -23,17 +23,17 @@ const SLOW_DESTROY_MS = 60_000
 export function planTeardown(observed: InstanceObserved, now: number): Step {
   const { instance, lease, evidence } = observed
   if (lease.state === 'found' && (leaseHolds(instance, lease.lease) || heldBy(lease.lease) === instance.metadata.uid)) {
-    const message = `destroying waits: lease ${lease.lease.metadata.name} still holds the instance`
+    const message = `not destroying yet: lease ${lease.lease.metadata.name} still holds the instance`
     return { notes: [note({ reason: Reason.WaitingForLease, message }, 'Warning')] }
   }
   const { destroy } = evidence
   if (destroy === undefined) return { actions: [{ kind: 'DestroyMember' }] }
-  return destroy.gone ? objectGoes(observed) : retryDestroy(observed, destroy, now)
+  return destroy.gone ? removeObject(observed) : retryDestroy(observed, destroy, now)
 }
 
-function objectGoes({ instance }: InstanceObserved): Step {
+function removeObject({ instance }: InstanceObserved): Step {
   const { uid, resourceVersion, deletionTimestamp, finalizers } = instance.metadata
-  const notes = [note({ reason: Reason.Destroyed, message: 'nothing of the cluster is left' })]
+  const notes = [note({ reason: Reason.Destroyed, message: 'the cluster is destroyed' })]
   if (deletionTimestamp === undefined) {
     const remove: InstanceAction = { kind: 'DeleteInstance', uid: uid, resourceVersion: resourceVersion ?? '' }
     return { actions: [remove], notes }

@@ -9,7 +9,7 @@ export type LeaseAction =
   /** Puts our finalizer on the lease: its end has to be proven. Always alone. */
   | { readonly kind: 'AddFinalizer' }
   | { readonly kind: 'RemoveFinalizer' }
-  /** Probes a member before it is handed out; the answer goes into `probes` and the plan runs again at once. */
+  /** Probes a member before it is handed out; the result goes into `probes` and the plan runs again at once. */
   | { readonly kind: 'ProbeCandidate'; readonly name: string; readonly uid: string }
   /** Writes `status.binding` on the lease, fenced: from now on every pass, after any crash, finishes or undoes this pairing. */
   | { readonly kind: 'RecordIntent'; readonly binding: LeaseBinding }
@@ -23,7 +23,7 @@ export type LeaseAction =
     }
   /** Creates the Secret with a new token, owned by the lease; one that exists stays. */
   | { readonly kind: 'CreateConnectToken' }
-  /** Begins to make the diagnostics of the ended lease; they are made meanwhile, and how far they are goes into `diagnostics`. */
+  /** Starts capturing diagnostics in the background; progress is observed in `diagnostics`. */
   | { readonly kind: 'CaptureDiagnostics' }
   /** Deletes that Secret: nobody gets in through `/connect` any more. */
   | { readonly kind: 'DeleteConnectToken' }

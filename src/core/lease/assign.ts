@@ -1,4 +1,4 @@
-/** Who gets which free member. The whole queue is matched in order, so a head that cannot use what is free blocks nobody. */
+/** Assigns free members to the whole queue in order, which avoids head-of-line blocking. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerOf } from '../access/owner.ts'
 import type { Candidate } from './candidates.ts'
@@ -8,8 +8,8 @@ import { createSupply } from './supply.ts'
 export type Allowance = (lease: ClusterLease) => number | undefined
 
 /**
- * Matches the queue, in order, with the candidates, best first; a lease without a usable one is left out, and so is one whose
- * requester holds all it may: neither blocks those behind it. Two leases never go for the same member.
+ * Matches the queue with the candidates, best first. A lease without a usable candidate or over its quota is skipped. No
+ * member is assigned twice.
  */
 export function assign(
   queue: readonly ClusterLease[],

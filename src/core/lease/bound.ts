@@ -1,10 +1,10 @@
-/** Bound: TTL, want of use, a vanished instance, deletion by hand. The first of these that applies ends the lease. */
+/** A bound lease ends when it is deleted, expires, goes idle or loses its instance. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { isToBeMended } from '../instance/holder.ts'
+import { needsRepair } from '../instance/holder.ts'
 import type { Note } from '../plan.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
@@ -34,8 +34,8 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
     const message = `neither used nor kept alive by heartbeats for longer than ${lease.spec.idleTimeout}`
     return end(observed, 'Released', { reason: Reason.IdleTimeout, message }, now)
   }
-  // This view of the member is older than our own binding, or somebody changed its status: it is put right, look again.
-  if (observed.bound.state === 'found' && isToBeMended(observed.bound.instance, lease))
+  // Our view of the member is stale, or its status was edited and is about to be repaired.
+  if (observed.bound.state === 'found' && needsRepair(observed.bound.instance, lease))
     return { wakeAt: [now + STALE_VIEW_RETRY_MS] }
   const lost = lossOf(observed)
   if (lost !== undefined) return end(observed, 'Released', { reason: Reason.InstanceVanished, message: lost }, now)

@@ -18,7 +18,7 @@ export interface Candidate {
   readonly uid: string
   /** Made from the current template. */
   readonly current: boolean
-  /** As it stands on the object: the API server writes all of them in the same form, so they compare as text. */
+  /** The API server's timestamp, whose fixed format sorts as text. */
   readonly createdAt: string
   readonly index: number
 }

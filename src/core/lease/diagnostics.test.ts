@@ -14,7 +14,7 @@ import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { InstanceObserved } from '../instance/observed.ts'
 import { planInstance } from '../instance/plan-instance.ts'
-import { DIAGNOSTICS_WAIT_MS, type DiagnosticsSeen, wantsDiagnostics } from './diagnostics.ts'
+import { type CaptureState, DIAGNOSTICS_WAIT_MS, wantsDiagnostics } from './diagnostics.ts'
 import type { LeaseObserved } from './observed.ts'
 import { planLease } from './plan-lease.ts'
 
@@ -47,11 +47,11 @@ const observe = (lease: ClusterLease, over: Partial<LeaseObserved> = {}): LeaseO
   bindingId: 'unused',
   ...over,
 })
-const plan = (lease: ClusterLease, diagnostics?: DiagnosticsSeen, now = T0) =>
+const plan = (lease: ClusterLease, diagnostics?: CaptureState, now = T0) =>
   planLease(observe(lease, diagnostics === undefined ? {} : { diagnostics }), now)
-const deeds = (lease: ClusterLease, diagnostics?: DiagnosticsSeen, now = T0) =>
+const deeds = (lease: ClusterLease, diagnostics?: CaptureState, now = T0) =>
   plan(lease, diagnostics, now).actions.map(({ kind }) => kind)
-const captured = (lease: ClusterLease, diagnostics: DiagnosticsSeen) =>
+const captured = (lease: ClusterLease, diagnostics: CaptureState) =>
   findCondition(plan(lease, diagnostics).status.conditions, 'DiagnosticsCaptured')
 
 const memberPhase = (lease: ClusterLease, now: number, of = pool): string | undefined => {

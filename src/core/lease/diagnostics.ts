@@ -1,6 +1,6 @@
 /**
- * Diagnostics of a lease: made after its end, when nobody gets in any more, and before the member is recycled. Both planners ask
- * here: the lease has them made, the instance waits for them, and neither waits for longer than a bound.
+ * Diagnostics are captured after a lease has ended and before its member is recycled. The lease planner starts the capture
+ * and the instance planner waits for it, both up to a deadline.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
@@ -10,12 +10,12 @@ import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 
-/** Longest time that the end of a lease is held up by its diagnostics, whatever becomes of them. Milliseconds. [ours] */
+/** Longest time that the end of a lease is held up by its diagnostics, whatever becomes of them. Milliseconds. */
 export const DIAGNOSTICS_WAIT_MS = 60_000
 
-/** How far they are, as this process knows. */
-export type DiagnosticsSeen =
-  /** Nobody makes them. */
+/** The state of the capture in this process. */
+export type CaptureState =
+  /** Not started. */
   | { readonly state: 'none' }
   | { readonly state: 'running' }
   /** `complete` false: a bound cut something off. */
@@ -43,11 +43,11 @@ function endOf({ metadata, status }: ClusterLease): number | undefined {
   return parseTimestamp(over ? status.endedAt : metadata.deletionTimestamp)
 }
 
-/** The status that says what became of them. */
+/** The status that records the outcome of the capture. */
 export function capturedStatus(
   lease: ClusterLease,
   status: LeaseStatus,
-  seen: Extract<DiagnosticsSeen, { state: 'stored' | 'failed' }>,
+  seen: Extract<CaptureState, { state: 'stored' | 'failed' }>,
   now: number,
 ): LeaseStatus {
   const stored = seen.state === 'stored'
@@ -68,8 +68,8 @@ const storedText = (complete: boolean): string =>
 export const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnostics/bundle`
 
 /**
- * Whether the lease has to be marked, so that it cannot vanish before its end was seen to: a verified cleanup ends with a
- * receipt on it, diagnostics are made, and one with an owner goes when the owner goes. Others need no mark.
+ * A lease needs a finalizer if work remains after its end (a cleanup receipt, diagnostics), or if it can be garbage-
+ * collected with an owner.
  */
 export function needsFinalizer(lease: ClusterLease, pool: ClusterPool | undefined): boolean {
   const { metadata, spec } = lease

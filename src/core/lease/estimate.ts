@@ -1,8 +1,7 @@
 /**
- * How long a queued lease may still wait, from what was measured. Every cluster of the pool is a place that comes free: one that
- * is being created when it has taken as long as others did, a leased one when its lease ends and its successor is created. The
- * first places in the queue take the first of these; those behind wait for as many further rounds as there are in front of
- * them.
+ * Estimates the remaining wait of a queued lease from measurements. Each member is a slot: a new one frees up after the
+ * mean creation time, a leased one when its lease has ended and its replacement is ready. Leases beyond the number of
+ * slots wait for further rounds.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -102,7 +101,7 @@ function readyAt({ metadata }: ClusterInstance, createMs: number, now: number): 
   return created === undefined ? [] : [Math.max(now, created + createMs)]
 }
 
-/** As long as leases that had lived as long as this one went on living, and never past its expiry. */
+/** The expected end, based on past leases that reached the same age, capped at the expiry. */
 function endsAt({ status }: ClusterLease, { holds }: PoolTimes, now: number): number[] {
   const expiry = parseTimestamp(status?.expiresAt)
   if (expiry === undefined) return []

@@ -1,9 +1,7 @@
 /**
- * When a bound lease with `idleTimeout` ends because nobody uses it. Signs of life are heartbeats, and requests and open
- * streams through `/connect`; all of them are stored in `status.lastHeartbeat`.
- *
- * Use is stored once in a quarter of the idle timeout, so what is stored may be older than the last use by as much. Whoever
- * stores it has a clock of its own: its moment is believed where it fits to when we heard of it.
+ * The idle timeout of a bound lease. Heartbeats, requests and open streams through `/connect` count as activity and are
+ * stored in `status.lastHeartbeat`, at most once per quarter of the timeout. The writer has its own clock, so the stored
+ * time is clamped to when this process saw it.
  */
 import { parseDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
@@ -14,7 +12,7 @@ const RECORDS_PER_TIMEOUT = 4
 /** Moments are stored in whole seconds: in less than this, four of them could not be told apart. */
 const SHORTEST_IDLE_TIMEOUT_MS = 4_000
 
-/** Undefined: the lease is never ended for want of use. */
+/** Undefined: the lease is never ended for inactivity. */
 export function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | undefined {
   const asked = parseDuration(spec.idleTimeout ?? '')
   return asked === undefined ? undefined : Math.max(asked, SHORTEST_IDLE_TIMEOUT_MS)
@@ -24,34 +22,37 @@ export function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | un
 export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {
   const timeout = idleTimeoutMs(lease)
   if (timeout === undefined) return undefined
-  const stored = storedSign(lease)
+  const stored = lastStoredActivity(lease)
   const lastUse = heardAt === undefined ? stored : clamp(stored, heardAt - timeout / RECORDS_PER_TIMEOUT, heardAt)
   return lastUse + timeout
 }
 
-/** Who stored the last sign of life: `earlier`, before anybody here looked; `us`, this replica; `other`, a replica or a heartbeat. */
-export type SignStoredBy = 'earlier' | 'us' | 'other'
+/**
+ * Who recorded the last activity: someone before this replica started watching, this replica, or another replica or
+ * heartbeat.
+ */
+export type ActivityWriter = 'earlier' | 'us' | 'other'
 
 /**
- * How long use need not be stored, milliseconds, from when the last sign of life was heard of; undefined: never. Whoever else
- * stored it is about to store the next one too, and is waited for a little longer: two that keep a lease alive write as one.
+ * Milliseconds after the last recorded activity before the next write is due; undefined: never. After another writer's
+ * update we wait a little longer, so that two writers do not double the rate.
  */
-export function recordPauseMs(lease: ClusterLease, storedBy: SignStoredBy, now: number): number | undefined {
+export function recordPauseMs(lease: ClusterLease, storedBy: ActivityWriter, now: number): number | undefined {
   const timeout = idleTimeoutMs(lease)
   if (timeout === undefined) return undefined
   const interval = timeout / RECORDS_PER_TIMEOUT
-  if (storedBy === 'earlier') return clamp(storedSign(lease) + interval - now, 0, interval)
+  if (storedBy === 'earlier') return clamp(lastStoredActivity(lease) + interval - now, 0, interval)
   return storedBy === 'us' ? interval : interval * 1.25
 }
 
-/** What is stored of a use at `at`; undefined: just that is stored already. */
+/** The status change for a use at `at`; undefined if it is already stored. */
 export function usedStatus({ status }: ClusterLease, at: number): Pick<LeaseStatus, 'lastHeartbeat'> | undefined {
   const lastHeartbeat = formatTimestamp(at)
   return lastHeartbeat === status?.lastHeartbeat ? undefined : { lastHeartbeat }
 }
 
-/** To be bound is the first sign of life. */
-function storedSign({ status }: ClusterLease): number {
+/** Binding counts as the first activity. */
+function lastStoredActivity({ status }: ClusterLease): number {
   return Math.max(parseTimestamp(status?.lastHeartbeat) ?? 0, parseTimestamp(status?.boundAt) ?? 0)
 }
 

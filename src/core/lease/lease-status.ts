@@ -32,13 +32,13 @@ export interface LeaseCause {
   readonly message: string
 }
 
-interface Standing {
+interface LeaseConditions {
   readonly bound: boolean
   readonly satisfiable: boolean
   readonly cause: LeaseCause
 }
 
-function withConditions(lease: ClusterLease, status: LeaseStatus, standing: Standing, now: number): LeaseStatus {
+function withConditions(lease: ClusterLease, status: LeaseStatus, standing: LeaseConditions, now: number): LeaseStatus {
   const { bound, satisfiable, cause } = standing
   const generation = field('observedGeneration', lease.metadata.generation)
   const of = (holds: boolean): Finding => ({
@@ -120,8 +120,8 @@ export function ttlOf({ lease, pool, policy }: Pick<LeaseObserved, 'lease' | 'po
 }
 
 /**
- * When a bound lease ends, epoch milliseconds. A missing or unreadable `expiresAt` is made good from `boundAt`; when that is no
- * use either the lease has no provable right to live on, and the answer is 0.
+ * When a bound lease expires, in epoch milliseconds. Derived from `boundAt` if `expiresAt` is missing or invalid; 0 if
+ * both are.
  */
 export function expiryOf(observed: Pick<LeaseObserved, 'lease' | 'pool' | 'policy'>): number {
   const { expiresAt, boundAt } = leaseStatusOf(observed.lease)

@@ -1,4 +1,4 @@
-/** The moments ahead of a lease: when it ends, or gives up, if nothing happens before. For readers; the plan itself wakes for them. */
+/** The upcoming deadlines of a lease, for `explain` and `plan`. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { diagnosticsDue } from './diagnostics.ts'
@@ -11,11 +11,11 @@ import { retainedUntil } from './terminal.ts'
 export const LEASE_MOMENTS = [
   /** A waiting lease expires. */
   'QueueTimeout',
-  /** A pool whose members fail to come up tries again. */
+  /** A pool whose members fail to start tries again. */
   'NextAttempt',
   /** A bound lease ends, unless it is extended. */
   'Expires',
-  /** A bound lease is released for want of use. */
+  /** A bound lease is released for inactivity. */
   'IdleTimeout',
   /** No extension moves the end of a bound lease past this. */
   'LatestEnd',
@@ -47,7 +47,7 @@ function momentsOf(observed: LeaseObserved, now: number): LeaseMoment[] {
   return phase === LeasePhase.Bound ? ofBound(observed) : ofEnded(observed, now)
 }
 
-/** Nothing, when there is no such moment. */
+/** Empty when the deadline does not apply. */
 const moment = (kind: LeaseMomentKind, at: number | undefined, message: string): LeaseMoment[] =>
   at === undefined ? [] : [{ kind, at, message }]
 

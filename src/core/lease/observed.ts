@@ -3,8 +3,8 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
-import type { DiagnosticsSeen } from './diagnostics.ts'
-import type { ProbeSeen } from './probe-seen.ts'
+import type { CaptureState } from './diagnostics.ts'
+import type { LastProbe } from './last-probe.ts'
 import type { QueueView } from './queue-view.ts'
 
 /**
@@ -32,7 +32,7 @@ export interface LeaseObserved {
   readonly queue?: QueueView
   readonly bound: BoundInstance
   /** Last probes by instance UID. */
-  readonly probes: ReadonlyMap<string, ProbeSeen>
+  readonly probes: ReadonlyMap<string, LastProbe>
   /**
    * When a requester (`ownerOf`) was last given a member of this pool, epoch milliseconds. A hint for the order of the
    * queue only: what is not known counts as never.
@@ -48,12 +48,12 @@ export interface LeaseObserved {
   readonly quota?: { readonly held: number; readonly cap: number }
   readonly connectTokenExists: boolean
   /**
-   * When the last sign of life of a lease with `idleTimeout` was heard of here, epoch milliseconds; when we began to listen, if
-   * none came since. Absent: what the lease says of it counts.
+   * When this process last saw activity on the lease, or began watching it; epoch milliseconds. Absent: the stored time is
+   * used.
    */
   readonly heardAt?: number
   /** Absent: `none`. */
-  readonly diagnostics?: DiagnosticsSeen
+  readonly diagnostics?: CaptureState
   /** A new UUID, used when this pass begins a binding. */
   readonly bindingId: string
 }

@@ -20,7 +20,7 @@ import { waitReason } from './wait-reason.ts'
 
 /** How long a lease waits for a pool that does not exist: long enough for manifests applied in any order. */
 export const POOL_MISSING_TIMEOUT_MS = 300_000
-/** How long it waits for an AccessPolicy that grants it nothing: long enough for one that is replaced, or mended. */
+/** How long it waits for an AccessPolicy that grants it nothing: long enough for one that is replaced, or fixed. */
 export const NOT_ALLOWED_TIMEOUT_MS = 300_000
 
 export function planPending(observed: LeaseObserved, now: number): LeaseStep {
@@ -34,7 +34,7 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
     )
   }
   const { binding } = leaseStatusOf(lease)
-  // Reserved already: nothing that speaks against a new binding counts any more.
+  // The member is already reserved, so the binding is completed regardless.
   if (binding !== undefined && bound.state === 'found' && isReserved(observed, bound.instance)) {
     return finish(observed, binding, [], now)
   }
@@ -129,7 +129,7 @@ const probeOf = ({ metadata }: ClusterInstance): LeaseAction => ({
   uid: metadata.uid,
 })
 
-/** This lease with the intent that came to nothing left out, so that it takes its place in the queue again. */
+/** The pending leases, with this one's failed binding removed so that it rejoins the queue. */
 function asQueued({ lease, pending }: LeaseObserved) {
   const { binding: _lost, ...status } = leaseStatusOf(lease)
   return pending.map((other) => (other.metadata.uid === lease.metadata.uid ? { ...lease, status } : other))
@@ -138,7 +138,7 @@ function asQueued({ lease, pending }: LeaseObserved) {
 function lostNotes({ lease, refusal }: LeaseObserved): Note[] {
   const { binding } = leaseStatusOf(lease)
   if (binding === undefined || refusal !== undefined) return []
-  const message = `instance ${binding.instance.name} was lost to another writer before it was reserved; trying the next`
+  const message = `instance ${binding.instance.name} changed before it could be reserved; trying the next`
   return [leaseNote({ reason: Reason.BindLost, message })]
 }
 

@@ -1,4 +1,4 @@
-/** Extending a bound lease: at most `maxExtensions` times, and never past `boundAt` + the longest life the policy allows. [doc] */
+/** Extending a bound lease: at most `maxExtensions` times, and never past `boundAt` + the longest life the policy allows. */
 import { formatDuration } from '../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'

@@ -1,7 +1,6 @@
 /**
- * What the passes over the waiting leases of one pool have in common: the order of the queue, who gets which free member, and
- * the members as a pool planner sees them. Each part is worked out when it is first asked for, so a view that is shared by a
- * whole queue costs what one lease would.
+ * State shared by the reconciles of a pool's waiting leases: queue order, assignments and members. Each part is computed
+ * lazily and once.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -12,18 +11,18 @@ import { type Member, toMember } from '../pool/member.ts'
 import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
 import { type Allowance, assign } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
-import type { ProbeSeen } from './probe-seen.ts'
+import type { LastProbe } from './last-probe.ts'
 import { queueOrder } from './queue.ts'
 
-/** A member whose probe passed so recently is handed out without another. [ours] */
+/** A member whose probe passed so recently is handed out without another. */
 export const PROBE_FRESH_MS = 2_000
 
 export interface QueueView {
   /** Place of the lease with that UID, 1 is next; 0 when it is not in the queue. */
   position(uid: string): number
-  /** The member that falls to the lease when the whole queue is matched. */
+  /** The member assigned to the lease. */
   memberFor(uid: string): ClusterInstance | undefined
-  /** UIDs of the leases that a member falls to. */
+  /** UIDs of the leases that have a member assigned. */
   served(): Iterable<string>
   members(): readonly Member[]
   /** When members that failed their probe just now may be tried again, epoch milliseconds; the view is outdated then. */
@@ -40,7 +39,7 @@ export interface QueueInput {
   readonly taken?: ReadonlySet<string>
   /** Free members that no pending lease has chosen and no other has taken, best first. Default: found among the instances. */
   readonly candidates?: Iterable<Candidate>
-  readonly probes: ReadonlyMap<string, ProbeSeen>
+  readonly probes: ReadonlyMap<string, LastProbe>
   readonly lastServed: ReadonlyMap<string, number>
   /** Its choice of a member is being written: it keeps its place and is given no other. Default: none. */
   readonly isChoosing?: (lease: ClusterLease) => boolean

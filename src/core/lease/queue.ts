@@ -16,7 +16,7 @@ export const isQueued = (lease: ClusterLease): boolean =>
 
 interface Waiting {
   readonly lease: ClusterLease
-  /** As it stands on the object: the API server writes all of them in the same form, so they compare as text. */
+  /** The API server's timestamp, whose fixed format sorts as text. */
   readonly createdAt: string
   readonly requester: string
   /** Place among the leases of the same requester and priority, oldest first. */
@@ -51,10 +51,10 @@ function withTurns(leases: readonly ClusterLease[]): Waiting[] {
   })
 }
 
-type Aged = Pick<Waiting, 'lease' | 'createdAt'>
+type QueueEntry = Pick<Waiting, 'lease' | 'createdAt'>
 
 /** Times on the wire have whole seconds; of equal ages the name decides, so that every pass sees the same order. */
-const byAge = (left: Aged, right: Aged): number =>
+const byAge = (left: QueueEntry, right: QueueEntry): number =>
   compare(left.createdAt, right.createdAt) || compare(left.lease.metadata.name, right.lease.metadata.name)
 
 const compare = <T extends number | string>(left: T, right: T): number => (left === right ? 0 : left < right ? -1 : 1)
@@ -62,7 +62,7 @@ const compare = <T extends number | string>(left: T, right: T): number => (left 
 const createdAt = ({ metadata }: ClusterLease): string => metadata.creationTimestamp ?? ''
 
 /**
- * The position to write into `status.queuePosition`. Exact for the next three; further back it is written anew only when it has
+ * The position to write into `status.queuePosition`. Exact for the next three; further back it is written again only when it has
  * halved (or got worse), so a queue of n leases costs n log n writes and not n squared. Never understated.
  */
 export function positionToRecord(recorded: number, actual: number): number {

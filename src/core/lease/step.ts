@@ -1,4 +1,4 @@
-/** What one stage of a lease plan answers. */
+/** What one stage of a lease plan returns. */
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import type { Note } from '../plan.ts'
 import type { LeaseAction } from './action.ts'
@@ -10,7 +10,7 @@ export interface LeaseStep {
   readonly notes?: readonly Note[]
   /** Absent: the status stays as it is. */
   readonly status?: LeaseStatus
-  /** Moments at which something may change without an event. */
+  /** Times at which something may change without an event. */
   readonly wakeAt?: readonly (number | undefined)[]
 }
 

@@ -1,4 +1,4 @@
-/** Free members, handed out one by one and looked at no further than somebody asks: a large pool has far more than a queue takes. */
+/** Hands out free members lazily, because a large pool has far more than a queue needs. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { accepts, type Candidate } from './candidates.ts'
 
@@ -12,7 +12,7 @@ export interface Supply {
 /** `candidates`: best first. */
 export function createSupply(candidates: Iterable<Candidate>): Supply {
   const source = candidates[Symbol.iterator]()
-  /** Looked at, and of no use to who asked. */
+  /** Candidates that earlier leases could not use. */
   const passedOver: Candidate[] = []
   const pull = (): Candidate | undefined => {
     const { done, value } = source.next()

@@ -1,6 +1,6 @@
 /**
- * Released or Expired: nobody gets in any more (the token goes, at the latest with the lease), then the instance is let go (its own planner sees
- * that the lease has ended and recycles it), then the object goes. A lease that the operator ended stays readable for a while.
+ * Cleanup of an ended lease: revoke its token, wait for the instance to start recycling, then delete the lease. One that
+ * the operator ended stays readable for a while.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -8,7 +8,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { isToBeMended, takenBy } from '../instance/holder.ts'
+import { needsRepair, takenBy } from '../instance/holder.ts'
 import type { LeaseAction } from './action.ts'
 import { instanceCarries } from './candidates.ts'
 import { capturedStatus, diagnosticsDue } from './diagnostics.ts'
@@ -21,13 +21,13 @@ export const ENDED_RETENTION_MS = 300_000
 
 export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
   const { bound } = observed
-  const connectTokenExists = observed.connectTokenExists && !goesWithItsToken(observed, now)
+  const connectTokenExists = observed.connectTokenExists && !tokenIsGarbageCollected(observed, now)
   const revoke: LeaseAction[] = connectTokenExists ? [{ kind: 'DeleteConnectToken' }] : []
   if (bound.state === 'found' && isHeld(observed, bound.instance)) {
     const step = diagnosticsStep(observed, now)
     return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
   }
-  const step = isReceiptUnread(observed) ? keepForReceipt() : objectGoes(observed, now)
+  const step = isReceiptUnread(observed) ? keepForReceipt() : removeObject(observed, now)
   return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
 }
 
@@ -44,7 +44,7 @@ function diagnosticsStep({ lease, pool, diagnostics = { state: 'none' } }: Lease
   return { status, notes: [leaseNote({ ...cause, reason: Reason.DiagnosticsFailed }, 'Warning')] }
 }
 
-function objectGoes(observed: LeaseObserved, now: number): LeaseStep {
+function removeObject(observed: LeaseObserved, now: number): LeaseStep {
   const { uid, resourceVersion = '', deletionTimestamp, finalizers } = observed.lease.metadata
   if (deletionTimestamp !== undefined) {
     return finalizers?.includes(Finalizer.leaseCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}
@@ -59,12 +59,12 @@ function keepForReceipt(): LeaseStep {
 }
 
 /**
- * The instance has not begun to go yet, so somebody must still be told that its use is over: the lease stays. Also when the
- * instance says nothing of it any more: then this lease alone tells that it was used.
+ * The lease stays until its instance starts recycling. If the instance's status was edited, the lease is the only record
+ * that it was used.
  */
 const isHeld = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
   (instanceCarries(lease, instance) && instance.status?.phase === InstancePhase.Leased) ||
-  (takenBy(lease) === instance.metadata.uid && isToBeMended(instance, lease))
+  (takenBy(lease) === instance.metadata.uid && needsRepair(instance, lease))
 
 const isReceiptUnread = ({ lease }: LeaseObserved): boolean =>
   lease.status?.teardownReceipt !== undefined &&
@@ -79,11 +79,10 @@ export function retainedUntil({ lease }: LeaseObserved): number {
 }
 
 /**
- * A lease that its requester gave back goes as soon as its instance is let go, and its token with it as garbage. Until then the
- * proxy refuses the token of a lease that is over. A proven cleanup needs the evidence of a deletion of its own, and diagnostics
- * hold the lease up.
+ * A lease released by its requester is deleted promptly and its token is garbage-collected; the proxy refuses the token
+ * meanwhile. Verified cleanups and diagnostics need an explicit deletion.
  */
-function goesWithItsToken(observed: LeaseObserved, now: number): boolean {
+function tokenIsGarbageCollected(observed: LeaseObserved, now: number): boolean {
   const { lease, pool } = observed
   const isPlain = lease.spec.cleanupMode === 'Standard' && lease.metadata.deletionTimestamp === undefined
   return isPlain && retainedUntil(observed) === 0 && diagnosticsDue(lease, pool, now) === undefined

@@ -9,7 +9,7 @@ import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/reso
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
-interface Situation {
+interface WaitContext {
   readonly observed: LeaseObserved
   readonly pool: ClusterPool
   readonly options: PoolOptions
@@ -17,10 +17,10 @@ interface Situation {
   readonly now: number
 }
 
-const RULES: ReadonlyArray<(situation: Situation) => LeaseCause | undefined> = [
+const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   notAllowed,
   quotaReached,
-  onItsWay,
+  provisioning,
   stalled,
   backoff,
   onlyStale,
@@ -36,9 +36,9 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
       reason: Reason.PoolNotFound,
       message: `there is no pool ${lease.spec.poolRef} in namespace ${lease.metadata.namespace}`,
     }
-  const situation = { observed, pool, options: resolvePoolOptions(pool.spec, 1), members: members(), now }
+  const context = { observed, pool, options: resolvePoolOptions(pool.spec, 1), members: members(), now }
   for (const rule of RULES) {
-    const cause = rule(situation)
+    const cause = rule(context)
     if (cause !== undefined) return cause
   }
   return { reason: Reason.Warming, message: withPoolNotice('a member is about to be created', pool) }
@@ -47,17 +47,17 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
 /** A whole queue asks about the same members. */
 const sorted = new WeakMap<readonly Member[], ReadonlyMap<Bucket, Member[]>>()
 
-function inBucket({ members }: Situation, bucket: Bucket): readonly Member[] {
+function inBucket({ members }: WaitContext, bucket: Bucket): readonly Member[] {
   const known = sorted.get(members) ?? Map.groupBy(members, (member) => member.bucket)
   sorted.set(members, known)
   return known.get(bucket) ?? []
 }
 
-function notAllowed({ observed: { refusal } }: Situation): LeaseCause | undefined {
+function notAllowed({ observed: { refusal } }: WaitContext): LeaseCause | undefined {
   return refusal === undefined ? undefined : { reason: Reason.NotAllowed, message: refusal }
 }
 
-function quotaReached({ observed }: Situation): LeaseCause | undefined {
+function quotaReached({ observed }: WaitContext): LeaseCause | undefined {
   const { quota } = observed
   if (quota === undefined || quota.held < quota.cap) return undefined
   return {
@@ -66,20 +66,20 @@ function quotaReached({ observed }: Situation): LeaseCause | undefined {
   }
 }
 
-function onItsWay(situation: Situation): LeaseCause | undefined {
-  const creating = inBucket(situation, 'creating').filter((member) => !member.drifted)
+function provisioning(context: WaitContext): LeaseCause | undefined {
+  const creating = inBucket(context, 'creating').filter((member) => !member.drifted)
   if (creating.length === 0) return undefined
   const blocked = creating.find((member) => member.unschedulable)
   if (creating.some((member) => !member.unschedulable)) {
-    return { reason: Reason.Warming, message: withPoolNotice('members are being created', situation.pool) }
+    return { reason: Reason.Warming, message: withPoolNotice('members are being created', context.pool) }
   }
   return { reason: Reason.HostFull, message: `the host cannot take another member: ${blocked?.message ?? ''}` }
 }
 
 /** Something is free, but the lease refuses members of an earlier template. */
-function onlyStale(situation: Situation): LeaseCause | undefined {
-  const { options, observed } = situation
-  const stale = inBucket(situation, 'ready').some((member) => member.drifted)
+function onlyStale(context: WaitContext): LeaseCause | undefined {
+  const { options, observed } = context
+  const stale = inBucket(context, 'ready').some((member) => member.drifted)
   if (!stale || observed.lease.spec.allowStale) return undefined
   if (options.maxRecycling === 0) {
     return {
@@ -93,12 +93,12 @@ function onlyStale(situation: Situation): LeaseCause | undefined {
   }
 }
 
-function backoff({ pool, now }: Situation): LeaseCause | undefined {
+function backoff({ pool, now }: WaitContext): LeaseCause | undefined {
   const until = pool.status?.nextAttemptAt
   if (until === undefined || now >= (parseTimestamp(until) ?? 0)) return undefined
   return {
     reason: Reason.Backoff,
-    message: `members fail to come up; next attempt at ${until}: ${pool.status?.lastFailureReason ?? ''}`,
+    message: `members fail to start; next attempt at ${until}: ${pool.status?.lastFailureReason ?? ''}`,
   }
 }
 
@@ -108,42 +108,42 @@ const CREATES_NOTHING: ReadonlySet<string> = new Set([
   Reason.CreateRefused,
 ])
 
-function stalled({ pool }: Situation): LeaseCause | undefined {
+function stalled({ pool }: WaitContext): LeaseCause | undefined {
   const condition = pool.status?.conditions?.find(
     ({ status, reason }) => status === 'True' && CREATES_NOTHING.has(reason),
   )
   return condition && { reason: Reason.Paused, message: `the pool cannot create members: ${condition.message}` }
 }
 
-function atCeiling(situation: Situation): LeaseCause | undefined {
-  const { members, options, pool } = situation
+function atCeiling(context: WaitContext): LeaseCause | undefined {
+  const { members, options, pool } = context
   if (members.length < options.ceiling) return undefined
   const limit = `the pool is at its limit of ${options.ceiling}`
-  const leased = inBucket(situation, 'leased').length
+  const leased = inBucket(context, 'leased').length
   if (leased >= options.ceiling)
     return {
       reason: Reason.AllLeased,
       message: `every member is in use and ${limit}; release a lease or raise ${ceilingField(pool.spec)}`,
     }
-  const quarantined = inBucket(situation, 'quarantined').length
+  const quarantined = inBucket(context, 'quarantined').length
   if (quarantined > 0)
     return {
       reason: Reason.Quarantined,
       message: withPoolNotice(`${limit}, with ${quarantined} quarantined member(s)`, pool),
     }
-  const recycling = inBucket(situation, 'recycling').length
+  const recycling = inBucket(context, 'recycling').length
   return {
     reason: Reason.Warming,
     message: withPoolNotice(`${limit} (${leased} leased, ${recycling} being recycled)`, pool),
   }
 }
 
-function failingProbe(situation: Situation): LeaseCause | undefined {
-  const member = inBucket(situation, 'ready').find(({ uid }) => situation.observed.probes.get(uid)?.healthy === false)
+function failingProbe(context: WaitContext): LeaseCause | undefined {
+  const member = inBucket(context, 'ready').find(({ uid }) => context.observed.probes.get(uid)?.healthy === false)
   if (member === undefined) return undefined
   return {
     reason: Reason.Warming,
-    message: withPoolNotice(`${member.name} is free but fails its health check`, situation.pool),
+    message: withPoolNotice(`${member.name} is free but fails its health check`, context.pool),
   }
 }
 

@@ -65,7 +65,10 @@ function availableFinding({ facts, notice, phase }: ConditionContext): Finding {
   const { by, failures } = facts
   if (by.ready.length > 0) return yes(Reason.Ready, `${by.ready.length} member(s) can be leased now`)
   const why: Partial<Record<PoolPhase, Finding>> = {
-    [PoolPhase.Quarantined]: no(Reason.Quarantined, 'no member is free, and quarantined ones hold their places'),
+    [PoolPhase.Quarantined]: no(
+      Reason.Quarantined,
+      'no member is free, and quarantined ones count against the ceiling',
+    ),
     [PoolPhase.Failing]: no(Reason.Failing, `no member is free: ${notice?.message ?? failures.lastReason}`),
     [PoolPhase.Backoff]: no(Reason.Backoff, 'no member is free, and creation pauses after a failure'),
     [PoolPhase.Idle]: no(Reason.Idle, 'scaled to zero; the next lease creates a member'),
@@ -98,16 +101,17 @@ function capacityFinding({ facts, target }: ConditionContext): Finding {
   if (by.quarantined.length > 0 && members.length >= options.ceiling && target.have < target.total) {
     return yes(
       Reason.Quarantined,
-      `${by.quarantined.length} quarantined member(s) hold places under the ceiling of ${options.ceiling}`,
+      `${by.quarantined.length} quarantined member(s) count against the ceiling of ${options.ceiling}`,
     )
   }
-  return no(Reason.AtTarget, 'every member has its place')
+  return no(Reason.AtTarget, 'there is capacity for every member')
 }
 
 function reconcilingFinding({ facts, draft, phase, upgrade }: ConditionContext): Finding | undefined {
   const { observed, by, failures } = facts
   const { pool } = observed
-  if (pool.metadata.deletionTimestamp !== undefined) return yes(Reason.PoolDeleting, 'waiting for the members to go')
+  if (pool.metadata.deletionTimestamp !== undefined)
+    return yes(Reason.PoolDeleting, 'waiting for the members to be deleted')
   const blocked = cannotCreate(facts, draft)
   if (blocked !== undefined) return asFinding(blocked)
   if (phase === PoolPhase.Backoff || phase === PoolPhase.Failing) {

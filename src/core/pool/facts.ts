@@ -1,4 +1,4 @@
-/** What the rules of `planPool` share: the members by bucket, the resolved knobs, and what earlier rules of the pass decided. */
+/** What the rules of `planPool` share: the members by bucket, the resolved settings, and what earlier rules of the pass decided. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -70,7 +70,7 @@ function asUnmanaged(member: Member, instance: ClusterInstance, { backends, spec
   return { ...member, unmanaged, bucket, failed: false, needsStamp: isCurrent && !(backend && cluster) }
 }
 
-/** Its status was changed by hand and is put right from the lease in a moment: until then it is neither free nor surplus. */
+/** A member with a bound lease counts as leased even before its edited status is repaired. */
 function asHeld(member: Member, { status }: ClusterInstance, held: ReadonlySet<string>): Member {
   const isGoing = status?.phase === InstancePhase.Recycling || member.bucket === 'quarantined'
   return member.bucket === 'leased' || isGoing || !held.has(member.uid) ? member : { ...member, bucket: 'leased' }
@@ -92,13 +92,13 @@ function byBucket(members: readonly Member[]): Record<Bucket, Member[]> {
   return by
 }
 
-/** What the rules so far decided. Each rule gets the draft of those before it and answers what it adds. */
+/** What the rules so far decided. Each rule gets the draft of those before it and returns what it adds. */
 export interface Draft {
   readonly actions: readonly PoolAction[]
   readonly notes: readonly Note[]
   /** Members that this pass recycles, with the reason. */
   readonly recycled: ReadonlyMap<string, PoolRecycleReason>
-  /** Moments at which something may change without an event. */
+  /** Times at which something may change without an event. */
   readonly wakeAt: readonly (number | undefined)[]
 }
 
@@ -136,7 +136,7 @@ export const remaining = (members: readonly Member[], draft: Draft): Member[] =>
   members.filter((member) => member.unmanaged === undefined && !draft.recycled.has(member.uid))
 
 /** The action that recycles a member, and the note that says so. */
-export function recycle(member: Member, why: RecycleWhy): { action: PoolAction; note: Note } {
+export function recycle(member: Member, why: RecycleCause): { action: PoolAction; note: Note } {
   const { name, uid, resourceVersion } = member
   const { reason, cause, message, level = 'Info' } = why
   return {
@@ -145,7 +145,7 @@ export function recycle(member: Member, why: RecycleWhy): { action: PoolAction; 
   }
 }
 
-export interface RecycleWhy {
+export interface RecycleCause {
   readonly reason: PoolRecycleReason
   readonly cause: Reason
   readonly message: string

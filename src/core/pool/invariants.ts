@@ -1,6 +1,6 @@
 /**
- * Invariants that a pass can check on what it sees, at no cost, and that nobody but us can break: a broken one is a defect, is
- * logged, and is counted in `kobe_invariant_violations_total`, which is always 0. The others are checked by the tests alone.
+ * Invariants that are cheap to check at runtime. A violation is a bug: it is logged and counted in
+ * `kobe_invariant_violations_total`. Tests check the others.
  */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'

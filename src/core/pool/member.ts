@@ -23,7 +23,7 @@ export interface Member {
   readonly bucket: Bucket
   /** Made from another template than the present one; false while the present hash is not known. */
   readonly drifted: boolean
-  /** To be stamped anew: not stamped yet, or by another algorithm. Never judged by its stamp. */
+  /** To be stamped again: not stamped yet, or by another algorithm. Never judged by its stamp. */
   readonly needsStamp: boolean
   readonly specHash?: string
   readonly createdAt: number
@@ -46,10 +46,7 @@ export interface Member {
   readonly message?: string
 }
 
-/**
- * A pool of hundreds is looked at many times a second, and of its members one or two have changed. What is frozen is the same
- * for ever, so what was made of it is kept for as long as it is there.
- */
+/** Large pools are planned many times a second with few changes, so results are cached for frozen objects. */
 const kept = new WeakMap<ClusterInstance, { readonly member: Member; readonly specHash: SpecHashState }>()
 
 export function toMember(instance: ClusterInstance, specHash: SpecHashState): Member {

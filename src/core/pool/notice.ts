@@ -6,11 +6,11 @@ import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 import type { Draft, PoolFacts } from './facts.ts'
-import { floorNever } from './floor-never.ts'
 import type { Member } from './member.ts'
 import { ceilingField } from './resolve-options.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 import { targetOf } from './target.ts'
+import { whyFloorUnreachable } from './unreachable-floor.ts'
 import { unsupportedMessage } from './unsupported.ts'
 
 type CauseFinder = (facts: PoolFacts, draft: Draft) => Note | undefined
@@ -125,7 +125,7 @@ function blockerOf(
 const outdatedReady = ({ by }: PoolFacts): number => by.ready.filter((member) => member.drifted).length
 
 function impossibleUpgrade(facts: PoolFacts): Note | undefined {
-  const why = floorNever(facts)
+  const why = whyFloorUnreachable(facts)
   if (why === undefined || facts.options.maxRecycling === 0 || outdatedReady(facts) === 0) return undefined
   return warning(Reason.FloorNeverSatisfied, `${outdatedReady(facts)} outdated member(s) can never be replaced: ${why}`)
 }

@@ -12,7 +12,7 @@ export type SpecHashState =
       readonly state: 'known'
       readonly hash: string
       readonly version: number
-      /** A digest of each source. Left out: which source changed is not told. */
+      /** A digest of each source. Default: which source changed is not told. */
       readonly sources?: SpecHashSources
       /** What differs from the template of `status.currentSpecHash`, when this process has seen that one. */
       readonly changes?: readonly InputChange[]
@@ -43,7 +43,7 @@ export interface PoolObserved {
   /** Leases of the pool in every phase: Pending ones are the queue, the others tell which members are spoken for. */
   readonly leases: readonly ClusterLease[]
   readonly specHash: SpecHashState
-  /** Names of the BootstrapConfigs of the pool that have a job. Left out: not known, so each is taken to have one. */
+  /** Names of the BootstrapConfigs of the pool that have a job. Default: not known, so each is taken to have one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** What the backend itself finds wrong with the template. */
   readonly unsupportedSettings?: readonly { readonly path: string; readonly what: string }[] | undefined

@@ -1,6 +1,6 @@
 /**
  * A pool that is being deleted: no creates; members that nobody uses go; leased ones stay until their leases end; quarantined
- * ones stay until somebody releases them. The finalizer comes off when no member is left. [ours]
+ * ones stay until somebody releases them. The finalizer comes off when no member is left.
  */
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'

@@ -23,7 +23,6 @@ import {
   type PoolRule,
   type RuleOutcome,
 } from './facts.ts'
-import { floorNever } from './floor-never.ts'
 import { ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
@@ -38,6 +37,7 @@ import { scaleDownRule } from './rules/rule-7-scale-down.ts'
 import { specChangedNotes } from './spec-change.ts'
 import { poolStatus } from './status.ts'
 import { demandEnds } from './target.ts'
+import { whyFloorUnreachable } from './unreachable-floor.ts'
 
 const RULES: readonly PoolRule[] = [
   unhealthyRule,
@@ -83,7 +83,7 @@ function draftOf(facts: PoolFacts): Draft {
   return runs.reduce((draft, rule) => addOutcome(draft, rule.apply(facts, draft)), start)
 }
 
-/** What is said and done before the rules: which gates are closed, failures first seen, stamps that are missing. */
+/** Runs before the rules: notes on what blocks them, new failures, and missing stamps. */
 function gates(facts: PoolFacts): RuleOutcome {
   const notes: Note[] = facts.failures.fresh.map((failure) => ({
     reason: Reason.CreateFailed,
@@ -94,7 +94,7 @@ function gates(facts: PoolFacts): RuleOutcome {
   notes.push(
     ...specChangedNotes(facts.observed),
 
-    ...uselessNotes(facts),
+    ...ineffectiveSettingNotes(facts),
     ...stuckRecycling(facts),
   )
   if (ownWritesUnseen(facts)) notes.push(expectationsNote)
@@ -102,10 +102,10 @@ function gates(facts: PoolFacts): RuleOutcome {
   return { notes, actions: stamps(facts), wakeAt: [facts.failures.nextAttemptAt, ...demandEnds(facts)] }
 }
 
-/** What is accepted, as published manifests must work, and cannot have the effect that its author hopes for. */
-function uselessNotes(facts: PoolFacts): Note[] {
+/** Warns about settings that are accepted for compatibility but cannot have the intended effect. */
+function ineffectiveSettingNotes(facts: PoolFacts): Note[] {
   const { backend, snapshot } = facts.observed.pool.spec
-  const never = floorNever(facts)
+  const never = whyFloorUnreachable(facts)
   const notes: Note[] = []
   if (never !== undefined) {
     const message = `No upgrade can ever replace a member: ${never}`
@@ -118,12 +118,12 @@ function uselessNotes(facts: PoolFacts): Note[] {
   return notes
 }
 
-/** A delete that hangs holds its place under the ceiling, so somebody has to hear of it. */
+/** A stuck deletion counts against the ceiling, so it is reported. */
 function stuckRecycling({ by, options, now }: PoolFacts): Note[] {
   return by.recycling
     .filter((member) => member.recycleCause !== undefined && now - member.since > options.creatingTimeoutMs)
     .map((member) => {
-      const message = `Recycling for longer than ${options.creatingTimeoutMs / 1000} s: its resources are slow to go away`
+      const message = `Recycling for longer than ${options.creatingTimeoutMs / 1000} s: its resources have not been deleted yet`
       return memberNote(member, { reason: Reason.RecyclingStuck, message, level: 'Warning' })
     })
 }

@@ -1,10 +1,10 @@
-/** The knobs of a pool with every default filled in, in one place. Durations are milliseconds. */
+/** The settings of a pool with all defaults applied. Durations are milliseconds. */
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool, FailureBackoff } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type BackoffOptions, DEFAULT_BACKOFF } from '../fleet/backoff.ts'
 
-/** Fixed pools: members above `size`, leased and dying ones included, before creation stops. [doc: public behaviour] */
+/** Fixed pools: members above `size`, leased and dying ones included, before creation stops. */
 export const FIXED_POOL_HEADROOM = 10
 export const DEFAULT_CREATING_TIMEOUT_MS = 600_000
 
@@ -32,7 +32,7 @@ export interface PoolOptions {
   readonly maxConcurrentCreates: number
 }
 
-/** Every waiting lease asks for them. What is frozen is the same for ever. */
+/** Cached for frozen specs, because every waiting lease needs them. */
 const kept = new WeakMap<ClusterPool['spec'], Omit<PoolOptions, 'maxConcurrentCreates'>>()
 
 export function resolvePoolOptions(spec: ClusterPool['spec'], maxConcurrentCreates: number): PoolOptions {

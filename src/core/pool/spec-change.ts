@@ -1,4 +1,4 @@
-/** Says once which source changed when the template of a pool changes: everything that rolls members is explained by it. */
+/** Reports once which source of the spec hash changed, which explains every rolling upgrade. */
 import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
@@ -48,7 +48,7 @@ export function describeChange(change: InputChange): string {
   return `${where} ${valueText(before)} -> ${valueText(after)}`
 }
 
-/** Manifests, parameters, arguments and free-form blocks may hold secrets: of those only the place is told. */
+/** Manifests, parameters, arguments and free-form blocks may contain secrets, so only their path is shown. */
 export function withoutSecrets(change: InputChange): InputChange {
   const { source, path } = change
   const plain = source === 'operator' || (source === 'spec' && PLAIN.test(path))

@@ -1,5 +1,5 @@
 /**
- * The spec hash: 16 hex digits over everything that shapes a member. Four sources [doc]:
+ * The spec hash: 16 hex digits over everything that shapes a member. Four sources:
  * 1 what the user wrote that shapes a member; 2 operator configuration (vkobe pools only); 3 the content of each BootstrapConfig;
  * 4 the workload the backend would make now. Not in it: size, scaling, ttl, upgradePolicy, healthCheck, readinessGates,
  * snapshot, labels. Order of keys and spelled-out defaults make no difference.
@@ -12,7 +12,7 @@ import { canonicalJson } from '../fleet/canonical-json.ts'
 
 /**
  * Version of the algorithm below. IMPORTANT: raise it with *any* change of what the same manifest hashes to; members with an
- * older version are stamped anew then, and no pool is rolled.
+ * older version are stamped again then, and no pool is rolled.
  */
 export const SPEC_HASH_VERSION = 1
 
@@ -57,7 +57,7 @@ export function specHashInputs({ pool, operator, bootstraps, fingerprint }: Spec
 /** The text that is hashed. */
 export const specHashText = (inputs: SpecHashInputs): string => canonicalJson(inputs)
 
-/** `sha256Hex` answers the SHA-256 of a UTF-8 text in lower case hex. */
+/** `sha256Hex` returns the SHA-256 of a UTF-8 text in lower case hex. */
 export const specHash = (inputs: SpecHashInputs, sha256Hex: (text: string) => string): string =>
   sha256Hex(specHashText(inputs)).slice(0, 16)
 

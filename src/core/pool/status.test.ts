@@ -253,7 +253,7 @@ describe('conditions', () => {
     expect(findCondition(statusOf(observed).conditions, 'Available')).toMatchObject({ status, reason })
   })
 
-  test('quarantined members that hold places under the ceiling are named', () => {
+  test('quarantined members that count against the ceiling are named', () => {
     const pool = aPool({ scaling: scaling({ minReady: 1, maxClusters: 1 }) })
     const found = findCondition(
       statusOf({ pool, instances: [anInstance({ phase: 'Quarantined' })] }).conditions,

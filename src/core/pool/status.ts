@@ -29,7 +29,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
     queueDepth,
     warmTarget: target.total,
     drifted: driftedCount(facts),
-    // A hash that cannot be told now leaves the last known one: forgetting it would look like a change of the template.
+    // Keep the last known hash while it cannot be computed; clearing it would look like a template change.
     currentSpecHash: specHash.state === 'known' ? specHash.hash : before?.currentSpecHash,
     specHashSources: (specHash.state === 'known' ? specHash.sources : undefined) ?? before?.specHashSources,
     effectiveSurge: upgrade === undefined ? undefined : effectiveSurge(facts, target),

@@ -10,7 +10,7 @@ export interface Unsupported {
   readonly alternatives?: readonly string[]
 }
 
-type Asked = Pick<PoolObserved, 'pool' | 'capabilities' | 'bootstrapJobs' | 'unsupportedSettings'>
+type PoolRequirements = Pick<PoolObserved, 'pool' | 'capabilities' | 'bootstrapJobs' | 'unsupportedSettings'>
 
 const BACKEND_TYPE_PATH = 'spec.backend.type'
 
@@ -19,7 +19,7 @@ export function unsupportedParts({
   capabilities,
   bootstrapJobs,
   unsupportedSettings = [],
-}: Asked): Unsupported[] {
+}: PoolRequirements): Unsupported[] {
   const { spec } = pool
   // Nothing may ever be created: this operator does not have the backend.
   if (capabilities.maxConcurrentCreates <= 0)

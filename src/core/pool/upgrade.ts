@@ -33,7 +33,7 @@ export const driftedCount = ({ by }: PoolFacts): number =>
 
 function isOver(facts: PoolFacts, draft: Draft): boolean {
   const { by, options } = facts
-  // With a gate closed nobody has looked for a surplus yet.
+  // The scale-down rule did not run, so there may still be a surplus.
   if (ownWritesUnseen(facts) || inBackoff(facts)) return false
   const back = by.ready.length + by.leased.length >= Math.min(options.warm, options.ceiling)
   return (

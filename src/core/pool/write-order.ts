@@ -1,7 +1,7 @@
 /**
- * A plan of a pool as steps, one after the other; what stands in one step may be sent at the same time. The status goes first: it
- * holds the failure records and the highest index, which must never lag behind the acts. New members go last, several at
- * once: they do not depend on each other, and a pool that is used up needs many.
+ * Orders the writes of a pool plan; those within one step may be sent concurrently. The status comes first, because
+ * failure records and the highest index must be stored before acting on them. Creates are independent and come last, in
+ * batches.
  */
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { Plan } from '../plan.ts'

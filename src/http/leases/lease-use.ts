@@ -6,7 +6,7 @@
  * A replica that dies loses the activity noted during its current pause.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { recordPauseMs, type SignStoredBy, usedStatus } from '../../core/lease/idle.ts'
+import { type ActivityWriter, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
 import { backoffMs, type Random } from '../../kube/backoff.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -116,7 +116,7 @@ class UsedLease {
     if (this.#timer === undefined) this.#pause('earlier')
   }
 
-  #pause(storedBy: SignStoredBy): void {
+  #pause(storedBy: ActivityWriter): void {
     const lease = this.#deps.store.peek(this.#name)
     const ms = lease === undefined ? undefined : recordPauseMs(lease, storedBy, this.#deps.clock.now())
     if (ms !== undefined) this.#storeAfter(ms)

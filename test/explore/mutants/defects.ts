@@ -299,7 +299,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a pool that cannot progress is silent about it',
     breaks: 'ESR',
-    file: 'src/core/pool/floor-never.ts',
+    file: 'src/core/pool/unreachable-floor.ts',
     find: 'Math.min(maxSurge, Math.max(0, ceiling - warm))',
     replace: 'maxSurge',
     worlds: ['no-room-to-surge'],
@@ -345,8 +345,8 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
     name: 'the object goes before the cluster',
     breaks: 'I9',
     file: 'src/core/instance/teardown.ts',
-    find: 'return destroy.gone ? objectGoes(observed) : retryDestroy(observed, destroy, now)',
-    replace: 'return destroy.at > 0 ? objectGoes(observed) : retryDestroy(observed, destroy, now)',
+    find: 'return destroy.gone ? removeObject(observed) : retryDestroy(observed, destroy, now)',
+    replace: 'return destroy.at > 0 ? removeObject(observed) : retryDestroy(observed, destroy, now)',
     worlds: ['small-roll-one'],
   },
   {

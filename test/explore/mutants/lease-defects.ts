@@ -68,8 +68,8 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     name: 'an older view of a bound member ends the lease',
     breaks: 'I6',
     file: `${CORE}/bound.ts`,
-    find: "if (observed.bound.state === 'found' && isToBeMended(observed.bound.instance, lease))",
-    replace: "if (observed.bound.state === 'none' && isToBeMended(observed.lease as never, lease))",
+    find: "if (observed.bound.state === 'found' && needsRepair(observed.bound.instance, lease))",
+    replace: "if (observed.bound.state === 'none' && needsRepair(observed.lease as never, lease))",
     worlds: ['lease-lag'],
   },
   {

@@ -3,7 +3,7 @@
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
-import type { ProbeSeen } from '../../../src/core/lease/probe-seen.ts'
+import type { LastProbe } from '../../../src/core/lease/last-probe.ts'
 import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { INDEXES } from '../leases/cache.ts'
@@ -99,7 +99,7 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
     crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),
-      set(uid: string, probe: ProbeSeen) {
+      set(uid: string, probe: LastProbe) {
         session.world = remember(session.world, { probes: new Map(session.world.memory.probes).set(uid, probe) })
       },
     },

@@ -11,7 +11,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { Evidence } from '../../../src/core/instance/observed.ts'
-import type { ProbeSeen } from '../../../src/core/lease/probe-seen.ts'
+import type { LastProbe } from '../../../src/core/lease/last-probe.ts'
 import type { Expectation } from '../../../src/kube/expectations.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import type { WorldConfig } from './config.ts'
@@ -54,7 +54,7 @@ export interface Suspended {
 /** Lost in a crash. */
 export interface Memory {
   readonly evidence: ReadonlyMap<string, Evidence>
-  readonly probes: ReadonlyMap<string, ProbeSeen>
+  readonly probes: ReadonlyMap<string, LastProbe>
   readonly expected: readonly Expectation[]
   /** Members and leases that are gone and that a lagging cache still shows, by UID. */
   readonly gone: readonly string[]

@@ -69,7 +69,7 @@ describe('a lease with idle timeout', () => {
     client.get = async () => {
       throw new KubeError('Unreachable', 'connection refused')
     }
-    const failed = world.untilLogged('a pass failed: trying again')
+    const failed = world.untilLogged('reconcile failed; retrying')
     world.clock.skip(310 * SECOND)
     await failed
     client.get = read

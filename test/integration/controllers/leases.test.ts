@@ -5,7 +5,7 @@ import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { withAccessPolicyDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
-import { lookAtLease } from '../../../src/controllers/lease/look.ts'
+import { inspectLease } from '../../../src/controllers/lease/inspect-lease.ts'
 import { planLease } from '../../../src/core/lease/plan-lease.ts'
 import { describeWrite } from '../../support/faulty-client.ts'
 import {
@@ -36,12 +36,12 @@ describe('a look at a lease that waits', () => {
     const { name = '' } = (await world.makeLease('a')).metadata
     const told = await world.until('its reason', () => world.lease(name)?.status?.message)
     const { deps } = world.operator()
-    const observed = await lookAtLease(deps, { namespace: world.namespace, name })
+    const observed = await inspectLease(deps, { namespace: world.namespace, name })
     expect(observed?.pending).toHaveLength(1)
     expect(planLease(observed!, world.clock.now())).toMatchObject({ actions: [], notes: [{ message: told }] })
-    const held = await lookAtLease(deps, { namespace: world.namespace, name: first.metadata.name! })
+    const held = await inspectLease(deps, { namespace: world.namespace, name: first.metadata.name! })
     expect(held).toMatchObject({ bound: { state: 'found' }, connectTokenExists: true })
-    expect(await lookAtLease(deps, { namespace: world.namespace, name: 'missing' })).toBeUndefined()
+    expect(await inspectLease(deps, { namespace: world.namespace, name: 'missing' })).toBeUndefined()
   })
 })
 

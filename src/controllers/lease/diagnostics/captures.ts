@@ -1,8 +1,8 @@
-/** The diagnostics that are being made. Each is made beside the passes over its lease, which see how far it is. */
+/** Diagnostics captures in progress. They run in the background; reconciles observe their state. */
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { ownerKey } from '../../../core/access/owner.ts'
-import type { DiagnosticsSeen } from '../../../core/lease/diagnostics.ts'
+import type { CaptureState } from '../../../core/lease/diagnostics.ts'
 import { createKubeClient } from '../../../kube/kube-client.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import type { ControllerDeps } from '../../deps.ts'
@@ -21,16 +21,16 @@ const DAY_MS = 86_400_000
 
 export interface Captures {
   start(lease: ClusterLease, instance: ClusterInstance): void
-  seen(lease: ClusterLease): DiagnosticsSeen
+  seen(lease: ClusterLease): CaptureState
   forget(uid: string): void
-  /** Called with the key of a lease whose diagnostics are no longer `running`. Answers the unsubscribe function. */
+  /** Called with the key of a lease whose diagnostics are no longer `running`. Returns the unsubscribe function. */
   onDone(listener: (key: string) => void): () => void
 }
 
 export function createCaptures(deps: ControllerDeps): Captures {
-  const known = new Map<string, DiagnosticsSeen>()
+  const known = new Map<string, CaptureState>()
   const listeners = new Set<(key: string) => void>()
-  const finish = (lease: ClusterLease, seen: DiagnosticsSeen): void => {
+  const finish = (lease: ClusterLease, seen: CaptureState): void => {
     known.set(lease.metadata.uid, seen)
     for (const listener of listeners) listener(objectKey(lease))
   }
@@ -42,8 +42,8 @@ export function createCaptures(deps: ControllerDeps): Captures {
       capture(deps, lease, instance).then(
         (complete) => finish(lease, { state: 'stored', complete }),
         (error: unknown) => {
-          deps.log.warn({ lease: lease.metadata.name, err: error }, 'diagnostics could not be made')
-          finish(lease, { state: 'failed', message: 'the diagnostics could not be made or stored; the log says why' })
+          deps.log.warn({ lease: lease.metadata.name, err: error }, 'failed to capture diagnostics')
+          finish(lease, { state: 'failed', message: 'failed to capture or store diagnostics; see the operator log' })
         },
       )
     },
@@ -58,12 +58,12 @@ export function createCaptures(deps: ControllerDeps): Captures {
   }
 }
 
-const unavailable = ({ diagnostics }: ControllerDeps): DiagnosticsSeen =>
+const unavailable = ({ diagnostics }: ControllerDeps): CaptureState =>
   diagnostics === undefined
     ? { state: 'failed', message: 'this operator has no directory for diagnostics' }
     : { state: 'none' }
 
-/** Answers whether it is complete. */
+/** Returns whether it is complete. */
 async function capture(deps: ControllerDeps, lease: ClusterLease, instance: ClusterInstance): Promise<boolean> {
   const { clock, caches, diagnostics } = deps
   const capturedAt = clock.now()

@@ -1,13 +1,13 @@
 /**
- * Gathers what a cluster can tell of itself, within bounds on time and size. What cannot be read is named in `omitted` and
- * never ends the rest; only when the cluster does not answer at all nothing more is asked.
+ * Collects diagnostics from a cluster within time and size limits. Unreadable items are listed in `omitted`; collection
+ * stops early only when the cluster is unreachable.
  */
 import type { KubeObject } from '../../../api/resource.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { redact } from './redact.ts'
 
-/** What is asked for, most telling first: when a bound is reached, what is left is cut off. Secrets and ConfigMaps are not among it. */
+/** The resources to collect, most useful first, because the rest is dropped at a limit. Never Secrets or ConfigMaps. */
 const RESOURCES: readonly (readonly [name: string, path: string])[] = [
   ['events', '/api/v1/events'],
   ['nodes', '/api/v1/nodes'],
@@ -51,7 +51,7 @@ export interface Collected {
 
 type Guest = Pick<KubeClient, 'raw'>
 
-interface Gathering {
+interface CollectionState {
   readonly guest: Guest
   readonly options: CollectOptions
   readonly resources: Record<string, object[]>
@@ -63,7 +63,7 @@ interface Gathering {
 }
 
 export async function collect(guest: Guest, options: CollectOptions): Promise<Collected> {
-  const gathering: Gathering = { guest, options, resources: {}, logs: [], omitted: [], bytes: 0, silent: false }
+  const gathering: CollectionState = { guest, options, resources: {}, logs: [], omitted: [], bytes: 0, silent: false }
   const pods: KubeObject[] = []
   for (const [name, path] of RESOURCES) {
     const items = await list(gathering, name, path)
@@ -75,14 +75,14 @@ export async function collect(guest: Guest, options: CollectOptions): Promise<Co
   return { resources, logs, omitted: [...new Set(omitted)] }
 }
 
-async function list(gathering: Gathering, name: string, path: string): Promise<readonly KubeObject[]> {
+async function list(gathering: CollectionState, name: string, path: string): Promise<readonly KubeObject[]> {
   const answer = await ask(gathering, name, `${path}?limit=${MAX_ITEMS}`)
   const { items, metadata } = (answer ?? {}) as { items?: KubeObject[]; metadata?: { continue?: string } }
   if (metadata?.continue) gathering.omitted.push(`${name}: only the first ${MAX_ITEMS}`)
   return items ?? []
 }
 
-async function collectLogs(gathering: Gathering, pods: readonly KubeObject[]): Promise<void> {
+async function collectLogs(gathering: CollectionState, pods: readonly KubeObject[]): Promise<void> {
   const containers = pods.flatMap(containersOf)
   if (containers.length > MAX_LOGS) gathering.omitted.push(`logs: only of the first ${MAX_LOGS} containers`)
   const query = `tailLines=${gathering.options.logLines}&limitBytes=${LOG_BYTES}`
@@ -105,7 +105,7 @@ function containersOf({ metadata, ...rest }: KubeObject): { namespace: string; p
 }
 
 /** Undefined: there is no answer, and `omitted` says why. */
-async function ask(gathering: Gathering, what: string, path: string): Promise<unknown> {
+async function ask(gathering: CollectionState, what: string, path: string): Promise<unknown> {
   const { guest, options, omitted, silent } = gathering
   if (silent || !options.hasTime()) {
     omitted.push(`${what}: ${silent ? 'the cluster does not answer' : 'the time was over'}`)
@@ -121,7 +121,7 @@ async function ask(gathering: Gathering, what: string, path: string): Promise<un
   }
 }
 
-function fits(gathering: Gathering, what: string, item: object): boolean {
+function fits(gathering: CollectionState, what: string, item: object): boolean {
   const bytes = Buffer.byteLength(JSON.stringify(item))
   if (gathering.bytes + bytes > gathering.options.maxBytes) {
     gathering.omitted.push(`${what}: the bundle has reached ${gathering.options.maxBytes} bytes`)

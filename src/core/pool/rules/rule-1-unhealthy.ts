@@ -1,4 +1,4 @@
-/** Rule 1. Unhealthy and Failed members go, as many as there are; neither backoff nor floor nor pause holds this back. [doc] */
+/** Rule 1. Unhealthy and Failed members go, as many as there are; neither backoff nor floor nor pause holds this back. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, recycle, remaining } from '../facts.ts'
 

@@ -1,5 +1,5 @@
 /**
- * Rule 2. In backoff (`now < nextAttemptAt`) only rules 1 and 5 run; Ready members keep serving. [doc]
+ * Rule 2. In backoff (`now < nextAttemptAt`) only rules 1 and 5 run; Ready members keep serving.
  * Demand does not shorten the wait: what just failed is most likely to fail again.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'

@@ -4,7 +4,7 @@
  *   events cannot exceed it; one that hangs for longer than `creatingTimeout` no longer counts, so it never stalls an upgrade.
  * - total Ready, clean or drifted, stays at or above the floor.
  * - it is not the last Ready member while a surge member can still be placed or is on its way (floor 0 means "do not wait
- *   for ever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first). [doc + ours]
+ *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { spend } from '../../fleet/budget.ts'

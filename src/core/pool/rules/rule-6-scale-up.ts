@@ -45,7 +45,7 @@ function limits(facts: PoolFacts, draft: Draft, missing: number): [Limit, ...Lim
     {
       room: known && unsupported.length === 0 ? missing : 0,
       reason: template,
-      why: 'the template cannot be made right now',
+      why: 'the template is incomplete or unsupported',
       level: 'Debug',
     },
     {

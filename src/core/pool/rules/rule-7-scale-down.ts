@@ -1,6 +1,6 @@
 /**
  * Rule 7. Removes surplus Ready members, longest idle first. Nothing goes while a Ready member is drifted, also when paused:
- * surge and drift are settled first. [doc + ours]
+ * surge and drift are settled first.
  * - Surplus of an upgrade that is over, and of a fixed pool, goes at once.
  * - Other surplus of a scaling pool goes after `scaleDownAfter` without use.
  * - A member that the host has no room for goes as soon as it is not needed.

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { aBinding, aLease, aReady } from '../../../test/support/objects/builders.ts'
 import type { LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
-import { createWaitingNews } from './waiting-news.ts'
+import { createQueueStatusThrottle } from './queue-status-throttle.ts'
 
 const waiting = (queuePosition: number): LeaseStatus => ({
   phase: 'Pending',
@@ -24,24 +24,24 @@ describe('what a waiting lease is told', () => {
     ['never holds back an end', 50, { ...waiting(50), phase: 'Released' }, 0],
   ])('%s', (_name, position, planned, ms) => {
     const clock = new FakeClock()
-    const news = createWaitingNews(clock)
+    const throttle = createQueueStatusThrottle(clock)
     const lease = leaseAt(position)
-    expect(news.holdMs(lease, planned)).toBe(0)
-    news.told(lease)
-    expect(news.holdMs(lease, planned)).toBe(ms)
+    expect(throttle.holdMs(lease, planned)).toBe(0)
+    throttle.recordWrite(lease)
+    expect(throttle.holdMs(lease, planned)).toBe(ms)
   })
 
   it('is told when the pause is over, and at once to one that nobody has told anything', async () => {
     const clock = new FakeClock()
-    const news = createWaitingNews(clock)
+    const throttle = createQueueStatusThrottle(clock)
     const lease = leaseAt(53)
-    news.told(lease)
+    throttle.recordWrite(lease)
     await clock.advance(2_000)
-    expect(news.holdMs(lease, waiting(53))).toBe(3_000)
+    expect(throttle.holdMs(lease, waiting(53))).toBe(3_000)
     await clock.advance(3_000)
-    expect(news.holdMs(lease, waiting(53))).toBe(0)
-    news.told(lease)
-    news.forget(lease.metadata.uid ?? '')
-    expect(news.holdMs(lease, waiting(53))).toBe(0)
+    expect(throttle.holdMs(lease, waiting(53))).toBe(0)
+    throttle.recordWrite(lease)
+    throttle.forget(lease.metadata.uid ?? '')
+    expect(throttle.holdMs(lease, waiting(53))).toBe(0)
   })
 })

@@ -1,5 +1,5 @@
 /** The last probe of a member, whoever made it. */
-export interface ProbeSeen {
+export interface LastProbe {
   readonly healthy: boolean
   /** Epoch milliseconds. */
   readonly at: number

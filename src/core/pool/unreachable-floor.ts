@@ -1,8 +1,8 @@
-/** Knobs with which no outdated member can ever be replaced: no sequence of steps keeps the floor. Accepted, and said. [ours] */
+/** Detects upgrade policies under which no outdated member can be replaced without violating the floor. */
 import type { PoolFacts } from './facts.ts'
 
 /** Why, and what to change; undefined while an upgrade can go on. */
-export function floorNever({ options }: PoolFacts): string | undefined {
+export function whyFloorUnreachable({ options }: PoolFacts): string | undefined {
   const { warm, ceiling, floor, maxSurge } = options
   // The most members above the warm target that can ever be had: the ceiling binds before `maxSurge` does.
   const room = Math.min(maxSurge, Math.max(0, ceiling - warm))

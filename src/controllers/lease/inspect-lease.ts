@@ -1,6 +1,6 @@
 /**
- * What a pass over a lease would see now, without the memory of the controller: for explanations and plans, which any replica
- * makes. Who was served when is read off the leases that are there; of diagnostics that are being made nothing is known.
+ * Observes a lease without the controller's in-memory state, so that any replica can serve `explain` and `plan`. The
+ * fairness order is derived from existing leases; running diagnostics captures are unknown.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { ownerOf } from '../../core/access/owner.ts'
@@ -11,7 +11,7 @@ import { observeLease } from './observe.ts'
 import { createPoolQueues } from './pool-queues.ts'
 
 /** Undefined: the caches do not have the lease. Costs a look at every lease. */
-export async function lookAtLease(
+export async function inspectLease(
   deps: ControllerDeps,
   ref: { readonly namespace: string; readonly name: string },
 ): Promise<LeaseObserved | undefined> {
@@ -19,7 +19,7 @@ export async function lookAtLease(
   if (lease === undefined) return undefined
   const holders = createHolders(deps)
   const lastServed = lastServedIn(deps, lease.spec.poolRef)
-  // It is told of every lease that is there, and of nothing after that.
+  // Subscribing replays the cached leases; unsubscribe right away.
   holders.follow()()
   return await observeLease(deps, { holders, lastServed, queues: createPoolQueues(deps, { lastServed, holders }) }, ref)
 }

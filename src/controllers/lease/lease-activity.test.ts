@@ -4,7 +4,7 @@ import { aLease, SECOND } from '../../../test/support/objects/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { InformerListener } from '../../kube/informer.ts'
-import { followSignsOfLife } from './signs-of-life.ts'
+import { followLeaseActivity } from './lease-activity.ts'
 
 function world() {
   const clock = new FakeClock()
@@ -16,7 +16,7 @@ function world() {
       return () => undefined
     },
   }
-  const signs = followSignsOfLife(cache, clock)
+  const signs = followLeaseActivity(cache, clock)
   return {
     clock,
     signs,

@@ -1,29 +1,29 @@
 /**
- * When this process heard of the last sign of life of each lease that may end for want of use, by its own clock: the moment in
- * the lease is that of another clock. Where nobody could be heard (before we started, while the API server was away) nobody was
- * idle either, so the time counts anew from then on; so it does when `idleTimeout` is set or changed.
+ * Tracks the last activity of each lease with an idle timeout on this process's clock, because the stored timestamp comes
+ * from another clock. The idle timer restarts after any period in which activity could not be recorded (before startup, or
+ * while the API server was down), and when `idleTimeout` changes.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Informer } from '../../kube/informer.ts'
 
-export interface SignsOfLife {
-  /** Epoch milliseconds; undefined: the lease has no idle timeout. What is new in the lease is heard of by asking. */
+export interface LeaseActivity {
+  /** Epoch milliseconds; undefined without an idle timeout. Also records any new activity in `lease`. */
   heardAt(lease: ClusterLease): number | undefined
-  /** From now on signs of life may be lost. */
+  /** Activity may go unrecorded from now on. */
   interrupted(): void
-  /** Whoever is there can be heard again. Without an interruption before, it means nothing. */
+  /** Activity can be recorded again. Has no effect unless `interrupted` was called. */
   resumed(): void
 }
 
-interface Heard {
+interface ActivityRecord {
   readonly sign: string
   /** Monotonic: a clock that is set forward makes nobody idle. */
   readonly at: number
 }
 
-export function followSignsOfLife(leases: Pick<Informer<ClusterLease>, 'on'>, clock: Clock): SignsOfLife {
-  const heard = new Map<string, Heard>()
+export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, clock: Clock): LeaseActivity {
+  const heard = new Map<string, ActivityRecord>()
   let isInterrupted = false
   const heardAt = (lease: ClusterLease): number | undefined => {
     const { uid } = lease.metadata
