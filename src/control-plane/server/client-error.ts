@@ -1,7 +1,8 @@
 /** Answers what cannot be read as a request, so that a client can say why it failed: a Status where kubectl prints one. */
-import { type IncomingMessage, type Server, type ServerResponse, STATUS_CODES } from 'node:http'
+import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ApiError } from '../errors.ts'
+import { nodeHttp } from './node-http.ts'
 
 /** What Go's server takes of a URL; headers have as much room again. All of it is held until the request begins. */
 const MAX_URL_BYTES = 1 << 20
@@ -31,7 +32,7 @@ function problemOf(error: NodeJS.ErrnoException): ApiError {
 function render(error: ApiError): string {
   const body = JSON.stringify(error.toStatus())
   const head = [
-    `HTTP/1.1 ${error.code} ${STATUS_CODES[error.code]}`,
+    `HTTP/1.1 ${error.code} ${nodeHttp.STATUS_CODES[error.code]}`,
     'Content-Type: application/json',
     `Content-Length: ${Buffer.byteLength(body)}`,
     'Connection: close',

@@ -1,13 +1,14 @@
 /** HTTPS with optional client certificates. HTTP/1.1 with keep-alive: enough for every client, and the cheapest. */
 
 import { once } from 'node:events'
-import { type IncomingMessage, ServerResponse } from 'node:http'
+import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { readThroughStream } from '../../base/read-through-stream.ts'
 import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
+import { nodeHttp } from './node-http.ts'
 import { isWebSocketRequest } from './websocket.ts'
 
 export interface HttpsOptions {
@@ -91,7 +92,7 @@ function oneAtATime(serve: Serve): Serve {
 /** Only a watch accepts the upgrade. Anything else, a refusal too, gets an ordinary answer that ends the connection. */
 function responseToUpgrade(request: IncomingMessage): ServerResponse {
   const { socket } = request
-  const response = new ServerResponse(request)
+  const response = new nodeHttp.ServerResponse(request)
   response.shouldKeepAlive = false
   response.assignSocket(socket)
   socket.on('drain', () => response.emit('drain'))

@@ -68,6 +68,11 @@ test('what is loaded late is in it: rules, patterns, access, documents, tokens',
   expect(answers.map(({ status }) => status)).toEqual([201, 422, 201, 201, 200, 201])
 })
 
+test('an idle member loads neither the simulation nor, through node:http, undici', async () => {
+  const code = await readFile(currentBundle(folder, 'member-process') ?? '', 'utf8')
+  expect(code.match(/from "node:http"|function startSimulatedWorld/g)).toBeNull()
+})
+
 test('its stack traces are told in terms of the sources', async () => {
   const path = currentBundle(folder, 'member-process') ?? ''
   const lines = (await readFile(path, 'utf8')).split('\n')
