@@ -1,8 +1,10 @@
 /** What a new control plane holds before anyone writes to it. */
 
+import { API_SERVER_ADDRESS } from './builtin/service-addresses.ts'
 import type { Core } from './registry/core.ts'
 import { createObject } from './registry/create-object.ts'
 import { FieldFindings } from './registry/field-findings.ts'
+import { serviceAddresses } from './registry/store-lookups.ts'
 import { keyOf } from './store/entry.ts'
 import { atOnce } from './turns.ts'
 
@@ -13,6 +15,26 @@ export function bootstrap(core: Core): void {
   for (const name of SYSTEM_NAMESPACES) {
     if (core.store.get('namespaces', name) === undefined) create(core, 'namespaces', undefined, { metadata: { name } })
   }
+  ensureApiService(core)
+  core.store.watch('services', ({ type }) => type === 'DELETED' && ensureApiService(core))
+}
+
+/** Charts and operators look it up to learn the Service range. No pod runs that could reach it, so it has no endpoints. */
+function ensureApiService(core: Core): void {
+  const metadata = {
+    namespace: 'default',
+    name: 'kubernetes',
+    labels: { component: 'apiserver', provider: 'kubernetes' },
+  }
+  if (core.store.get('services', keyOf(metadata.namespace, metadata.name)) !== undefined) return
+  // In a store of an earlier release, a user's Service may have the address.
+  const clusterIP = serviceAddresses(core.store)(metadata).isClusterIpTaken(API_SERVER_ADDRESS)
+    ? ''
+    : API_SERVER_ADDRESS
+  create(core, 'services', metadata.namespace, {
+    metadata,
+    spec: { clusterIP, ports: [{ name: 'https', port: 443, targetPort: 6443 }] },
+  })
 }
 
 /** Every namespace has the root CA and a ServiceAccount: pods and their clients expect both. */

@@ -1,4 +1,5 @@
 /** Whether an applied object fits the schema of its kind: only then can its fields be told apart. */
+import { rounded } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { FieldsError, itemElement } from './item-element.ts'
 import { pathText } from './path-element.ts'
@@ -84,7 +85,7 @@ const FITS: Readonly<Record<ScalarKind, (value: unknown) => boolean>> = {
 }
 
 function checkScalar(kind: ScalarKind, value: unknown, path: string, found: string[]): void {
-  if (!FITS[kind](value)) report(found, path, misfit(kind, value))
+  if (!FITS[kind](rounded(value))) report(found, path, misfit(kind, value))
 }
 
 function misfit(kind: ScalarKind, value: unknown): string {

@@ -23,6 +23,8 @@ const STATUS_ALONE: ReadonlySet<string> = new Set([
 
 const OTHERS: Readonly<Record<string, FieldSet>> = {
   'deployments.apps/status': fieldSetOf([SPEC, ['f:metadata', 'f:labels']]),
+  'pods/ephemeralcontainers': MAIN,
+  'pods/resize': MAIN,
   'pods/status': fieldSetOf([SPEC, ['f:metadata', 'f:deletionTimestamp'], ['f:metadata', 'f:ownerReferences']]),
   'certificatesigningrequests.certificates.k8s.io/': fieldSetOf([SPEC, STATUS]),
   'certificatesigningrequests.certificates.k8s.io/status': fieldSetOf([SPEC, ['f:status', 'f:conditions']]),

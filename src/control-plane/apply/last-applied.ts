@@ -5,6 +5,7 @@
 
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { parseExactJson } from '../schema/exact-integer.ts'
 import { canonicalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Steps } from '../turns.ts'
 import { type ApplyOutcome, type ApplyRequest, applyServerSide } from './apply.ts'
@@ -56,7 +57,7 @@ function fieldsLastApplied({ definition }: ApplyRequest, live: StoredObject): Fi
 function parse(text: string | undefined): JsonObject | undefined {
   if (text === undefined || text === '') return undefined
   try {
-    const value: unknown = JSON.parse(text)
+    const value: unknown = parseExactJson(text)
     return isObject(value) ? value : undefined
   } catch (error) {
     if (error instanceof SyntaxError) return undefined

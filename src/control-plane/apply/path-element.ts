@@ -2,6 +2,7 @@
  * One step of a field path, as FieldsV1 writes it: `f:name` (a field), `k:{...}` (a list item by its keys), `v:...` (an
  * item of a set by its value), `i:0` (an item by its index). A text per step: equal texts are equal steps.
  */
+import { parseExactJson } from '../schema/exact-integer.ts'
 import { isObject } from '../schema/json.ts'
 
 export type PathElement = string
@@ -53,7 +54,7 @@ export function canonicalElement(text: string): PathElement | undefined {
     case 'f:':
       return text
     case 'v:':
-      return valueElement(JSON.parse(text.slice(2)))
+      return valueElement(parseExactJson(text.slice(2)))
     case 'k:':
       return keyElement(Object.entries(keysOf(text)))
     case 'i:':
@@ -65,7 +66,7 @@ export function canonicalElement(text: string): PathElement | undefined {
 }
 
 function keysOf(element: PathElement): Record<string, unknown> {
-  const keys: unknown = JSON.parse(element.slice(2))
+  const keys: unknown = parseExactJson(element.slice(2))
   if (!isObject(keys)) throw new SyntaxError(`"${element}" is no element of a field path: its keys are no object`)
   return keys
 }
@@ -81,7 +82,7 @@ export function compareElements(left: PathElement, right: PathElement): number {
     case 'k':
       return compareKeys(keysOf(left), keysOf(right))
     case 'v':
-      return compareValues(JSON.parse(left.slice(2)), JSON.parse(right.slice(2)))
+      return compareValues(parseExactJson(left.slice(2)), parseExactJson(right.slice(2)))
     case 'i':
       return Number(left.slice(2)) - Number(right.slice(2))
     default:
@@ -129,7 +130,7 @@ function elementText(element: PathElement): string {
         .map(([name, value]) => `${name}=${JSON.stringify(value)}`)
         .join(',')}]`
     case 'v':
-      return `[=${JSON.stringify(JSON.parse(rest))}]`
+      return `[=${JSON.stringify(parseExactJson(rest))}]`
     case 'i':
       return `[${rest}]`
     default:

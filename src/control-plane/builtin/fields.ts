@@ -1,10 +1,11 @@
 /** Reads fields of objects whose shape is not known to the compiler. Only own properties; absent or of another type: the fallback. */
 
+import { rounded } from '../schema/exact-integer.ts'
+import { isObject } from '../schema/json.ts'
+
 export type Fields = Record<string, unknown>
 
-export function isFields(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
-}
+export const isFields: (value: unknown) => value is Fields = isObject
 
 /** Dotted paths, split once: they are constants of the code, so there are not many, and they are read for every write. */
 const splitPaths = new Map<string, readonly string[]>()
@@ -33,7 +34,7 @@ export function textAt(value: unknown, path: string, fallback = ''): string {
 }
 
 export function numberAt(value: unknown, path: string, fallback = 0): number {
-  const found = at(value, path)
+  const found = rounded(at(value, path))
   return typeof found === 'number' ? found : fallback
 }
 

@@ -6,7 +6,7 @@ import { autoscalerFromStorage, autoscalerToStorage } from './convert-autoscaler
 import type { PriorityClasses } from './priority-classes.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
 import { selectableFields, selectableValue } from './selectable-fields.ts'
-import type { ServiceAddresses } from './service-addresses.ts'
+import type { AddressLookup } from './service-addresses.ts'
 import { strategyOf } from './strategies/index.ts'
 import { createPodStrategy } from './strategies/pod.ts'
 import { createServiceStrategy } from './strategies/service.ts'
@@ -99,6 +99,6 @@ export function withPriorityClasses(definition: ResourceDefinition, classes: Pri
 }
 
 /** The definition of Services, with cluster IPs and node ports allocated so that none is taken twice. */
-export function withServiceAddresses(definition: ResourceDefinition, addresses: ServiceAddresses): ResourceDefinition {
+export function withServiceAddresses(definition: ResourceDefinition, addresses: AddressLookup): ResourceDefinition {
   return { ...definition, strategy: completeStrategy('io.k8s.api.core.v1.Service', createServiceStrategy(addresses)) }
 }

@@ -16,6 +16,9 @@ export const REF_PREFIX = '#/components/schemas/'
 /** Required by OpenAPI, but the real server takes the object without it. */
 const NOT_REALLY_REQUIRED: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.authentication.v1.TokenRequestSpec': ['audiences'],
+  'io.k8s.api.batch.v1.PodFailurePolicy': ['rules'],
+  'io.k8s.api.core.v1.HTTPHeader': ['value'],
+  'io.k8s.api.core.v1.Sysctl': ['value'],
   'io.k8s.api.core.v1.LimitRangeSpec': ['limits'],
   'io.k8s.api.rbac.v1.RoleRef': ['apiGroup'],
 }

@@ -7,6 +7,11 @@ export interface ServiceAddresses {
   readonly isNodePortTaken: (port: number) => boolean
 }
 
+/** What all Services but the named one use. */
+export type AddressLookup = (service: { readonly namespace?: string; readonly name: string }) => ServiceAddresses
+
+export const API_SERVER_ADDRESS = '10.96.0.1'
+
 export const NOTHING_TAKEN: ServiceAddresses = { isClusterIpTaken: () => false, isNodePortTaken: () => false }
 
 /** 10.96.0.0/12 without its first 256 addresses, which are for Services that ask for a certain one. */

@@ -6,8 +6,10 @@
  * - an empty text, a zero, a false, an empty list or map is absent, unless the field is a pointer or one that is always written;
  * - bytes are base64 without line ends.
  */
+
 import { type Field, jsonFields } from '../protobuf/message-table.ts'
 import { specialMessages } from '../protobuf/special-messages.ts'
+import { ExactInteger } from '../schema/exact-integer.ts'
 import { canonicalBase64 } from '../schema/go-base64.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 
@@ -57,9 +59,19 @@ function zeroOf(type: string): unknown {
 }
 
 function typedValue(type: string, value: unknown): unknown {
+  if (value instanceof ExactInteger) return typedInteger(type, value)
   if (type === 'bytes') return typeof value === 'string' ? canonicalBase64(value) : value
   if (typeof value !== 'object' || value === null || Object.hasOwn(ZEROS, type)) return value
+  return typedMessage(type, value)
+}
+
+function typedMessage(type: string, value: object): unknown {
   if (type.startsWith(`${SCHEMA}Or`)) for (const one of [value].flat()) typedValue(SCHEMA, one)
   else if (isObject(value) && !specialMessages.has(type)) toTypedForm(type, value)
   return value
+}
+
+function typedInteger(type: string, value: ExactInteger): unknown {
+  if (type === 'double') return Number(String(value))
+  return type === QUANTITY ? String(value) : value
 }

@@ -98,7 +98,14 @@ export function isAssignable(from: CelType, to: CelType, bindings?: Bindings): b
   }
 }
 
-const NULLABLE: ReadonlySet<CelType['kind']> = new Set(['null', 'object', 'opaque', 'timestamp', 'duration'])
+const NULLABLE: ReadonlySet<CelType['kind']> = new Set([
+  'null',
+  'object',
+  'opaque',
+  'optional',
+  'timestamp',
+  'duration',
+])
 
 function bind(from: CelType, name: string, bindings: Bindings | undefined): boolean {
   const bound = bindings?.get(name)

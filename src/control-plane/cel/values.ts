@@ -1,4 +1,5 @@
 /** JSON as values of the expression language, by its schema. Containers are converted as far as they are read. */
+import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'
 import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'
@@ -9,15 +10,15 @@ import { parseDuration, parseTimestamp } from './time-text.ts'
 /** `isResource`: a whole object, whose metadata shows its names only. */
 export function toCelValue(value: unknown, schema: Schema, isResource = isEmbedded(schema)): CelValue {
   if (Array.isArray(value)) return toList(value, schema)
-  if (isObject(value)) return toContainer(value, schema, isResource)
   if (typeof value === 'string') return toTextValue(value, schema)
-  if (typeof value === 'number') return toNumber(value, schema)
+  if (typeof value === 'number' || isExactInteger(value)) return toNumber(value, schema)
+  if (isObject(value)) return toContainer(value, schema, isResource)
   return typeof value === 'boolean' ? value : null
 }
 
-function toNumber(value: number, schema: Schema): CelValue {
-  const isInteger = Number.isInteger(value)
-  return schema.type === 'number' || !isInteger ? value : BigInt(value)
+function toNumber(value: number | ExactInteger, schema: Schema): CelValue {
+  const digits = String(value)
+  return schema.type !== 'number' && /^-?\d+$/.test(digits) ? BigInt(digits) : Number(value)
 }
 
 function toTextValue(value: string, schema: Schema): CelValue {

@@ -33,7 +33,7 @@ export function checkConversion(conversion: JsonObject | undefined, preserves: b
 function checkWebhook(strategy: string, webhook: JsonObject | undefined): FieldError[] {
   const client = objectAt(webhook, 'clientConfig')
   const reviews = textsAt(webhook, 'conversionReviewVersions')
-  if (strategy === 'Webhook') return [...checkClient(client), ...checkReviews(reviews)]
+  if (strategy === 'Webhook') return [...checkClient(client, CLIENT), ...checkReviews(reviews, REVIEWS)]
   const detail = 'should not be set when strategy is not set to Webhook'
   return [
     ...checkStrategy(strategy),
@@ -48,20 +48,20 @@ function checkStrategy(strategy: string): FieldError[] {
   return STRATEGIES.includes(strategy) ? [] : [notSupportedError(field, strategy, STRATEGIES)]
 }
 
-function checkClient(client: JsonObject | undefined): FieldError[] {
-  if (client === undefined) return [requiredError(CLIENT, 'required when strategy is set to Webhook')]
+export function checkClient(client: JsonObject | undefined, at: string): FieldError[] {
+  if (client === undefined) return [requiredError(at, 'required when strategy is set to Webhook')]
   const url = own(client, 'url') ?? undefined
   const service = own(client, 'service') ?? undefined
   if ((url === undefined) === (service === undefined)) {
-    return [requiredError(CLIENT, 'exactly one of url or service is required')]
+    return [requiredError(at, 'exactly one of url or service is required')]
   }
-  return url === undefined ? checkService(isObject(service) ? service : {}) : checkUrl(String(url))
+  return url === undefined ? checkService(isObject(service) ? service : {}, at) : checkUrl(String(url), at)
 }
 
 const URL_FORM = '; desired format: https://host[/path]'
 
-function checkUrl(text: string): FieldError[] {
-  const field = childPath(CLIENT, 'url')
+function checkUrl(text: string, at: string): FieldError[] {
+  const field = childPath(at, 'url')
   const url = URL.parse(text)
   if (url === null) return [requiredError(field, `url must be a valid URL: ${text}${URL_FORM}`)]
   const scheme = url.protocol.replace(/:$/, '')
@@ -76,8 +76,8 @@ function checkUrl(text: string): FieldError[] {
   return findings.filter(([isBad]) => isBad).map(([, value, detail]) => invalidError(field, value, detail))
 }
 
-function checkService(service: JsonObject): FieldError[] {
-  const path = childPath(CLIENT, 'service')
+function checkService(service: JsonObject, at: string): FieldError[] {
+  const path = childPath(at, 'service')
   const port = own(service, 'port') ?? 443
   const missing = ['name', 'namespace'].filter((field) => textAt(service, field) === '')
   const badPort = typeof port !== 'number' || port < 1 || port > 65535
@@ -103,15 +103,15 @@ function checkServicePath(text: string, field: string): FieldError[] {
   ]
 }
 
-function checkReviews(versions: readonly string[]): FieldError[] {
-  if (versions.length === 0) return [requiredError(REVIEWS)]
+export function checkReviews(versions: readonly string[], at: string): FieldError[] {
+  if (versions.length === 0) return [requiredError(at)]
   const errors = versions.flatMap((version, index) => {
-    const field = indexPath(REVIEWS, index)
+    const field = indexPath(at, index)
     if (versions.indexOf(version) < index) return [invalidError(field, version, 'duplicate version')]
     return labelProblems(version).map((problem) => invalidError(field, version, problem))
   })
   if (!versions.some((version) => ACCEPTED_REVIEWS.includes(version))) {
-    errors.push(invalidError(REVIEWS, versions, `must include at least one of ${ACCEPTED_REVIEWS.join(', ')}`))
+    errors.push(invalidError(at, versions, `must include at least one of ${ACCEPTED_REVIEWS.join(', ')}`))
   }
   return errors
 }

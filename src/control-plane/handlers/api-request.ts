@@ -37,6 +37,8 @@ export interface Answer {
   readonly body: string | Buffer | Generator<string> | AsyncGenerator<string>
   /** Default: `no-cache, private`. */
   readonly cacheControl?: string
+  /** Epoch milliseconds until which a client may use its copy without asking. */
+  readonly expiresAt?: number
   /** When a client that was refused may come back. */
   readonly retryAfterSeconds?: number
   /** Texts of `Warning` headers. */

@@ -1,8 +1,10 @@
 /** `POST pods/NAME/binding`: gives a pod to a node. */
+
 import { ApiError, badRequest, conflict } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { notSupportedError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
 import { type Answer, type ApiRequest, isDryRun, jsonAnswer } from './api-request.ts'
 import { currentEntry } from './current-entry.ts'
@@ -27,7 +29,9 @@ function targetNode(body: unknown, podName: string): string {
   if (!isObject(metadata) || metadata['name'] !== podName) {
     throw badRequest('name in URL does not match name in Binding object')
   }
-  const node = isObject(target) ? target['name'] : undefined
+  const { kind, name: node } = isObject(target) ? target : {}
+  if (kind && kind !== 'Node')
+    throw new ApiError(500, '', `target.kind: ${notSupportedError('', kind, ['Node', '<empty>']).message}`)
   if (typeof node !== 'string' || node === '') throw new ApiError(500, '', 'target.name: Required value')
   return node
 }

@@ -51,6 +51,8 @@ const OTHERS: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
     update: async (request) => (await import('./signing-request.ts')).updateApproval(request),
     patch: async (request) => (await import('./signing-request.ts')).patchApproval(request),
   },
+  'pods/ephemeralcontainers': STATUS,
+  'pods/resize': STATUS,
   'pods/log': { get: KUBELET },
   'pods/exec': { get: KUBELET, create: KUBELET },
   'pods/attach': { get: KUBELET, create: KUBELET },

@@ -3,6 +3,7 @@
 import type { IncomingMessage } from 'node:http'
 import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
+import { parseExactJson } from '../schema/exact-integer.ts'
 import { isDeeperThan, isObject, MAX_DEPTH } from '../schema/json.ts'
 import { inTurns, type Steps } from '../turns.ts'
 import { convertYaml } from '../yaml/convert-yaml.ts'
@@ -92,7 +93,7 @@ export function parseJson(text: string, findings?: FieldFindings): Promise<unkno
 function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
   let value: unknown
   try {
-    value = JSON.parse(text)
+    value = parseExactJson(text)
   } catch (error) {
     const problem = jsonProblem(text, error)
     throw new SyntaxProblem('JSON', problem, `couldn't get version/kind; json parse error: ${problem}`, error)

@@ -3,6 +3,7 @@
 import { badRequest } from '../errors.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
+import { rounded } from '../schema/exact-integer.ts'
 import { type FieldRequirement, parseFieldSelector } from '../selectors/field-selector.ts'
 import { parseLabelSelector } from '../selectors/label-selector.ts'
 import { SelectorError } from '../selectors/selector-error.ts'
@@ -64,7 +65,7 @@ function meets(
 export function fieldText(object: StoredObject, path: string): string {
   const value = valueAt(object, path)
   if (typeof value === 'string') return value
-  if (typeof value === 'number' || typeof value === 'boolean') return String(value)
+  if (typeof rounded(value) === 'number' || typeof value === 'boolean') return String(value)
   return ''
 }
 

@@ -42,8 +42,10 @@ async function update(request: ApiRequest, run: RunWrite): Promise<Answer> {
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 
-export function targetOf({ subresource }: ApiRequest): UpdateRequest['target'] {
-  return subresource === 'status' || subresource === 'finalize' ? subresource : 'object'
+export function targetOf({ definition, subresource = '' }: ApiRequest): UpdateRequest['target'] {
+  return subresource === 'status' || subresource === 'finalize'
+    ? subresource
+    : (definition.strategy?.parts?.[subresource] ?? 'object')
 }
 
 /** An object that was not stored (dry run) is written out like one that was. */

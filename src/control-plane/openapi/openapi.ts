@@ -47,6 +47,11 @@ export function openapiDocument(path: string, definitions: readonly ResourceDefi
   return document
 }
 
+/** The hash that the index names for a document. */
+export function openapiHash(path: string, definitions: readonly ResourceDefinition[]): string {
+  return hashOf(path, documentsOf(definitions).members.get(path) ?? [])
+}
+
 function documentsOf(definitions: readonly ResourceDefinition[]): Documents {
   const known = cache.get(definitions)
   if (known !== undefined) return known

@@ -5,7 +5,9 @@
  * Zero values: Go writes every scalar that is not a pointer, so `0`, `""` and `false` mean absent unless the field is a
  * pointer or one that JSON always writes (the table says which).
  */
+
 import { resourceTable } from '../builtin/tables.ts'
+import { exactInteger, parseExactJson } from '../schema/exact-integer.ts'
 import { setOwn } from '../schema/json.ts'
 import { type Field, messageFields } from './message-table.ts'
 import { specialMessages } from './special-messages.ts'
@@ -69,7 +71,7 @@ function refuseEncoding(field: number, encoding: Buffer): void {
 
 function embeddedJson(raw: Buffer, apiVersion: string, kind: string): Json {
   try {
-    const value: unknown = JSON.parse(raw.toString())
+    const value: unknown = parseExactJson(raw.toString())
     if (typeof value === 'object' && value !== null) return { apiVersion, kind, ...value }
   } catch (cause) {
     throw new ProtobufError('the embedded object is not JSON', { cause })
@@ -170,7 +172,7 @@ function readValue(type: string, place: Place): unknown {
   if (type === 'bytes') return expectWire(place, WIRE_BYTES).bytes().toString('base64')
   if (type === 'bool') return expectWire(place, WIRE_VARINT).varint() !== 0
   if (type === 'int32') return expectWire(place, WIRE_VARINT).varint() | 0
-  if (type === 'int64') return expectWire(place, WIRE_VARINT).varint()
+  if (type === 'int64') return exactInteger(BigInt(expectWire(place, WIRE_VARINT).exactVarint()))
   if (type === 'double') return expectWire(place, 1).double()
   return readMessage(type, place)
 }

@@ -1,4 +1,5 @@
 /** Messages whose JSON form is not an object of their fields: times, quantities, embedded JSON, unions. */
+import { parseExactJson } from '../schema/exact-integer.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, type WireReader } from './wire.ts'
 
 /** Decodes one kind of message; undefined: as if it were absent. */
@@ -76,7 +77,7 @@ function embeddedJson(reader: WireReader): unknown {
   const raw = scalars(reader).bytes.get(1)
   if (raw === undefined || raw.length === 0) return undefined
   try {
-    return JSON.parse(raw.toString())
+    return parseExactJson(raw.toString())
   } catch (cause) {
     throw new ProtobufError('an embedded object is not JSON', { cause })
   }

@@ -40,6 +40,10 @@ export class WireReader {
 
   /** As a signed 64-bit number; beyond 2^53 rounded to the nearest double. */
   varint(): number {
+    return Number(this.exactVarint())
+  }
+
+  exactVarint(): number | bigint {
     let result = 0
     for (let index = 0; index < 4; index++) {
       const byte = this.#byte()
@@ -49,12 +53,12 @@ export class WireReader {
     return this.#longVarint(result)
   }
 
-  #longVarint(low: number): number {
+  #longVarint(low: number): bigint {
     let result = BigInt(low)
     for (let index = 4; index < LONGEST_VARINT; index++) {
       const byte = this.#byte()
       result |= BigInt(byte & 127) << BigInt(7 * index)
-      if (byte < 128) return Number(BigInt.asIntN(64, result))
+      if (byte < 128) return BigInt.asIntN(64, result)
     }
     throw new ProtobufError('a varint is longer than 10 bytes')
   }

@@ -2,7 +2,7 @@
 
 import { randomUUID } from 'node:crypto'
 import { validateRules } from '../cel/load.ts'
-import { ApiError, alreadyExists, invalid, noSuchPath } from '../errors.ts'
+import { ApiError, alreadyExists, forbidden, invalid, noSuchPath } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
@@ -13,6 +13,7 @@ import { apiVersionOf } from './api-version.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE } from './crd-conditions.ts'
 import { cannotBeHandled, type Draft, decodeObject } from './decode-object.ts'
+import { isNewEvent } from './event-versions.ts'
 import { sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, keepsStatusOnCreate, storageName } from './kind-traits.ts'
 import { generateName } from './names.ts'
@@ -31,29 +32,35 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   findings.refuse(cannotBeHandled(definition))
   const namespace = placeInNamespace(request, draft.meta)
   if (namespace !== undefined) admitToNamespace(core, definition, namespace, draft.meta.name ?? '')
-  refuseWhileTerminating(core, definition)
-  if (draft.meta.resourceVersion !== undefined) {
-    throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
-  }
+  refuseWhileTerminating(core, definition, draft.meta.name)
   const object = yield* prepareObject(core, request, { draft, body, namespace })
   const errors = [
     ...(yield* step(validateMetadata(definition, object.metadata))),
-    ...draft.errors,
-    ...(yield* validateObject(definition, object)),
+    ...withDecodingErrors(draft, yield* validateObject(definition, object)),
+    ...(definition.strategy?.validateCreate?.(object) ?? []),
   ]
-  if (errors.length > 0) throw invalid(definition, object.metadata.name, errors)
+  if (errors.length > 0)
+    throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
+  // It is the storage of the real server that objects, so a dry run passes.
+  if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
+    throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
+  }
   return storeNew(core, request, object)
 }
 
+/** Where the schema and the kind object to the same field, the kind has the better words. */
+export function withDecodingErrors(draft: Draft, errors: readonly FieldError[]): FieldError[] {
+  const named = new Set(errors.map(({ field }) => field))
+  return [...draft.errors.filter(({ field }) => !named.has(field)), ...errors]
+}
+
 /** Instances of a CRD that is being deleted cannot be created any more. */
-function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition): void {
+function refuseWhileTerminating(core: WriteCore, definition: ResourceDefinition, name = ''): void {
   if (definition.origin !== 'custom') return
   const crd = core.store.get(CRD_RESOURCE, storageName(definition))
   if (crd === undefined) throw noSuchPath()
   if (crd.object.metadata.deletionTimestamp !== undefined) {
-    throw new ApiError(405, 'MethodNotAllowed', `create not allowed while custom resource definition is terminating`, {
-      details: { group: definition.group, kind: definition.plural },
-    })
+    throw forbidden(definition, name, 'create not allowed while custom resource definition is terminating')
   }
 }
 

@@ -60,8 +60,7 @@ function remove(core: WriteCore, definition: ResourceDefinition, current: Entry,
   if (storage !== 'pods') {
     const last = current.copy()
     markLike(definition, current, last)
-    core.store.remove(storage, current, last)
-    return object
+    return core.store.remove(storage, current, last).object
   }
   const marked = core.store.put(storage, current.key, object, current)
   core.store.remove(storage, marked, marked.copy())

@@ -118,7 +118,7 @@ export function dependsOnSiblings(definition: ResourceDefinition): boolean {
 export type NameRule = 'subdomain' | 'label' | 'path'
 
 export function nameRuleOf(definition: ResourceDefinition): NameRule {
-  if (definition.group === 'rbac.authorization.k8s.io') return 'path'
+  if (definition.group === 'rbac.authorization.k8s.io' || definition.group === 'policy') return 'path'
   const name = storageName(definition)
   return name === 'namespaces' || name === 'services' ? 'label' : 'subdomain'
 }

@@ -1,5 +1,7 @@
 /** Reads the `metadata` of a request body: known fields of the right type stay, everything else is a finding. */
+
 import { badRequest } from '../errors.ts'
+import { rounded } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 import { timeProblem } from './decode-problem.ts'
 import type { FieldFindings } from './field-findings.ts'
@@ -12,7 +14,7 @@ type Reader = (value: unknown) => unknown
 
 /** Answers undefined for a value of the wrong type. */
 const readString: Reader = (value) => (typeof value === 'string' ? value : undefined)
-const readInteger: Reader = (value) => (Number.isInteger(value) ? value : undefined)
+const readInteger: Reader = (value) => (Number.isInteger(rounded(value)) ? Number(value) : undefined)
 const readBoolean: Reader = (value) => (typeof value === 'boolean' ? value : undefined)
 const readTime: Reader = (value) => (typeof value === 'string' && !Number.isNaN(Date.parse(value)) ? value : undefined)
 
@@ -109,7 +111,8 @@ function readOwners(meta: JsonObject, value: unknown, findings: FieldFindings): 
     }
     return owner
   })
-  if (owners.length > 0) meta['ownerReferences'] = owners
+  if (owners.length > 0)
+    meta['ownerReferences'] = [...new Map(owners.map((owner) => [JSON.stringify(owner), owner])).values()]
 }
 
 const MAPS: ReadonlySet<string> = new Set(['metadata.labels', 'metadata.annotations'])

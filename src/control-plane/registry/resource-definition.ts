@@ -1,5 +1,5 @@
 /** One served resource in one version: what discovery, OpenAPI, storage, validation and printing need to know of it. */
-import type { ResolveRef, Schema } from '../schema/schema.ts'
+import type { FieldError, ResolveRef, Schema } from '../schema/schema.ts'
 
 export interface ResourceDefinition {
   readonly group: string
@@ -79,8 +79,20 @@ export interface Strategy {
   prepareForUpdate?(object: StoredObject, old: StoredObject): void
   /** Defaults, applied on create and on update. */
   defaults?(object: StoredObject): void
-  validate?(object: StoredObject): import('../schema/schema.ts').FieldError[]
-  validateUpdate?(object: StoredObject, old: StoredObject): import('../schema/schema.ts').FieldError[]
+  validate?(object: StoredObject): FieldError[]
+  validateUpdate?(object: StoredObject, old: StoredObject): FieldError[]
+  validateCreate?(object: StoredObject): FieldError[]
+  /** For writes through `/status`. */
+  validateStatus?(object: StoredObject): FieldError[]
+  /** By the name of the subresource that writes them. */
+  readonly parts?: Readonly<Record<string, SpecPart>>
+}
+
+/** A part of the spec with a subresource of its own, which ignores the rest of what it is sent. */
+export interface SpecPart {
+  /** Copies the part from the spec that was sent. */
+  take(spec: Record<string, unknown>, sent: unknown): void
+  validateUpdate(object: StoredObject, old: StoredObject): FieldError[]
 }
 
 /** An object as it is kept: anything below `metadata` is the kind's own business. */

@@ -1,22 +1,23 @@
 /** What strategies of built-in kinds ask about other objects. */
+import { at, listAt } from '../builtin/fields.ts'
 import type { PriorityClasses, PriorityOfClass } from '../builtin/priority-classes.ts'
-import type { ServiceAddresses } from '../builtin/service-addresses.ts'
-import { isObject } from '../schema/json.ts'
+import type { AddressLookup } from '../builtin/service-addresses.ts'
+import { keyOf } from '../store/entry.ts'
 import type { Store } from '../store/store.ts'
 import type { StoredObject } from './resource-definition.ts'
 
 /** Addresses that the stored Services use. */
-export function serviceAddresses(store: Store): ServiceAddresses {
-  const specs = (): unknown[] => [...store.collection('services').entries('')].map(({ object }) => object['spec'])
-  return {
-    isClusterIpTaken: (address) => specs().some((spec) => isObject(spec) && spec['clusterIP'] === address),
-    isNodePortTaken: (port) =>
-      specs().some((spec) => portsOf(spec).some((one) => isObject(one) && one['nodePort'] === port)),
+export function serviceAddresses(store: Store): AddressLookup {
+  return ({ namespace, name }) => {
+    const self = keyOf(namespace, name)
+    const taken = new Set<unknown>()
+    for (const { key, object } of store.collection('services').entries()) {
+      if (key === self) continue
+      taken.add(at(object, 'spec.clusterIP')).add(at(object, 'spec.healthCheckNodePort'))
+      for (const port of listAt(object, 'spec.ports')) taken.add(at(port, 'nodePort'))
+    }
+    return { isClusterIpTaken: (address) => taken.has(address), isNodePortTaken: (port) => taken.has(port) }
   }
-}
-
-function portsOf(spec: unknown): unknown[] {
-  return isObject(spec) && Array.isArray(spec['ports']) ? spec['ports'] : []
 }
 
 const CLASSES = 'priorityclasses.scheduling.k8s.io'

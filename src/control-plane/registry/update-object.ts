@@ -3,25 +3,24 @@
 import { ApiError, badRequest, conflict, invalid, MODIFIED, tooLarge } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
-import type { FieldError } from '../schema/schema.ts'
 import type { Entry } from '../store/entry.ts'
 import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import type { WriteCore } from './core.ts'
-import { fillDefaults, validateObject } from './create-object.ts'
+import { fillDefaults } from './create-object.ts'
 import { cannotBeHandled, type Draft, decodeObject } from './decode-object.ts'
 import { isReadyToGo } from './delete-object.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, needsRevisionOnUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
-import { validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
+import { type UpdateTarget, validateChange } from './validate-change.ts'
 import { liveObject, markWritten, requireStorable, toStorageVersion, viewOf } from './view.ts'
 import { orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
 
 export interface UpdateRequest extends WriteRequest {
   /** What is stored now and was shown to whoever computed `body`. */
   readonly current: Entry
-  readonly target: 'object' | 'status' | 'finalize'
+  readonly target: UpdateTarget
   /** A patch may leave out what a PUT must state, and answers 422 where a PUT answers 400 or 409. */
   readonly isPatch: boolean
   /** How findings show a patch. Default: its result. */
@@ -38,7 +37,7 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   const object = yield* prepareObject(request, draft, { body, old })
   keepTimes(object, old)
   yield
-  const errors = yield* validateAll(request, { draft, object, old })
+  const errors = yield* validateChange(definition, { target: request.target, draft, object, old })
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
   return storeChanged(core, request, object, old)
@@ -126,7 +125,7 @@ function* prepareObject(
     fillDefaults(definition, object)
   }
   if (countsGenerations(definition)) {
-    const changed = !equalJson(countedFields(definition, object), countedFields(definition, old))
+    const changed = target !== 'status' && !equalJson(countedFields(definition, object), countedFields(definition, old))
     object.metadata.generation = (old.metadata.generation ?? 0) + (changed ? 1 : 0)
   }
   return object
@@ -136,6 +135,11 @@ function* prepareObject(
 function fieldsFor(request: UpdateRequest, draft: Draft, old: StoredObject): Record<string, unknown> {
   const { definition, target } = request
   const { apiVersion: _apiVersion, kind: _kind, metadata: _metadata, ...kept } = old
+  if (typeof target === 'object') {
+    const spec = cloneJson(asObject(kept['spec']))
+    target.take(spec, draft.fields['spec'])
+    return { ...kept, spec }
+  }
   if (target === 'finalize')
     return { ...kept, spec: withField(asObject(kept['spec']), 'finalizers', finalizersOf(draft)) }
   if (target === 'status') return withField(kept, 'status', draft.fields['status'])
@@ -160,6 +164,7 @@ function withField(fields: Record<string, unknown>, name: string, value: unknown
 
 /** What the server owns stays as it was. */
 function nextMeta(request: UpdateRequest, draft: Draft, old: StoredMeta): StoredMeta {
+  if (typeof request.target === 'object') return { ...old }
   if (request.target === 'status' && statusWriteKeepsMetadata(request.definition)) return { ...old }
   const meta = request.target === 'object' ? draft.meta : { ...old, ...draft.meta }
   const labels = request.target === 'status' && keepsLabels(request.definition)
@@ -207,41 +212,6 @@ function countedFields(definition: ResourceDefinition, object: StoredObject): Re
     return { spec: fields['spec'], annotations: metadata.annotations ?? {} }
   const uncounted = definition.origin === 'builtin' || definition.subresources.status === true
   return uncounted ? withField(fields, 'status', undefined) : fields
-}
-
-interface Change {
-  readonly draft: Draft
-  readonly object: StoredObject
-  readonly old: StoredObject
-}
-
-function* validateAll(request: UpdateRequest, { draft, object, old }: Change): Steps<FieldError[]> {
-  const { definition } = request
-  const updated = [
-    ...checkImmutable(object.metadata, old.metadata),
-    ...validateMetadataUpdate(object.metadata, old.metadata),
-  ]
-  const errors = [
-    ...updated,
-    ...validateMetadata(definition, object.metadata),
-    // Found once by what all kinds share, once more by the kind itself `[k8s]`.
-    ...updated,
-  ]
-  // A status write cannot be at fault for the rest of the object.
-  if (request.target !== 'object') {
-    const custom = definition.origin === 'custom' ? yield* validateObject(definition, object, old) : []
-    return [...errors, ...custom]
-  }
-  return [
-    ...errors,
-    ...draft.errors,
-    ...(yield* validateObject(definition, object, old)),
-    ...(definition.strategy?.validateUpdate?.(object, old) ?? []),
-  ]
-}
-
-function checkImmutable(meta: StoredMeta, old: StoredMeta): FieldError[] {
-  return meta.uid === old.uid ? [] : [invalidError('metadata.uid', meta.uid, 'field is immutable')]
 }
 
 function storeChanged(core: WriteCore, request: UpdateRequest, object: StoredObject, old: StoredObject): Written {

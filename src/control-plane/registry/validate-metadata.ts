@@ -72,11 +72,18 @@ const OWNER_FIELDS = ['apiVersion', 'kind', 'name', 'uid'] as const
 
 function checkOwners(owners: NonNullable<StoredMeta['ownerReferences']>): FieldError[] {
   const errors = findingsOf(owners, (owner) =>
-    OWNER_FIELDS.filter((field) => owner[field] === '').map((field) => {
+    OWNER_FIELDS.filter((field) =>
+      field === 'apiVersion' ? !/^([^/]*\/)?[^/]+$/.test(owner[field]) : owner[field] === '',
+    ).map((field) => {
       const rule = field === 'apiVersion' ? 'version must not be empty' : 'must not be empty'
-      return invalidError(`metadata.ownerReferences.${field}`, '', rule)
+      return invalidError(`metadata.ownerReferences.${field}`, owner[field], rule)
     }),
   )
+  const event = owners.find(({ apiVersion, kind }) => apiVersion === 'v1' && kind === 'Event')
+  if (event !== undefined) {
+    const message = `Invalid value: ${JSON.stringify(event)}: /v1, Kind=Event is disallowed from being an owner`
+    errors.push({ reason: 'FieldValueInvalid', field: 'metadata.ownerReferences', message })
+  }
   const controllers = owners.filter((owner) => owner.controller === true)
   if (controllers.length > 1) {
     const [first, second] = controllers

@@ -25,13 +25,10 @@ export interface Written {
   readonly changed: boolean
 }
 
-/** The namespace of a draft is that of the URL. @throws ApiError 400 when it names another. */
+/** The namespace of a draft is that of the URL; a cluster-scoped object has none, whatever it says. @throws ApiError 400 when it names another. */
 export function placeInNamespace(request: WriteRequest, meta: DraftMeta): string | undefined {
   const { definition, namespace } = request
-  if (!definition.namespaced) {
-    if (meta.namespace === undefined) return undefined
-    throw badRequest('namespace is not allowed on cluster-scoped resources')
-  }
+  if (!definition.namespaced) return undefined
   if (meta.namespace !== undefined && meta.namespace !== namespace) {
     throw badRequest(`the namespace of the provided object does not match the namespace sent on the request`)
   }

@@ -3,6 +3,7 @@
  * (and remaining nulls of fields that are not nullable) get a copy of their default, from the outside in, so that a
  * default may itself be completed by the defaults of its fields.
  */
+import { ExactInteger } from './exact-integer.ts'
 import { cloneJson, isObject, type JsonObject, MAX_DEPTH, own, setOwn } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
 import type { ResolveRef, Schema } from './schema.ts'
@@ -81,7 +82,7 @@ function fillNullItems(schema: Schema, value: unknown[], walk: Walk): void {
 
 /** Visits the parts of a value that have a schema. */
 function descend(schema: Schema, value: unknown, walk: Walk, visit: Visit): void {
-  if (typeof value !== 'object' || value === null || walk.depth >= MAX_DEPTH) return
+  if (typeof value !== 'object' || value === null || value instanceof ExactInteger || walk.depth >= MAX_DEPTH) return
   const inner: Walk = { resolve: walk.resolve, depth: walk.depth + 1 }
   if (Array.isArray(value)) descendItems(schema.items, value, inner, visit)
   else if (schema.properties !== undefined || typeof schema.additionalProperties === 'object') {

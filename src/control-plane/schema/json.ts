@@ -1,4 +1,5 @@
 /** Plain JSON values: own-property access, copying, comparing. Safe for keys such as `__proto__` and for deep nesting. */
+import { ExactInteger } from './exact-integer.ts'
 
 export type JsonObject = Record<string, unknown>
 
@@ -9,7 +10,7 @@ export type JsonObject = Record<string, unknown>
 export const MAX_DEPTH = 400
 
 export function isObject(value: unknown): value is JsonObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value)
+  return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof ExactInteger)
 }
 
 /** The field of that name, never one inherited from `Object.prototype`. */
@@ -32,7 +33,7 @@ export function cloneJson<T>(value: T): T {
 }
 
 function cloneAt(value: unknown, depth: number): unknown {
-  if (depth > MAX_DEPTH || typeof value !== 'object' || value === null) return value
+  if (depth > MAX_DEPTH || typeof value !== 'object' || value === null || value instanceof ExactInteger) return value
   if (Array.isArray(value)) return value.map((item) => cloneAt(item, depth + 1))
   const copy: JsonObject = {}
   for (const key of Object.keys(value)) setOwn(copy, key, cloneAt((value as JsonObject)[key], depth + 1))
@@ -50,7 +51,8 @@ export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
       left.every((item, index) => equalJson(item, right[index], depth + 1))
     )
   }
-  if (!isObject(left) || !isObject(right)) return false
+  if (!isObject(left) || !isObject(right))
+    return left instanceof ExactInteger && right instanceof ExactInteger && String(left) === String(right)
   const keys = Object.keys(left)
   return (
     keys.length === Object.keys(right).length &&

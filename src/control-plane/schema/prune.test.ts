@@ -61,8 +61,8 @@ describe('pruneUnknown', () => {
     ],
     [
       'keeps apiVersion, kind and metadata of an embedded resource',
-      { embedded: { apiVersion: 'v1', kind: 'X', metadata: { any: 1 }, spec: { b: 1 }, foo: 1 } },
-      { embedded: { apiVersion: 'v1', kind: 'X', metadata: { any: 1 }, spec: {} } },
+      { embedded: { apiVersion: 'v1', kind: 'X', metadata: { generation: 1 }, spec: { b: 1 }, foo: 1 } },
+      { embedded: { apiVersion: 'v1', kind: 'X', metadata: { generation: 1 }, spec: {} } },
       ['spec.embedded.foo', 'spec.embedded.spec.b'],
     ],
     ['empties an object without properties', { bare: { x: 1 } }, { bare: {} }, ['spec.bare.x']],

@@ -1,6 +1,6 @@
 /**
  * Drops fields that the schema does not specify. The root, and every embedded resource, keeps apiVersion, kind and
- * metadata as they are. Below `x-kubernetes-preserve-unknown-fields` unknown fields stay, but specified ones are pruned.
+ * metadata; an embedded one only the fields that metadata has. Below `x-kubernetes-preserve-unknown-fields` unknown fields stay, but specified ones are pruned.
  */
 import { childPath, indexPath } from './field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
@@ -56,9 +56,34 @@ function pruneItems(schema: Schema | undefined, value: unknown[], walk: Walk, he
 function pruneFields(schema: Schema, value: JsonObject, walk: Walk, here: Here): void {
   const isResource = schema['x-kubernetes-embedded-resource'] === true
   for (const key of Object.keys(value)) {
+    if (isResource && key === 'metadata' && here.depth > 0) pruneMetadata(value[key], walk, here)
     if (isResource && RESOURCE_FIELDS.has(key)) continue
     pruneField(schema, value, key, { walk, here })
   }
+}
+
+const METADATA_FIELDS: ReadonlySet<string> = new Set([
+  'name',
+  'generateName',
+  'namespace',
+  'selfLink',
+  'uid',
+  'resourceVersion',
+  'generation',
+  'creationTimestamp',
+  'deletionTimestamp',
+  'deletionGracePeriodSeconds',
+  'labels',
+  'annotations',
+  'ownerReferences',
+  'finalizers',
+  'managedFields',
+])
+
+function pruneMetadata(metadata: unknown, walk: Walk, owner: Here): void {
+  if (!isObject(metadata)) return
+  const here = { ...owner, path: childPath(owner.path, 'metadata') }
+  for (const key of Object.keys(metadata)) if (!METADATA_FIELDS.has(key)) removeField(metadata, key, walk, here)
 }
 
 function pruneField(schema: Schema, value: JsonObject, key: string, at: { walk: Walk; here: Here }): void {

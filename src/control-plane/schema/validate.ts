@@ -3,9 +3,11 @@
  * type, junctors (anyOf, oneOf, allOf, not), string, number, list, enum, object; then embedded resources, then the
  * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
  */
+
 import { atOnce, type Steps, step } from '../turns.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from './correlate.ts'
 import { checkEmbeddedResources } from './embedded-resource.ts'
+import { rounded } from './exact-integer.ts'
 import {
   forbiddenError,
   indexPath,
@@ -58,14 +60,14 @@ export function validateNode(
   const here = schemaHere(schema, context.resolve)
   const inner: ValidationContext = { resolve: context.resolve, depth: context.depth + 1, old: context.old }
   const field = fieldOf(name)
-  addChecked(result, checkType(here, value, name, field))
+  addChecked(result, checkType(here, rounded(value), name, field))
   if (value !== null) {
     if (hasJunctors(here)) {
       // They judge the value as it is now: ratcheting inside could turn `not` and `oneOf` around.
       const branch: ValidationContext = { resolve: inner.resolve, depth: inner.depth }
       result.merge(checkJunctors(here, (schemaOfBranch) => validateNode(schemaOfBranch, value, branch, name), name))
     }
-    checkKind(result, { schema: here, value, context: inner, name, field })
+    checkKind(result, { schema: here, value: rounded(value), context: inner, name, field })
   }
   addChecked(result, checkEnum(here, value, field))
   if (isObject(value)) checkObject(result, { schema: here, value, context: inner, name, field })

@@ -164,20 +164,24 @@ function discovery({ core, path, accept, url }: PathRequest): Promise<Answer> {
   })
 }
 
+const YEAR_MS = 365 * 24 * 3_600_000
+
 async function openapi(request: PathRequest): Promise<Answer> {
   const [, , version, ...rest] = request.path.split('/')
   if (version === 'v2' && rest.length === 0) return await openapiVersion2(request)
   if (version !== 'v3') throw noSuchPath()
   const { core, path, accept } = request
   if (accept.includes('protobuf') && !accept.includes('json')) throw notAcceptable(['application/json'])
-  const { openapiDocument, openapiIndex } = await import('../openapi/openapi.ts')
+  const { openapiDocument, openapiHash, openapiIndex } = await import('../openapi/openapi.ts')
   const definitions = core.registry.all()
   if (rest.length === 0) {
     return cached(core, path, async () => ({ status: 200, contentType: JSON_TYPE, body: openapiIndex(definitions) }))
   }
   const document = openapiDocument(rest.join('/'), definitions)
   if (document === undefined) return { status: 404, contentType: '', body: '' }
-  return { status: 200, contentType: JSON_TYPE, body: document }
+  const answer = { status: 200, contentType: JSON_TYPE, body: document }
+  if (request.query.get('hash') !== openapiHash(rest.join('/'), definitions)) return answer
+  return { ...answer, cacheControl: 'public, immutable', expiresAt: core.now() + YEAR_MS }
 }
 
 async function openapiVersion2({ core, accept }: PathRequest): Promise<Answer> {

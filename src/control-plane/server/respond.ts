@@ -39,6 +39,7 @@ function headersOf(answer: Answer, response: ServerResponse): OutgoingHttpHeader
   const { contentType, warnings = [] } = answer
   const headers: OutgoingHttpHeaders = { 'Cache-Control': answer.cacheControl ?? 'no-cache, private' }
   if (contentType !== '') headers['Content-Type'] = contentType
+  if (answer.expiresAt !== undefined) headers['Expires'] = new Date(answer.expiresAt).toUTCString()
   const known = response.getHeader('Warning')
   if (warnings.length > 0) headers['Warning'] = warningHeaders(warnings, Array.isArray(known) ? known : [])
   if (answer.retryAfterSeconds !== undefined) headers['Retry-After'] = String(answer.retryAfterSeconds)

@@ -1,5 +1,7 @@
 /** One revision of one object, as it is kept and served: JSON text, parsed at most once. */
+
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { parseExactJson } from '../schema/exact-integer.ts'
 
 export class Entry {
   /** `namespace/name`, or `name`. */
@@ -17,7 +19,7 @@ export class Entry {
 
   /** Shared by all readers: never change it; take a `copy`. */
   get object(): StoredObject {
-    this.#object ??= JSON.parse(this.text) as StoredObject
+    this.#object ??= parseExactJson(this.text) as StoredObject
     return this.#object
   }
 
@@ -27,7 +29,7 @@ export class Entry {
   }
 
   copy(): StoredObject {
-    return JSON.parse(this.text) as StoredObject
+    return parseExactJson(this.text) as StoredObject
   }
 }
 

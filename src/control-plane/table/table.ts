@@ -1,5 +1,7 @@
 /** Renders objects as a `meta.k8s.io/v1` Table, which is what kubectl asks for when it prints lists. */
+
 import type { PrinterColumn, ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { ExactInteger } from '../schema/exact-integer.ts'
 import { AGE, NAME } from './column.ts'
 import { age } from './human-duration.ts'
 import { evaluateJsonPath, type JsonPath, JsonPathError, parseJsonPath } from './json-path.ts'
@@ -15,7 +17,7 @@ export interface TableOptions {
   readonly withColumns: boolean
 }
 
-type Cell = string | number | boolean | null
+type Cell = ExactInteger | string | number | boolean | null
 
 /** Cells of all columns, those for `-o wide` too: the client hides what it does not show. */
 export function renderTable(
@@ -78,11 +80,13 @@ function parsePath(text: string): JsonPath | undefined {
 /** A value as the column's type; a value of another type shows nothing. */
 const CELLS: Readonly<Record<string, (value: unknown, now: number) => Cell>> = {
   string: (value) => (typeof value === 'string' ? value : printValue(value)),
-  integer: (value) => (typeof value === 'number' ? Math.trunc(value) : null),
-  number: (value) => (typeof value === 'number' ? value : null),
+  integer: (value) => (typeof value === 'number' ? Math.trunc(value) : exactOrNull(value)),
+  number: (value) => (typeof value === 'number' ? value : exactOrNull(value)),
   boolean: (value) => (typeof value === 'boolean' ? value : null),
   date: (value, now) => (typeof value === 'string' ? age(value, now) : null),
 }
+
+const exactOrNull = (value: unknown): Cell => (value instanceof ExactInteger ? value : null)
 
 function printValue(value: unknown): string | null {
   if (value === null || value === undefined) return null

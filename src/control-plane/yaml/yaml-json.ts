@@ -1,5 +1,7 @@
 /** YAML to JSON and back. */
+
 import type { Document, LineCounter } from 'yaml'
+import { ExactInteger, parseExactJson, rawJSON } from '../schema/exact-integer.ts'
 import { MAX_DEPTH } from '../schema/json.ts'
 
 /** Tokens that are open at one place: a level takes two at most. */
@@ -13,7 +15,13 @@ export type Direction = 'toJson' | 'fromJson'
 export async function convert(direction: Direction, text: string): Promise<string> {
   // Members start from one bundled file, where a static import would load the library at every start.
   const yaml = await import('yaml')
-  return direction === 'toJson' ? JSON.stringify(parse(yaml, text)) : yaml.stringify(JSON.parse(text))
+  if (direction === 'toJson')
+    return JSON.stringify(parse(yaml, text), (_key, value) =>
+      typeof value === 'bigint' ? rawJSON(String(value)) : value,
+    )
+  return yaml.stringify(parseExactJson(text), (_key, value) =>
+    value instanceof ExactInteger ? BigInt(String(value)) : value,
+  )
 }
 
 function parse(yaml: Yaml, text: string): unknown {
@@ -30,7 +38,7 @@ function compose(yaml: Yaml, text: string, lines: LineCounter): Document.Parsed 
   lines.addNewLine(0)
   const parser = new yaml.Parser(lines.addNewLine)
   // The library would compare each key with all others.
-  const composer = new yaml.Composer({ version: '1.2', merge: true, uniqueKeys: false })
+  const composer = new yaml.Composer({ version: '1.2', merge: true, uniqueKeys: false, intAsBigInt: true })
   const documents: Document.Parsed[] = []
   for (const lexeme of new yaml.Lexer().lex(text)) {
     for (const token of parser.next(lexeme)) documents.push(...composer.next(token))

@@ -143,7 +143,7 @@ describe('a CustomResourceDefinition', () => {
       'customresourcecleanup.apiextensions.k8s.io',
     ])
     expect((await server.get(`${path()}/free`)).status).toBe(404)
-    expect((await server.post(path(), widget('late'))).status).toBe(405)
+    expect((await server.post(path(), widget('late'))).status).toBe(403)
     expect((await server.patch(`${path()}/held`, { metadata: { finalizers: null } })).status).toBe(200)
     expect((await server.get(crdPath)).status).toBe(404)
     expect((await server.get(path())).status).toBe(404)

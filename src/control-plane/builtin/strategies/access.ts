@@ -5,6 +5,8 @@ import { invalidError, notSupportedError, requiredError } from '../../schema/fie
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
+import { errorsOf, type Field } from '../validation/field.ts'
+import { pathSegment, subdomain } from '../validation/syntax.ts'
 import { labelSelector } from './checks.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
@@ -72,6 +74,7 @@ function bindingStrategy(kinds: readonly string[], namespaced: boolean): Strateg
     validate: (binding) => [
       ...oneOfTexts(textAt(binding, 'roleRef.apiGroup'), [GROUP], 'roleRef.apiGroup'),
       ...oneOfTexts(textAt(binding, 'roleRef.kind'), kinds, 'roleRef.kind'),
+      ...errorsOf(validateNames, binding),
       ...listAt(binding, 'subjects').flatMap((subject, index) =>
         validateSubject(subject, `subjects[${index}]`, namespaced),
       ),
@@ -80,8 +83,16 @@ function bindingStrategy(kinds: readonly string[], namespaced: boolean): Strateg
   }
 }
 
+function validateNames(binding: Field): void {
+  binding.get('roleRef.name').required()?.is(pathSegment)
+  for (const subject of binding.items('subjects')) {
+    const name = subject.get('name').required()
+    if (subject.get('kind').text === 'ServiceAccount') name?.is(subdomain)
+  }
+}
+
 function oneOfTexts(value: string, supported: readonly string[], field: string): FieldError[] {
-  return value === '' || supported.includes(value) ? [] : [notSupportedError(field, value, supported)]
+  return supported.includes(value) ? [] : [notSupportedError(field, value, supported)]
 }
 
 function validateSubject(subject: unknown, field: string, namespaced: boolean): FieldError[] {

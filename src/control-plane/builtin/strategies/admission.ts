@@ -1,7 +1,9 @@
 /** Webhook configurations and admission policies [k8s admissionregistration/v1]. */
+
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { at, ensureFields, type Fields, isFields, listAt, setDefault } from '../fields.ts'
-import { oneOf } from './checks.ts'
+import { errorsOf } from '../validation/field.ts'
+import { validateWebhooks } from '../validation/webhooks.ts'
 
 export const mutatingWebhookStrategy = webhookStrategy((webhook) => setDefault(webhook, 'reinvocationPolicy', 'Never'))
 export const validatingWebhookStrategy = webhookStrategy(() => undefined)
@@ -14,12 +16,7 @@ function webhookStrategy(more: (webhook: Fields) => void): Strategy {
         more(webhook)
       }
     },
-    validate: (configuration) =>
-      listAt(configuration, 'webhooks').flatMap((webhook, index) => [
-        ...oneOf(webhook, 'failurePolicy', ['Fail', 'Ignore'], `webhooks[${index}].`),
-        ...oneOf(webhook, 'matchPolicy', ['Equivalent', 'Exact'], `webhooks[${index}].`),
-        ...oneOf(webhook, 'sideEffects', ['None', 'NoneOnDryRun'], `webhooks[${index}].`),
-      ]),
+    validate: (configuration) => errorsOf(validateWebhooks, configuration),
   }
 }
 

@@ -3,12 +3,15 @@
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { invalidError, requiredError } from '../../schema/field-error.ts'
 import type { FieldError } from '../../schema/schema.ts'
-import { at, ensureFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { at, ensureFields, type Fields, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { validateScaling } from '../validation/autoscaler.ts'
+import { errorsOf } from '../validation/field.ts'
 
 export const autoscalerStrategy: Strategy = {
   defaults(autoscaler) {
     const spec = ensureFields(autoscaler, 'spec')
     setDefault(spec, 'minReplicas', 1)
+    if (isFields(spec['behavior'])) defaultBehavior(spec['behavior'])
     if (autoscaler.apiVersion === 'autoscaling/v1') setDefault(spec, 'targetCPUUtilizationPercentage', 80)
     else if (listAt(spec, 'metrics').length === 0) {
       spec['metrics'] = [
@@ -16,7 +19,16 @@ export const autoscalerStrategy: Strategy = {
       ]
     }
   },
-  validate: validateReplicas,
+  validate: (autoscaler) => [...validateReplicas(autoscaler), ...errorsOf(validateScaling, autoscaler)],
+}
+
+function defaultBehavior(behavior: Fields): void {
+  const policy = (type: string, value: number) => ({ type, value, periodSeconds: 15 })
+  const [up, down] = [ensureFields(behavior, 'scaleUp'), ensureFields(behavior, 'scaleDown')]
+  setDefault(up, 'stabilizationWindowSeconds', 0)
+  for (const rules of [up, down]) setDefault(rules, 'selectPolicy', 'Max')
+  setDefault(up, 'policies', [policy('Pods', 4), policy('Percent', 100)])
+  setDefault(down, 'policies', [policy('Percent', 100)])
 }
 
 function validateReplicas(autoscaler: StoredObject): FieldError[] {

@@ -1,11 +1,5 @@
 /** Checks that several kinds share; each answers findings worded as the real server words them. */
-import {
-  duplicateError,
-  forbiddenError,
-  invalidError,
-  notSupportedError,
-  requiredError,
-} from '../../schema/field-error.ts'
+import { forbiddenError, invalidError, notSupportedError, requiredError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { labelKeyProblems, labelValueProblems } from '../../selectors/label-syntax.ts'
@@ -36,11 +30,6 @@ export function unchanged(object: unknown, old: unknown, paths: readonly string[
     .map((path) => invalidError(path, at(object, path) ?? null, detail))
 }
 
-export function portNumber(value: unknown, field: string): FieldError[] {
-  if (typeof value === 'number' && value >= 1 && value <= 65_535) return []
-  return [invalidError(field, value ?? 0, 'must be between 1 and 65535, inclusive')]
-}
-
 const PERCENT = /^\d{1,9}%$/
 const PERCENT_RULE =
   "a valid percent string must be a numeric string followed by an ending '%' (e.g. '1%',  or '93%', regex used for validation is '[0-9]+%')"
@@ -56,15 +45,6 @@ export function intOrPercent(value: unknown, field: string, capped: boolean): Fi
 
 /** Zero, whether a count or a percentage. */
 export const isNothing = (value: unknown): boolean => value === 0 || value === '0%'
-
-const DNS_LABEL = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?$/
-const DNS_LABEL_RULE =
-  "a lowercase RFC 1123 label must consist of lower case alphanumeric characters or '-', and must start and end with an alphanumeric character (e.g. 'my-name',  or '123-abc', regex used for validation is '[a-z0-9]([-a-z0-9]*[a-z0-9])?')"
-
-export function dnsLabel(value: string, field: string): FieldError[] {
-  if (value.length > 63) return [invalidError(field, value, 'must be no more than 63 bytes')]
-  return DNS_LABEL.test(value) ? [] : [invalidError(field, value, DNS_LABEL_RULE)]
-}
 
 /** Keys of ConfigMaps and Secrets. */
 const DATA_KEY = /^[-._a-zA-Z0-9]+$/
@@ -89,13 +69,18 @@ export function labels(value: unknown, field: string): FieldError[] {
 export function labelSelector(selector: unknown, field: string): FieldError[] {
   return [
     ...labels(at(selector, 'matchLabels'), `${field}.matchLabels`),
-    ...listAt(selector, 'matchExpressions').flatMap((expression, index) =>
-      selectorExpression(expression, `${field}.matchExpressions[${index}]`),
-    ),
+    ...listAt(selector, 'matchExpressions').flatMap((expression, index) => [
+      ...selectorExpression(expression, `${field}.matchExpressions[${index}]`),
+      ...listAt(expression, 'values').flatMap((value, position) =>
+        labelValueProblems(String(value)).map((problem) =>
+          invalidError(`${field}.matchExpressions[${index}].values[${position}]`, value, problem),
+        ),
+      ),
+    ]),
   ]
 }
 
-function selectorExpression(expression: unknown, field: string): FieldError[] {
+export function selectorExpression(expression: unknown, field: string): FieldError[] {
   const operator = textAt(expression, 'operator')
   const values = listAt(expression, 'values')
   const errors: FieldError[] = []
@@ -123,15 +108,4 @@ export function isEmptySelector(selector: unknown): boolean {
 export function selectorMatches(selector: unknown, podLabels: unknown): boolean {
   const wanted = isFields(selector) ? (selector as ObjectLabelSelector) : undefined
   return labelSelectorMatches(wanted, isFields(podLabels) ? (podLabels as Record<string, string>) : undefined)
-}
-
-/** Names that occur a second time. */
-export function uniqueNames(items: readonly unknown[], field: string): FieldError[] {
-  const seen = new Set<string>()
-  return items.flatMap((item, index) => {
-    const name = textAt(item, 'name')
-    if (name !== '' && seen.has(name)) return [duplicateError(`${field}[${index}].name`, name)]
-    seen.add(name)
-    return []
-  })
 }

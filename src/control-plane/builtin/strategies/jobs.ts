@@ -5,10 +5,13 @@ import { invalidError, notSupportedError, requiredError } from '../../schema/fie
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { isCronSchedule } from '../cron-schedule.ts'
-import { at, ensureFields, type Fields, fieldsAt, isFields, numberAt, setDefault, textAt } from '../fields.ts'
+import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { errorsOf } from '../validation/field.ts'
+import { validateJobPolicies } from '../validation/job-policies.ts'
+import { validatePodTemplate } from '../validation/pod-spec.ts'
+import { validateCounters } from '../validation/status.ts'
 import { IMMUTABLE, labelSelector, notNegative, oneOf, selectorMatches, unchanged } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
-import { validatePodTemplate } from './pod-spec-validation.ts'
 
 /** Labels by which a Job finds its pods; the short ones are what older programs look for. */
 const PREFIX = 'batch.kubernetes.io/'
@@ -28,6 +31,7 @@ export const jobStrategy: Strategy = {
     ...validateSelector(job),
   ],
   validateUpdate: validateJobUpdate,
+  validateStatus: (job) => errorsOf(validateCounters, job),
 }
 
 function defaultJobSpec(spec: Fields): void {
@@ -37,6 +41,14 @@ function defaultJobSpec(spec: Fields): void {
   setDefault(spec, 'completionMode', 'NonIndexed')
   setDefault(spec, 'suspend', false)
   setDefault(spec, 'podReplacementPolicy', spec['podFailurePolicy'] === undefined ? 'TerminatingOrFailed' : 'Failed')
+  defaultJobTemplate(spec)
+}
+
+/** The defaults that a Job has inside of a CronJob too. */
+function defaultJobTemplate(spec: Fields): void {
+  for (const rule of listAt(spec, 'podFailurePolicy.rules')) {
+    for (const condition of listAt(rule, 'onPodConditions').filter(isFields)) condition['status'] ||= 'True'
+  }
   defaultPodTemplate(spec)
 }
 
@@ -73,6 +85,7 @@ function validateJobSpec(spec: unknown, field: string): FieldError[] {
     ...(indexed && at(spec, 'completions') === undefined
       ? [requiredError(`${field}.completions`, 'when completion mode is Indexed')]
       : []),
+    ...errorsOf(validateJobPolicies, spec, field),
     ...validatePodTemplate(at(spec, 'template'), `${field}.template`),
     ...(policy === 'OnFailure' || policy === 'Never'
       ? []
@@ -164,7 +177,7 @@ export const cronJobStrategy: Strategy = {
     setDefault(spec, 'suspend', false)
     setDefault(spec, 'successfulJobsHistoryLimit', 3)
     setDefault(spec, 'failedJobsHistoryLimit', 1)
-    defaultPodTemplate(ensureFields(ensureFields(spec, 'jobTemplate'), 'spec'))
+    defaultJobTemplate(ensureFields(ensureFields(spec, 'jobTemplate'), 'spec'))
   },
   validate: (cronJob) => [
     ...validateSchedule(textAt(cronJob, 'spec.schedule')),
@@ -176,11 +189,15 @@ export const cronJobStrategy: Strategy = {
       'spec.failedJobsHistoryLimit',
     ]),
     ...validateJobSpec(at(cronJob, 'spec.jobTemplate.spec'), 'spec.jobTemplate.spec'),
+    // Its Jobs are named with a suffix of 11 characters.
+    ...(cronJob.metadata.name.length > 52
+      ? [invalidError('metadata.name', cronJob.metadata.name, 'must be no more than 52 characters')]
+      : []),
   ],
 }
 
 function validateSchedule(schedule: string): FieldError[] {
-  if (schedule === '') return []
+  if (schedule === '') return [requiredError('spec.schedule')]
   if (schedule.includes('TZ')) {
     return [invalidError('spec.schedule', schedule, 'cannot use TZ or CRON_TZ in schedule, use timeZone field instead')]
   }

@@ -1,15 +1,34 @@
 /** Kinds that need little: a few defaults, a few checks. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
-import { forbiddenError, invalidError, requiredError } from '../../schema/field-error.ts'
+import { forbiddenError, invalidError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { validateNewEvent } from '../validation/event.ts'
+import { errorsOf } from '../validation/field.ts'
+import {
+  validateEndpointSlice,
+  validateEndpoints,
+  validateIngress,
+  validateIngressClass,
+  validateNetworkPolicy,
+} from '../validation/networking.ts'
+import { validatePodTemplate } from '../validation/pod-spec.ts'
+import { validateLimitRange } from '../validation/resources.ts'
+import { validateCounters } from '../validation/status.ts'
+import {
+  validateClaimSpec,
+  validateCsiDriver,
+  validatePersistentVolume,
+  validateStorageClass,
+} from '../validation/storage.ts'
+import { dnsLabel } from '../validation/syntax.ts'
 import { intOrPercent, labelSelector, notNegative, oneOf, unchanged } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
-import { validatePodTemplate } from './pod-spec-validation.ts'
 
 export const podDisruptionBudgetStrategy: Strategy = {
+  validateStatus: (budget) => errorsOf(validateCounters, budget),
   validate: (budget) => [
     ...(at(budget, 'spec.minAvailable') !== undefined && at(budget, 'spec.maxUnavailable') !== undefined
       ? [invalidError('spec', budget['spec'], 'minAvailable and maxUnavailable cannot be both set')]
@@ -36,6 +55,10 @@ export const eventStrategy: Strategy = {
   },
 }
 
+export const newEventStrategy: Strategy = {
+  validate: (event) => errorsOf(validateNewEvent, event),
+}
+
 export const leaseStrategy: Strategy = {
   validate(lease) {
     const duration = at(lease, 'spec.leaseDurationSeconds')
@@ -47,8 +70,6 @@ export const leaseStrategy: Strategy = {
   },
 }
 
-const ACCESS_MODES = ['ReadOnlyMany', 'ReadWriteMany', 'ReadWriteOnce', 'ReadWriteOncePod']
-
 export const persistentVolumeClaimStrategy: Strategy = {
   prepareForCreate(claim) {
     claim['status'] = { phase: 'Pending' }
@@ -57,26 +78,15 @@ export const persistentVolumeClaimStrategy: Strategy = {
     setDefault(ensureFields(claim, 'spec'), 'volumeMode', 'Filesystem')
     mirrorDataSource(fieldsAt(claim, 'spec'))
   },
-  validate: (claim) => [
-    ...(listAt(claim, 'spec.accessModes').length === 0
-      ? [requiredError('spec.accessModes', 'at least 1 access mode is required')]
-      : listAt(claim, 'spec.accessModes')
-          .flatMap((mode) => oneOf({ mode }, 'mode', ACCESS_MODES))
-          .map(asField('spec.accessModes'))),
-    ...(at(claim, 'spec.resources.requests.storage') === undefined ? [requiredError('spec.resources[storage]')] : []),
-    ...oneOf(claim, 'spec.volumeMode', ['Block', 'Filesystem']),
-    ...labelSelector(at(claim, 'spec.selector'), 'spec.selector'),
-  ],
+  validate: (claim) => errorsOf(validateClaimSpec, claim['spec'], 'spec'),
   validateUpdate: validateClaimUpdate,
 }
-
-const asField =
-  (field: string) =>
-  (error: FieldError): FieldError => ({ ...error, field })
 
 /** Two names of one field; a reference into another namespace has the new one only. */
 function mirrorDataSource(spec: Fields): void {
   if (isFields(spec['dataSource'])) setDefault(spec, 'dataSourceRef', { ...spec['dataSource'] })
+  const reference = spec['dataSourceRef']
+  if (isFields(reference) && reference['namespace'] === undefined) setDefault(spec, 'dataSource', { ...reference })
 }
 
 const CLAIM_UPDATE =
@@ -105,12 +115,7 @@ export const persistentVolumeStrategy: Strategy = {
     const hostPath = spec['hostPath']
     if (isFields(hostPath)) setDefault(hostPath, 'type', '')
   },
-  validate: (volume) => [
-    ...(listAt(volume, 'spec.accessModes').length === 0 ? [requiredError('spec.accessModes')] : []),
-    ...(Object.keys(fieldsAt(volume, 'spec.capacity')).length === 0 ? [requiredError('spec.capacity')] : []),
-    ...oneOf(volume, 'spec.persistentVolumeReclaimPolicy', ['Delete', 'Recycle', 'Retain']),
-    ...oneOf(volume, 'spec.volumeMode', ['Block', 'Filesystem']),
-  ],
+  validate: (volume) => errorsOf(validatePersistentVolume, volume),
 }
 
 export const storageClassStrategy: Strategy = {
@@ -118,6 +123,7 @@ export const storageClassStrategy: Strategy = {
     setDefault(storageClass, 'reclaimPolicy', 'Delete')
     setDefault(storageClass, 'volumeBindingMode', 'Immediate')
   },
+  validate: (storageClass) => errorsOf(validateStorageClass, storageClass),
   validateUpdate: (next, old) => [
     ...unchanged(next, old, ['provisioner', 'reclaimPolicy', 'volumeBindingMode']),
     ...(equalJson(next['parameters'], old['parameters'])
@@ -137,14 +143,17 @@ export const csiDriverStrategy: Strategy = {
     setDefault(spec, 'requiresRepublish', false)
     setDefault(spec, 'seLinuxMount', false)
   },
+  validate: (driver) => errorsOf(validateCsiDriver, driver),
 }
 
 export const priorityClassStrategy: Strategy = {
   defaults: (priorityClass) => setDefault(priorityClass, 'preemptionPolicy', 'PreemptLowerPriority'),
-  validate: ({ metadata, ...priorityClass }) =>
-    numberAt(priorityClass, 'value') > 1_000_000_000 && !metadata.name.startsWith('system-')
+  validate: ({ metadata, ...priorityClass }) => [
+    ...(numberAt(priorityClass, 'value') > 1_000_000_000 && !metadata.name.startsWith('system-')
       ? [forbiddenError('value', 'maximum allowed value of a user defined priority is 1000000000')]
-      : [],
+      : []),
+    ...oneOf(priorityClass, 'preemptionPolicy', ['PreemptLowerPriority', 'Never']),
+  ],
   validateUpdate: (next, old) => [
     ...(next['value'] === old['value'] ? [] : [forbiddenError('value', 'may not be changed in an update.')]),
     ...unchanged(next, old, ['preemptionPolicy'], 'field is immutable'),
@@ -161,30 +170,11 @@ export const networkPolicyStrategy: Strategy = {
       for (const port of listAt(rule, 'ports').filter(isFields)) setDefault(port, 'protocol', 'TCP')
     }
   },
-  validate: (policy) => labelSelector(at(policy, 'spec.podSelector'), 'spec.podSelector'),
+  validate: (policy) => errorsOf(validateNetworkPolicy, policy),
 }
 
 export const ingressStrategy: Strategy = {
-  validate(ingress) {
-    const isEmpty = listAt(ingress, 'spec.rules').length === 0 && at(ingress, 'spec.defaultBackend') === undefined
-    return [
-      ...(isEmpty ? [invalidError('spec', null, 'either `defaultBackend` or `rules` must be specified')] : []),
-      ...listAt(ingress, 'spec.rules').flatMap((rule, index) =>
-        listAt(rule, 'http.paths').flatMap((path, at) => validatePath(path, `spec.rules[${index}].http.paths[${at}]`)),
-      ),
-    ]
-  },
-}
-
-function validatePath(path: unknown, field: string): FieldError[] {
-  const type = textAt(path, 'pathType')
-  const isAbsolute = textAt(path, 'path').startsWith('/')
-  return [
-    ...oneOf(path, 'pathType', ['Exact', 'ImplementationSpecific', 'Prefix'], `${field}.`),
-    ...((type === 'Exact' || type === 'Prefix') && !isAbsolute
-      ? [invalidError(`${field}.path`, textAt(path, 'path'), 'must be an absolute path')]
-      : []),
-  ]
+  validate: (ingress) => errorsOf(validateIngress, ingress),
 }
 
 export const ingressClassStrategy: Strategy = {
@@ -192,6 +182,7 @@ export const ingressClassStrategy: Strategy = {
     const parameters = at(ingressClass, 'spec.parameters')
     if (isFields(parameters)) setDefault(parameters, 'scope', 'Cluster')
   },
+  validate: (ingressClass) => errorsOf(validateIngressClass, ingressClass),
   validateUpdate: (next, old) => unchanged(next, old, ['spec.controller']),
 }
 
@@ -202,11 +193,12 @@ export const endpointSliceStrategy: Strategy = {
       setDefault(port, 'protocol', 'TCP')
     }
   },
-  validate: (slice) => oneOf(slice, 'addressType', ['FQDN', 'IPv4', 'IPv6']),
+  validate: (slice) => errorsOf(validateEndpointSlice, slice),
   validateUpdate: (next, old) => unchanged(next, old, ['addressType']),
 }
 
 export const endpointsStrategy: Strategy = {
+  validate: (endpoints) => errorsOf(validateEndpoints, endpoints),
   defaults(endpoints) {
     for (const subset of listAt(endpoints, 'subsets')) {
       for (const port of listAt(subset, 'ports').filter(isFields)) setDefault(port, 'protocol', 'TCP')
@@ -215,6 +207,7 @@ export const endpointsStrategy: Strategy = {
 }
 
 export const limitRangeStrategy: Strategy = {
+  validate: (range) => errorsOf(validateLimitRange, range),
   defaults(range) {
     for (const item of listAt(range, 'spec.limits').filter(isFields)) {
       if (item['type'] === 'Container') defaultContainerLimits(item)
@@ -240,6 +233,7 @@ export const podTemplateStrategy: Strategy = {
 }
 
 export const runtimeClassStrategy: Strategy = {
+  validate: (runtime) => errorsOf((field) => field.get('handler').is(dnsLabel), runtime),
   validateUpdate: (next, old) => unchanged(next, old, ['handler']),
 }
 

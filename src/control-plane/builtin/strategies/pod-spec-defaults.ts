@@ -12,6 +12,7 @@ export function defaultPodSpec(spec: Fields): void {
   setDefault(spec, 'dnsPolicy', 'ClusterFirst')
   setDefault(spec, 'securityContext', {})
   setDefault(spec, 'schedulerName', 'default-scheduler')
+  for (const sysctl of listAt(spec, 'securityContext.sysctls').filter(isFields)) setDefault(sysctl, 'value', '')
   mirrorServiceAccount(spec)
   for (const container of containersOf(spec)) defaultContainer(container)
   for (const volume of listAt(spec, 'volumes').filter(isFields)) defaultVolume(volume)
@@ -43,10 +44,10 @@ function defaultContainer(container: Fields): void {
   for (const variable of listAt(container, 'env')) defaultFieldRef(at(variable, 'valueFrom'))
 }
 
-/** An image without a tag, or tagged `latest`, is pulled each time; one with a digest or another tag is not. */
+/** An image tagged `latest`, or with neither tag nor digest, is pulled each time. */
 export function pullPolicy(image: string): string {
-  if (image.includes('@')) return 'IfNotPresent'
-  const tag = /:([^/:]+)$/.exec(image)?.[1] ?? 'latest'
+  const [name = '', digest] = image.split('@')
+  const tag = /:([^/:]+)$/.exec(name)?.[1] ?? digest ?? 'latest'
   return tag === 'latest' ? 'Always' : 'IfNotPresent'
 }
 
@@ -68,6 +69,7 @@ function defaultHandler(handler: unknown): void {
   if (isFields(get)) {
     setDefault(get, 'path', '/')
     setDefault(get, 'scheme', 'HTTP')
+    for (const header of listAt(get, 'httpHeaders').filter(isFields)) setDefault(header, 'value', '')
   }
   const grpc = at(handler, 'grpc')
   if (isFields(grpc)) setDefault(grpc, 'service', '')
@@ -91,6 +93,8 @@ function defaultVolume(volume: Fields): void {
     const source = volume[kind]
     if (isFields(source)) setDefault(source, 'defaultMode', READABLE)
   }
+  const claim = at(volume, 'ephemeral.volumeClaimTemplate.spec')
+  if (isFields(claim)) setDefault(claim, 'volumeMode', 'Filesystem')
   const hostPath = volume['hostPath']
   if (isFields(hostPath)) setDefault(hostPath, 'type', '')
   const image = volume['image']

@@ -6,8 +6,10 @@ import { cloneJson, equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, setDefault, textAt } from '../fields.ts'
 import { admitPriority, type PriorityClasses } from '../priority-classes.ts'
+import { errorsOf } from '../validation/field.ts'
+import { validatePodSpec } from '../validation/pod-spec.ts'
+import { POD_PARTS } from './pod-parts.ts'
 import { containersOf, defaultPodSpec } from './pod-spec-defaults.ts'
-import { validatePodSpec } from './pod-spec-validation.ts'
 import { qosClass } from './qos-class.ts'
 
 export function createPodStrategy(classes: PriorityClasses): Strategy {
@@ -32,8 +34,12 @@ const podStrategy: Strategy = {
     completeRequests(spec)
     defaultPodSpec(spec)
     setDefault(spec, 'enableServiceLinks', true)
+    if (Number(spec['terminationGracePeriodSeconds']) < 0) spec['terminationGracePeriodSeconds'] = 1
   },
-  validate: (pod) => validatePodSpec(at(pod, 'spec'), 'spec'),
+  validate: (pod) => errorsOf(validatePodSpec, pod['spec'], 'spec'),
+  validateCreate: (pod) =>
+    errorsOf((field) => field.get('spec.ephemeralContainers').forbidden('cannot be set on create'), pod),
+  parts: POD_PARTS,
   validateUpdate: validatePodUpdate,
 }
 
@@ -101,8 +107,6 @@ function withOldUpdatables(next: Fields, previous: Fields): Fields {
     }
   }
   restore(spec, previous, ['activeDeadlineSeconds', 'tolerations', 'schedulingGates', ...whileGated(previous)])
-  const [grace, before] = [spec['terminationGracePeriodSeconds'], previous['terminationGracePeriodSeconds']]
-  if (grace === 1 && typeof before === 'number' && before < 0) spec['terminationGracePeriodSeconds'] = before
   return spec
 }
 

@@ -1,14 +1,15 @@
 /** The quality of service class of a pod, from the requests and limits of its containers. [doc: Pod QoS classes] */
-import { at, fieldsAt, isFields } from '../fields.ts'
+import { at, fieldsAt, isFields, listAt } from '../fields.ts'
 import { quantityInBillionths } from '../quantity.ts'
-import { containersOf } from './pod-spec-defaults.ts'
 
 const COUNTED = ['cpu', 'memory']
 
 /** Guaranteed: every container has both limits and equal requests; BestEffort: none has any; else Burstable. */
 export function qosClass(pod: unknown): 'BestEffort' | 'Burstable' | 'Guaranteed' {
   const spec = at(pod, 'spec')
-  const containers = isFields(at(spec, 'resources')) ? [{ resources: at(spec, 'resources') }] : containersOf(spec)
+  const containers = isFields(at(spec, 'resources'))
+    ? [{ resources: at(spec, 'resources') }]
+    : [...listAt(spec, 'initContainers'), ...listAt(spec, 'containers')]
   const amounts = containers.flatMap((container) =>
     COUNTED.map((name) => ({
       request: positive(fieldsAt(container, 'resources.requests')[name]),

@@ -1,10 +1,12 @@
 /** ResourceQuotas: amounts, and which scopes may limit what [k8s core/v1 ResourceQuota]. */
+
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { invalidError } from '../../schema/field-error.ts'
-import { equalJson } from '../../schema/json.ts'
+import { equalJson, own } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, fieldsAt, listAt } from '../fields.ts'
-import { quantityInBillionths } from '../quantity.ts'
+import { errorsOf } from '../validation/field.ts'
+import { isStandardQuotaResource, quotaResource, validateAmounts } from '../validation/resources.ts'
 
 const PODS = ['pods']
 const PODS_AND_COMPUTE = [
@@ -25,6 +27,8 @@ const LIMITED_BY: Readonly<Record<string, readonly string[]>> = {
   NotTerminating: PODS_AND_COMPUTE,
 }
 
+const SCOPES = [...Object.keys(LIMITED_BY), 'PriorityClass', 'CrossNamespacePodAffinity', 'VolumeAttributesClass']
+
 const OPPOSITES = [
   ['BestEffort', 'NotBestEffort'],
   ['Terminating', 'NotTerminating'],
@@ -43,20 +47,19 @@ function sorted(quota: StoredObject): string[] {
 }
 
 function validateHard(quota: StoredObject): FieldError[] {
-  return Object.entries(fieldsAt(quota, 'spec.hard')).flatMap(([name, amount]) =>
-    (quantityInBillionths(String(amount)) ?? 0n) < 0n
-      ? [invalidError(`spec.hard[${name}]`, String(amount), 'must be greater than or equal to 0')]
-      : [],
-  )
+  return errorsOf((field) => validateAmounts(field.get('spec.hard'), quotaResource), quota)
 }
 
 function validateScopes(quota: StoredObject): FieldError[] {
   if (at(quota, 'spec.scopes') === undefined) return []
   const scopes = listAt(quota, 'spec.scopes').map(String)
-  const hard = Object.keys(fieldsAt(quota, 'spec.hard'))
-  const misplaced = scopes.flatMap((scope) => hard.filter((name) => LIMITED_BY[scope]?.includes(name) === false))
+  const hard = Object.keys(fieldsAt(quota, 'spec.hard')).filter(isStandardQuotaResource)
+  const misplaced = scopes.flatMap((scope) => hard.filter((name) => own(LIMITED_BY, scope)?.includes(name) === false))
   const isContradicting = OPPOSITES.some((pair) => pair.every((scope) => scopes.includes(scope)))
   return [
+    ...scopes
+      .filter((scope) => !SCOPES.includes(scope))
+      .map(() => invalidError('spec.scopes', scopes, 'unsupported scope')),
     ...misplaced.map(() => invalidError('spec.scopes', scopes, 'unsupported scope applied to resource')),
     ...(isContradicting ? [invalidError('spec.scopes', scopes, 'conflicting scopes')] : []),
   ]

@@ -16,10 +16,10 @@ const definition = builtinResources().find(({ kind }) => kind === 'Service')!
 test('no address and no node port is given twice', () => {
   const taken = new Set<string>()
   const ports = new Set<number>()
-  const { strategy } = withServiceAddresses(definition, {
+  const { strategy } = withServiceAddresses(definition, () => ({
     isClusterIpTaken: (address) => taken.has(address),
     isNodePortTaken: (port) => ports.has(port),
-  })
+  }))
   for (let index = 0; index < 1000; index++) {
     const created = service(`uid-${index}`, { type: 'NodePort', ports: [{ port: 1 }, { port: 2, name: 'b' }] })
     strategy!.prepareForCreate!(created)

@@ -1,34 +1,33 @@
 /** Services: defaults, addresses and node ports, and what may change [k8s core/v1 Service]. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
-import { forbiddenError, invalidError, requiredError } from '../../schema/field-error.ts'
+import { invalidError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
-import {
-  FIRST_NODE_PORT,
-  LAST_NODE_PORT,
-  pickClusterIp,
-  pickNodePort,
-  type ServiceAddresses,
-} from '../service-addresses.ts'
-import { dnsLabel, labels, oneOf, portNumber, uniqueNames } from './checks.ts'
+import { type AddressLookup, pickClusterIp, pickNodePort, type ServiceAddresses } from '../service-addresses.ts'
+import { errorsOf } from '../validation/field.ts'
+import { validateAllocations, validateService } from '../validation/service.ts'
 
 const EXTERNAL = ['NodePort', 'LoadBalancer']
 
-export function createServiceStrategy(addresses: ServiceAddresses): Strategy {
+export function createServiceStrategy(takenByOthers: AddressLookup): Strategy {
   return {
     prepareForCreate(service) {
       defaultService(service)
-      allocate(service, addresses)
+      allocate(service, takenByOthers(service.metadata))
     },
     prepareForUpdate(service, old) {
       defaultService(service)
       keepAllocated(service, old)
-      allocate(service, addresses)
+      dropUnused(fieldsAt(service, 'spec'), fieldsAt(old, 'spec'))
+      allocate(service, takenByOthers(service.metadata))
     },
     defaults: defaultService,
-    validate: validateService,
+    validate: (service) => [
+      ...errorsOf(validateService, service),
+      ...errorsOf((field) => validateAllocations(field, takenByOthers(service.metadata)), service),
+    ],
     validateUpdate: validateServiceUpdate,
   }
 }
@@ -39,9 +38,7 @@ function defaultService(service: StoredObject): void {
   setDefault(spec, 'sessionAffinity', 'None')
   defaultAffinity(spec)
   for (const port of listAt(spec, 'ports').filter(isFields)) defaultPort(port)
-  const isExternal =
-    EXTERNAL.includes(textAt(spec, 'type')) || (isClusterIp(spec) && listAt(spec, 'externalIPs').length > 0)
-  if (isExternal) setDefault(spec, 'externalTrafficPolicy', 'Cluster')
+  if (isExternal(spec)) setDefault(spec, 'externalTrafficPolicy', 'Cluster')
   if (textAt(spec, 'type') !== 'ExternalName') setDefault(spec, 'internalTrafficPolicy', 'Cluster')
   if (spec['type'] === 'LoadBalancer') setDefault(spec, 'allocateLoadBalancerNodePorts', true)
   for (const ingress of listAt(service, 'status.loadBalancer.ingress').filter(isFields)) {
@@ -50,6 +47,8 @@ function defaultService(service: StoredObject): void {
   setDefault(ensureFields(service, 'status'), 'loadBalancer', {})
 }
 
+const isExternal = (spec: Fields): boolean =>
+  EXTERNAL.includes(textAt(spec, 'type')) || (isClusterIp(spec) && listAt(spec, 'externalIPs').length > 0)
 const isClusterIp = (spec: Fields): boolean => textAt(spec, 'type') === 'ClusterIP'
 
 function defaultAffinity(spec: Fields): void {
@@ -77,9 +76,7 @@ function allocate(service: StoredObject, addresses: ServiceAddresses): void {
   spec['clusterIP'] = primary
   if (listAt(spec, 'clusterIPs').length === 0) spec['clusterIPs'] = [primary]
   allocateFamilies(spec)
-  if (textAt(spec, 'type') === 'NodePort' || at(spec, 'allocateLoadBalancerNodePorts') === true) {
-    allocateNodePorts(service, addresses)
-  }
+  allocateNodePorts(service, addresses)
 }
 
 /** One family here; a headless service without a selector may have endpoints of both. */
@@ -89,16 +86,22 @@ function allocateFamilies(spec: Fields): void {
   setDefault(spec, 'ipFamilyPolicy', both ? 'RequireDualStack' : 'SingleStack')
 }
 
-function allocateNodePorts({ metadata, spec }: StoredObject, addresses: ServiceAddresses): void {
+function allocateNodePorts(service: StoredObject, addresses: ServiceAddresses): void {
+  const spec = fieldsAt(service, 'spec')
   const ports = listAt(spec, 'ports').filter(isFields)
-  const own = new Set(ports.map((port) => numberAt(port, 'nodePort')))
-  for (const [index, port] of ports.entries()) {
-    if (numberAt(port, 'nodePort') !== 0) continue
-    const isTaken = (candidate: number): boolean => own.has(candidate) || addresses.isNodePortTaken(candidate)
-    const picked = pickNodePort(`${metadata.uid}/${index}`, isTaken)
+  const own = new Set([spec['healthCheckNodePort'], ...ports.map((port) => port['nodePort'])])
+  const pick = (): number => {
+    const picked = pickNodePort(
+      `${service.metadata.uid}/${own.size}`,
+      (port) => own.has(port) || addresses.isNodePortTaken(port),
+    )
     own.add(picked)
-    port['nodePort'] = picked
+    return picked
   }
+  const isWanted =
+    spec['type'] === 'NodePort' || (spec['type'] === 'LoadBalancer' && spec['allocateLoadBalancerNodePorts'] === true)
+  for (const port of isWanted ? ports : []) port['nodePort'] ||= pick()
+  if (needsHealthCheck(spec)) spec['healthCheckNodePort'] ||= pick()
 }
 
 /** A client that sends a Service without what was allocated keeps it. */
@@ -114,7 +117,7 @@ function keepAllocated(service: StoredObject, old: StoredObject): void {
     spec['clusterIPs'] = before['clusterIPs']
   }
   followClusterIp(spec, before)
-  for (const name of ['ipFamilies', 'ipFamilyPolicy'])
+  for (const name of ['ipFamilies', 'ipFamilyPolicy', 'healthCheckNodePort'])
     if (before[name] !== undefined) setDefault(spec, name, before[name])
   if (isClusterIp(spec)) dropNodePorts(spec, before)
   else keepNodePorts(spec, before)
@@ -137,8 +140,6 @@ function dropNodePorts(spec: Fields, before: Fields): void {
   if (isClusterIp(before)) return
   const old = new Set(listAt(before, 'ports').map((port) => at(port, 'nodePort')))
   for (const port of listAt(spec, 'ports').filter(isFields)) if (old.has(port['nodePort'])) delete port['nodePort']
-  delete spec['allocateLoadBalancerNodePorts']
-  if (listAt(spec, 'externalIPs').length === 0) delete spec['externalTrafficPolicy']
 }
 
 function keepNodePorts(spec: Fields, before: Fields): void {
@@ -150,79 +151,18 @@ function keepNodePorts(spec: Fields, before: Fields): void {
   }
 }
 
-function validateService(service: StoredObject): FieldError[] {
-  const spec = at(service, 'spec')
-  const ports = listAt(spec, 'ports')
-  const needsPorts = !isHeadless(spec) && textAt(spec, 'type') !== 'ExternalName'
-  return [
-    ...(ports.length === 0 && needsPorts ? [requiredError('spec.ports')] : []),
-    ...validateType(spec),
-    ...ports.flatMap((port, index) => validatePort(port, `spec.ports[${index}]`, ports.length > 1)),
-    ...uniqueNames(ports, 'spec.ports'),
-    ...labels(at(spec, 'selector'), 'spec.selector'),
-    ...oneOf(spec, 'sessionAffinity', ['ClientIP', 'None'], 'spec.'),
-    ...oneOf(spec, 'type', ['ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort'], 'spec.'),
-    ...oneOf(spec, 'externalTrafficPolicy', ['Cluster', 'Local'], 'spec.'),
-    ...oneOf(spec, 'internalTrafficPolicy', ['Cluster', 'Local'], 'spec.'),
-    ...oneOf(spec, 'ipFamilyPolicy', ['PreferDualStack', 'RequireDualStack', 'SingleStack'], 'spec.'),
-    ...validateAddresses(spec),
-  ]
-}
+const needsHealthCheck = (spec: Fields): boolean =>
+  spec['type'] === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
 
-function validateType(spec: unknown): FieldError[] {
-  const type = textAt(spec, 'type')
-  if (EXTERNAL.includes(type) && isHeadless(spec)) {
-    return [invalidError('spec.clusterIPs[0]', 'None', `may not be set to 'None' for ${type} services`)]
+/** What only the old type or traffic policy used goes with it, unless the client changed it. */
+function dropUnused(spec: Fields, before: Fields): void {
+  const isUsed = {
+    healthCheckNodePort: needsHealthCheck(spec),
+    allocateLoadBalancerNodePorts: spec['type'] === 'LoadBalancer',
+    loadBalancerClass: spec['type'] === 'LoadBalancer',
+    externalTrafficPolicy: isExternal(spec),
   }
-  if (type !== 'ExternalName') return []
-  return [
-    ...(listAt(spec, 'clusterIPs').length > 0 || textAt(spec, 'clusterIP') !== ''
-      ? [forbiddenError('spec.clusterIPs', 'may not be set for ExternalName services')]
-      : []),
-    ...(textAt(spec, 'externalName') === '' ? [requiredError('spec.externalName')] : []),
-  ]
-}
-
-const IPV4 = /^(?:(?:25[0-5]|2[0-4]\d|1?\d?\d)(?:\.(?!$)|$)){4}$/
-const IPV6 = /^[0-9a-fA-F:.]*:[0-9a-fA-F:.]*$/
-
-function validateAddresses(spec: unknown): FieldError[] {
-  const addresses = listAt(spec, 'clusterIPs').map(String)
-  if (addresses.length > 0 && textAt(spec, 'clusterIP') !== addresses[0]) {
-    return [invalidError('spec.clusterIPs', addresses, 'first value must match `clusterIP`')]
-  }
-  return addresses.flatMap((address, index) =>
-    address === 'None' || IPV4.test(address) || IPV6.test(address)
-      ? []
-      : [
-          invalidError(
-            `spec.clusterIPs[${index}]`,
-            address,
-            'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)',
-          ),
-        ],
-  )
-}
-
-function validatePort(port: unknown, field: string, needsName: boolean): FieldError[] {
-  const name = textAt(port, 'name')
-  const target = at(port, 'targetPort')
-  return [
-    ...(name === '' && needsName ? [requiredError(`${field}.name`)] : []),
-    ...(name === '' ? [] : dnsLabel(name, `${field}.name`)),
-    ...portNumber(at(port, 'port'), `${field}.port`),
-    ...nodePort(numberAt(port, 'nodePort'), `${field}.nodePort`),
-    ...oneOf(port, 'protocol', ['SCTP', 'TCP', 'UDP'], `${field}.`),
-    ...(typeof target === 'number' ? portNumber(target, `${field}.targetPort`) : []),
-  ]
-}
-
-/** The range that node ports are picked from is all that may be asked for. */
-function nodePort(port: number, field: string): FieldError[] {
-  if (port === 0 || (port >= FIRST_NODE_PORT && port <= LAST_NODE_PORT)) return []
-  const range = `${FIRST_NODE_PORT}-${LAST_NODE_PORT}`
-  const detail = `provided port is not in the valid range. The range of valid ports is ${range}`
-  return [invalidError(field, port, detail)]
+  for (const [name, used] of Object.entries(isUsed)) if (!used && spec[name] === before[name]) delete spec[name]
 }
 
 function validateServiceUpdate(service: StoredObject, old: StoredObject): FieldError[] {

@@ -5,8 +5,12 @@ import { forbiddenError, invalidError, notSupportedError, requiredError } from '
 import { cloneJson, equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
+import { errorsOf, type Field } from '../validation/field.ts'
+import { validatePodTemplate } from '../validation/pod-spec.ts'
+import { validateCounters } from '../validation/status.ts'
+import { validateClaimSpec } from '../validation/storage.ts'
+import { dnsLabel } from '../validation/syntax.ts'
 import {
-  dnsLabel,
   intOrPercent,
   isEmptySelector,
   isNothing,
@@ -17,12 +21,13 @@ import {
   unchanged,
 } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
-import { validatePodTemplate } from './pod-spec-validation.ts'
 
 const specOf = (object: StoredObject): Fields => ensureFields(object, 'spec')
+const validateStatus = (object: StoredObject): FieldError[] => errorsOf(validateCounters, object)
 const COUNTS = ['spec.replicas', 'spec.minReadySeconds', 'spec.revisionHistoryLimit', 'spec.progressDeadlineSeconds']
 
 export const deploymentStrategy: Strategy = {
+  validateStatus,
   defaults(deployment) {
     const spec = specOf(deployment)
     setDefault(spec, 'replicas', 1)
@@ -104,6 +109,7 @@ function validateLongRunning(template: unknown): FieldError[] {
 }
 
 export const replicaSetStrategy: Strategy = {
+  validateStatus,
   defaults(replicaSet) {
     setDefault(specOf(replicaSet), 'replicas', 1)
     defaultPodTemplate(specOf(replicaSet))
@@ -113,6 +119,7 @@ export const replicaSetStrategy: Strategy = {
 }
 
 export const replicationControllerStrategy: Strategy = {
+  validateStatus,
   defaults(controller) {
     const spec = specOf(controller)
     const labels = at(spec, 'template.metadata.labels')
@@ -145,6 +152,7 @@ export const replicationControllerStrategy: Strategy = {
 }
 
 export const statefulSetStrategy: Strategy = {
+  validateStatus,
   defaults(statefulSet) {
     const spec = specOf(statefulSet)
     setDefault(spec, 'podManagementPolicy', 'OrderedReady')
@@ -167,12 +175,20 @@ export const statefulSetStrategy: Strategy = {
     ...eitherOf(statefulSet, 'spec.podManagementPolicy', ['OrderedReady', 'Parallel']),
     ...oneOf(statefulSet, 'spec.updateStrategy.type', ['OnDelete', 'RollingUpdate']),
     ...notNegative(statefulSet, [...COUNTS, 'spec.ordinals.start', 'spec.updateStrategy.rollingUpdate.partition']),
-    ...(textAt(statefulSet, 'spec.serviceName') === ''
-      ? []
-      : dnsLabel(textAt(statefulSet, 'spec.serviceName'), 'spec.serviceName')),
+    ...errorsOf(validateIdentities, statefulSet),
     ...validateTemplate(withClaimVolumes(statefulSet), 'statefulset'),
   ],
   validateUpdate: validateStatefulSetUpdate,
+}
+
+/** What gives each pod its own host name and storage. */
+function validateIdentities(statefulSet: Field): void {
+  for (const name of statefulSet.present('metadata.name', 'spec.serviceName')) if (!name.isEmpty) name.is(dnsLabel)
+  for (const policy of statefulSet
+    .get('spec.persistentVolumeClaimRetentionPolicy')
+    .present('whenDeleted', 'whenScaled'))
+    policy.oneOf('Retain', 'Delete')
+  for (const claim of statefulSet.items('spec.volumeClaimTemplates')) validateClaimSpec(claim.get('spec'))
 }
 
 function eitherOf(object: StoredObject, path: string, [one, other]: readonly [string, string]): FieldError[] {
@@ -194,7 +210,7 @@ function withClaimVolumes(statefulSet: StoredObject): StoredObject {
   if (claims.length === 0) return statefulSet
   const copy = cloneJson(statefulSet)
   const spec = fieldsAt(copy, 'spec.template.spec')
-  const names = claims.map((claim) => textAt(claim, 'metadata.name'))
+  const names = [...new Set(claims.map((claim) => textAt(claim, 'metadata.name')))]
   const others = listAt(spec, 'volumes').filter((volume) => !names.includes(textAt(volume, 'name')))
   spec['volumes'] = [...others, ...names.map((name) => ({ name, persistentVolumeClaim: { claimName: name } }))]
   return copy
@@ -229,6 +245,7 @@ function countTemplate(daemonSet: StoredObject, generation: number): void {
 }
 
 export const daemonSetStrategy: Strategy = {
+  validateStatus,
   prepareForCreate: (daemonSet) => countTemplate(daemonSet, 1),
   prepareForUpdate(daemonSet, old) {
     const before = Number(old.metadata.annotations?.[TEMPLATE_GENERATION] ?? 1)

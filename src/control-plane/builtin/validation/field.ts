@@ -1,0 +1,172 @@
+/** A cursor into an object that is being validated. It knows its path, and collects what is wrong. */
+import { MAX_CAUSES } from '../../errors.ts'
+import {
+  childPath,
+  duplicateError,
+  forbiddenError,
+  indexPath,
+  invalidError,
+  keyPath,
+  notSupportedError,
+  quoteGo,
+  requiredError,
+} from '../../schema/field-error.ts'
+import type { FieldError } from '../../schema/schema.ts'
+import { at, isFields } from '../fields.ts'
+import { quantityInBillionths } from '../quantity.ts'
+
+/** Says what is wrong with a text; empty when nothing is. */
+export type Syntax = (text: string) => readonly string[]
+export type Rule = (field: Field) => void
+
+export function errorsOf(rule: Rule, value: unknown, path = ''): FieldError[] {
+  const errors: FieldError[] = []
+  rule(new Field(value, path, errors))
+  return errors
+}
+
+/** A check passes an absent value unless it says otherwise. Types have been checked against the schema before. */
+export class Field {
+  readonly value: unknown
+  readonly path: string
+  readonly #errors: FieldError[]
+
+  constructor(value: unknown, path: string, errors: FieldError[]) {
+    this.value = value ?? undefined
+    this.path = path
+    this.#errors = errors
+  }
+
+  get isSet(): boolean {
+    return this.value !== undefined
+  }
+
+  get isEmpty(): boolean {
+    return !this.isSet || this.value === '' || (Array.isArray(this.value) && this.value.length === 0)
+  }
+
+  get text(): string {
+    return typeof this.value === 'string' ? this.value : ''
+  }
+
+  /** NaN when absent, so that every comparison fails. */
+  get number(): number {
+    return Number(this.value)
+  }
+
+  /** Of a quantity, in billionths; NaN when absent. */
+  get amount(): bigint | number {
+    return quantityInBillionths(this.text) ?? Number.NaN
+  }
+
+  /** `path` is dotted, and must not come from a client. */
+  get(path: string): Field {
+    return new Field(at(this.value, path), childPath(this.path, path), this.#errors)
+  }
+
+  /** Those of the named fields that are set. */
+  present(...paths: readonly string[]): Field[] {
+    return paths.filter((path) => at(this.value, path) !== undefined).map((path) => this.get(path))
+  }
+
+  /** The items of the lists at these paths. */
+  items(...paths: readonly string[]): Field[] {
+    return this.present(...paths).flatMap(({ value, path }) =>
+      Array.isArray(value) ? value.map((item, index) => new Field(item, indexPath(path, index), this.#errors)) : [],
+    )
+  }
+
+  keys(): string[] {
+    return isFields(this.value) ? Object.keys(this.value) : []
+  }
+
+  entry(key: string): Field {
+    const value = isFields(this.value) && Object.hasOwn(this.value, key) ? this.value[key] : undefined
+    return new Field(value, keyPath(this.path, key), this.#errors)
+  }
+
+  /** Another value at this path. The real server reports some errors at a parent of the field. */
+  with(value: unknown): Field {
+    return new Field(value, this.path, this.#errors)
+  }
+
+  ifSet(rule: Rule): void {
+    if (this.isSet) rule(this)
+  }
+
+  add(error: FieldError): void {
+    if (this.#errors.length <= MAX_CAUSES) this.#errors.push(error)
+  }
+
+  check(check: (value: unknown, path: string) => readonly FieldError[]): void {
+    if (this.isSet) for (const error of check(this.value, this.path)) this.add(error)
+  }
+
+  invalid(detail: string): void {
+    this.add(invalidError(this.path, this.value ?? '', detail))
+  }
+
+  missing(detail = ''): void {
+    this.add(requiredError(this.path, detail))
+  }
+
+  notFound(): void {
+    this.add({ reason: 'FieldValueNotFound', field: this.path, message: `Not found: ${quoteGo(this.text)}` })
+  }
+
+  forbidden(detail: string): void {
+    if (this.isSet) this.add(forbiddenError(this.path, detail))
+  }
+
+  /** Undefined when it is empty, to skip further checks: `field.required()?.is(subdomain)`. */
+  required(detail = ''): Field | undefined {
+    if (!this.isEmpty) return this
+    this.missing(detail)
+    return undefined
+  }
+
+  is(syntax: Syntax): void {
+    if (this.isSet) for (const problem of syntax(this.text)) this.invalid(problem)
+  }
+
+  oneOf(...supported: readonly string[]): void {
+    if (this.isSet && !supported.includes(this.text)) this.add(notSupportedError(this.path, this.value, supported))
+  }
+
+  between(min: number, max: number, detail = `must be between ${min} and ${max}, inclusive`): void {
+    if (this.number < min || this.number > max) this.invalid(detail)
+  }
+
+  atLeast(min: number, detail = `must be greater than or equal to ${min}`): void {
+    if (this.number < min) this.invalid(detail)
+  }
+
+  atMost(max: number, detail = `must be less than or equal to ${max}`): void {
+    if (this.number > max) this.invalid(detail)
+  }
+}
+
+/** Reports each value that was there before: as a duplicate, or as invalid with `detail`. */
+export function unique(fields: readonly Field[], detail?: string): void {
+  const seen = new Set<string>()
+  for (const field of fields.filter(({ isEmpty }) => !isEmpty)) {
+    const key = JSON.stringify(field.value)
+    if (!seen.has(key)) seen.add(key)
+    else if (detail === undefined) field.add(duplicateError(field.path, field.value))
+    else field.invalid(detail)
+  }
+}
+
+export function uniqueBy(items: readonly Field[], path: string, detail?: string): void {
+  unique(
+    items.map((item) => item.get(path)),
+    detail,
+  )
+}
+
+/** A union: exactly one of `members` must be set. */
+export function exactlyOne(field: Field, members: readonly string[], noun: string): void {
+  const [first, ...others] = field.present(...members)
+  if (first === undefined) field.missing(`must specify a ${noun} type`)
+  for (const other of others) other.forbidden(`may not specify more than 1 ${noun} type`)
+}

@@ -1,0 +1,91 @@
+/** Services. */
+
+import { FIRST_NODE_PORT, LAST_NODE_PORT, type ServiceAddresses } from '../service-addresses.ts'
+import { labels } from '../strategies/checks.ts'
+import { type Field, unique, uniqueBy } from './field.ts'
+import { validateServedPorts } from './networking.ts'
+import { cidr, ipAddress, qualifiedName, routableAddress, subdomain } from './syntax.ts'
+
+const EXTERNAL = ['NodePort', 'LoadBalancer']
+
+export function validateService(service: Field): void {
+  const spec = service.get('spec')
+  validateType(spec)
+  validatePorts(spec)
+  spec.get('selector').check(labels)
+  spec.get('sessionAffinity').oneOf('ClientIP', 'None')
+  spec
+    .get('sessionAffinityConfig.clientIP.timeoutSeconds')
+    .between(1, 86_400, 'must be greater than 0 and less than 86400')
+  spec.get('type').oneOf('ClusterIP', 'ExternalName', 'LoadBalancer', 'NodePort')
+  for (const policy of spec.present('externalTrafficPolicy', 'internalTrafficPolicy')) policy.oneOf('Cluster', 'Local')
+  spec.get('trafficDistribution').oneOf('PreferClose', 'PreferSameZone', 'PreferSameNode')
+  validateAddresses(spec)
+  validateExposure(spec)
+}
+
+function validateType(spec: Field): void {
+  const type = spec.get('type').text
+  if (type === 'ExternalName') {
+    if (spec.present('clusterIP', 'clusterIPs').length > 0)
+      spec.get('clusterIPs').with([]).forbidden('may not be set for ExternalName services')
+    spec
+      .get('externalName')
+      .required()
+      ?.is((name) => subdomain(name.replace(/\.$/, '')))
+  } else if (spec.get('clusterIP').text !== 'None') spec.get('ports').required()
+  else if (EXTERNAL.includes(type))
+    spec.items('clusterIPs')[0]?.invalid(`may not be set to 'None' for ${type} services`)
+}
+
+function validatePorts(spec: Field): void {
+  const ports = spec.items('ports')
+  validateServedPorts(ports)
+  uniqueBy(ports, 'name')
+  const range = `provided port is not in the valid range. The range of valid ports is ${FIRST_NODE_PORT}-${LAST_NODE_PORT}`
+  for (const port of ports) {
+    if (spec.get('type').text === 'ClusterIP')
+      port.get('nodePort').forbidden("may not be used when `type` is 'ClusterIP'")
+    else port.get('nodePort').between(FIRST_NODE_PORT, LAST_NODE_PORT, range)
+  }
+  for (const [protocol, group] of Map.groupBy(ports, (port) => port.get('protocol').text)) {
+    uniqueBy(group, 'nodePort')
+    unique(group.map((port) => port.with({ port: port.get('port').value, protocol })))
+  }
+}
+
+function validateAddresses(spec: Field): void {
+  spec.get('ipFamilyPolicy').oneOf('PreferDualStack', 'RequireDualStack', 'SingleStack')
+  for (const family of spec.items('ipFamilies')) family.oneOf('IPv4', 'IPv6')
+  unique(spec.items('ipFamilies'))
+  const addresses = spec.items('clusterIPs')
+  if (addresses.length > 0 && addresses[0]?.text !== spec.get('clusterIP').text)
+    spec.get('clusterIPs').invalid('first value must match `clusterIP`')
+  for (const address of addresses) if (address.text !== 'None') address.is(ipAddress)
+  for (const address of spec.items('externalIPs')) address.is(routableAddress)
+}
+
+function validateExposure(spec: Field): void {
+  const type = spec.get('type').text
+  for (const range of spec.items('loadBalancerSourceRanges')) range.is((text) => cidr(text.trim()))
+  spec.get('loadBalancerClass').is(qualifiedName)
+  if (type === 'LoadBalancer') return
+  for (const field of spec.present('loadBalancerSourceRanges', 'allocateLoadBalancerNodePorts', 'loadBalancerClass'))
+    field.forbidden("may only be used when `type` is 'LoadBalancer'")
+  if (type === 'NodePort' || spec.get('externalIPs').isSet) return
+  spec
+    .get('externalTrafficPolicy')
+    .ifSet((policy) => policy.invalid('may only be set for externally-accessible services'))
+}
+
+/** `others` must not count the Service itself. */
+export function validateAllocations(service: Field, others: ServiceAddresses): void {
+  const address = service.get('spec.clusterIP').text
+  if (address !== 'None' && others.isClusterIpTaken(address))
+    service.get('spec.clusterIPs').invalid(`failed to allocate IP ${address}: provided IP is already allocated`)
+  const ports = [
+    ...service.items('spec.ports').flatMap((port) => port.present('nodePort')),
+    ...service.present('spec.healthCheckNodePort'),
+  ]
+  ports.find(({ number }) => others.isNodePortTaken(number))?.invalid('provided port is already allocated')
+}

@@ -1,0 +1,69 @@
+/** Names, paths, ports and addresses, with the real server's wording of what is wrong. */
+import { type Address, maskAddress, parseAddress } from '../../cel/functions/address-text.ts'
+import { checkName } from '../../registry/names.ts'
+import type { Field, Syntax } from './field.ts'
+
+export { labelKeyProblems as qualifiedName, labelValueProblems as labelValue } from '../../selectors/label-syntax.ts'
+
+export const subdomain: Syntax = (text) => checkName('subdomain', text)
+export const dnsLabel: Syntax = (text) => checkName('label', text)
+export const pathSegment: Syntax = (text) => checkName('path', text)
+
+/** Each pattern must match. */
+export function matching(...rules: readonly (readonly [pattern: RegExp, problem: string])[]): Syntax {
+  return (text) => rules.filter(([pattern]) => !pattern.test(text)).map(([, problem]) => problem)
+}
+
+export const portName = matching(
+  [/^.{0,15}$/s, 'must be no more than 15 characters'],
+  [/^[-a-z0-9]+$/, 'must contain only alpha-numeric characters (a-z, 0-9), and hyphens (-)'],
+  [/[a-z]/, 'must contain at least one letter (a-z)'],
+  [/^(?!.*--)/s, 'must not contain consecutive hyphens'],
+  [/^(?!-|.*-$)/s, 'must not begin or end with a hyphen'],
+)
+
+export const PROTOCOLS = ['SCTP', 'TCP', 'UDP']
+
+/** A number, or a name where the field allows one. */
+export function validatePort(port: Field): void {
+  if (typeof port.value === 'string') port.is(portName)
+  else port.between(1, 65_535)
+}
+
+export const absolutePath = matching([/^\//, 'must be an absolute path'])
+export const noBacksteps: Syntax = (text) => (text.split('/').includes('..') ? ["must not contain '..'"] : [])
+export const relativePath: Syntax = (text) => [
+  ...(text.startsWith('/') ? ['must be a relative path'] : []),
+  ...noBacksteps(text),
+]
+
+export const ipAddress: Syntax = (text) =>
+  parseAddress(text) === undefined ? ['must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)'] : []
+
+/** An address that other machines can reach. */
+export const routableAddress: Syntax = (text) => {
+  if (text === '0.0.0.0' || text === '::') return [`may not be unspecified (${text})`]
+  if (/^(127\.|::1$)/.test(text)) return ['may not be in the loopback range (127.0.0.0/8, ::1/128)']
+  if (/^(169\.254\.|fe[89ab].:)/i.test(text)) return ['may not be in the link-local range (169.254.0.0/16, fe80::/10)']
+  return ipAddress(text)
+}
+
+function parseCidr(text: string): (Address & { readonly prefix: number }) | undefined {
+  const [, host = '', prefix] = /^([^/]+)\/(\d+)$/.exec(text) ?? []
+  const address = parseAddress(host)
+  return address !== undefined && Number(prefix) <= address.bits ? { ...address, prefix: Number(prefix) } : undefined
+}
+
+export const cidr: Syntax = (text) =>
+  parseCidr(text) === undefined ? ['must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)'] : []
+
+export function strictSubnetOf(network: string): Syntax {
+  const outer = parseCidr(network)
+  return (text) => {
+    const inner = parseCidr(text)
+    if (outer === undefined || inner === undefined) return cidr(text)
+    const isInside =
+      inner.bits === outer.bits && maskAddress(inner, outer.prefix).value === maskAddress(outer, outer.prefix).value
+    return isInside && inner.prefix > outer.prefix ? [] : ['must be a strict subset of `cidr`']
+  }
+}

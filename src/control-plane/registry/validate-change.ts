@@ -1,0 +1,51 @@
+/** What is wrong with an update, for each endpoint that can make one. */
+import { invalidError } from '../schema/field-error.ts'
+import type { FieldError } from '../schema/schema.ts'
+import type { Steps } from '../turns.ts'
+import { validateObject, withDecodingErrors } from './create-object.ts'
+import type { Draft } from './decode-object.ts'
+import type { ResourceDefinition, SpecPart, StoredObject } from './resource-definition.ts'
+import { validateMetadata, validateMetadataUpdate } from './validate-metadata.ts'
+
+export type UpdateTarget = 'object' | 'status' | 'finalize' | SpecPart
+
+interface Change {
+  readonly target: UpdateTarget
+  readonly draft: Draft
+  readonly object: StoredObject
+  readonly old: StoredObject
+}
+
+export function* validateChange(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
+  const [meta, old] = [change.object.metadata, change.old.metadata]
+  const updated = [
+    ...(meta.uid === old.uid ? [] : [invalidError('metadata.uid', meta.uid, 'field is immutable')]),
+    ...validateMetadataUpdate(meta, old),
+  ]
+  return [
+    ...updated,
+    ...newErrors(change, ({ metadata }) => validateMetadata(definition, metadata)),
+    // Found once by what all kinds share, once more by the kind itself `[k8s]`.
+    ...updated,
+    ...(yield* validateFields(definition, change)),
+  ]
+}
+
+function* validateFields(definition: ResourceDefinition, change: Change): Steps<FieldError[]> {
+  const { target, draft, object, old } = change
+  const { strategy = {} } = definition
+  yield
+  if (definition.origin === 'custom') return yield* validateObject(definition, object, old)
+  // A status write cannot be at fault for the rest of the object.
+  if (target === 'status' || target === 'finalize') return newErrors(change, strategy.validateStatus)
+  const errors = withDecodingErrors(draft, newErrors(change, strategy.validate))
+  return [...errors, ...((target === 'object' ? strategy : target).validateUpdate?.(object, old) ?? [])]
+}
+
+/** Earlier releases checked less. What they stored can still be changed and finalized, as long as no error is added. */
+function newErrors({ object, old }: Change, validate: (object: StoredObject) => FieldError[] = () => []): FieldError[] {
+  const errors = validate(object)
+  if (errors.length === 0) return errors
+  const known = new Set(validate(old).map((error) => JSON.stringify(error)))
+  return errors.filter((error) => !known.has(JSON.stringify(error)))
+}
