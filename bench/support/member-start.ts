@@ -87,7 +87,7 @@ export async function memoryOf(pid: number): Promise<{ readonly rss: number; rea
 }
 
 /** Of all threads of a process, milliseconds. */
-async function cpuTime(pid: number): Promise<number> {
+export async function cpuTime(pid: number): Promise<number> {
   const threads = await readdir(`/proc/${pid}/task`)
   const nanoseconds = await Promise.all(
     threads.map(async (thread) => {
