@@ -1,21 +1,31 @@
 /** Sends all scenarios to the real server and keeps what it answers. */
 import { recordedDigest } from '../support/real-pair.ts'
-import { writeRecording } from './recordings.ts'
+import { type Recording, writeRecording } from './recordings.ts'
 import { runScenario } from './run-scenario.ts'
 import type { Scenario } from './scenario.ts'
 import { startReal } from './servers.ts'
 import { type Endpoint, Transport } from './transport.ts'
 
 export async function record(scenarios: readonly Scenario[], say: (line: string) => void): Promise<void> {
-  const real = await startReal()
+  const active = scenarios.filter(({ switchedOff }) => switchedOff === undefined)
+  for (const [fromSource, group] of Map.groupBy(active, ({ fromInstalledRelease }) => !fromInstalledRelease)) {
+    await onRealServer(fromSource, async (endpoint, server) => {
+      for (const scenario of group) {
+        const transcripts = await runScenario(endpoint, scenario)
+        await writeRecording(scenario.name, { server, transcripts })
+        say(`${scenario.name}: ${transcripts.length} recorded from ${server.gitVersion}`)
+      }
+    })
+  }
+}
+
+export async function onRealServer(
+  fromSource: boolean,
+  use: (endpoint: Endpoint, server: Recording['server']) => Promise<void>,
+): Promise<void> {
+  const real = await startReal(fromSource)
   try {
-    const server = { ...(await identify(real.endpoint)), sha256: await recordedDigest() }
-    for (const scenario of scenarios) {
-      if (scenario.switchedOff !== undefined) continue
-      const transcripts = await runScenario(real.endpoint, scenario)
-      await writeRecording(scenario.name, { server, transcripts })
-      say(`${scenario.name}: ${transcripts.length} recorded`)
-    }
+    await use(real.endpoint, { ...(await identify(real.endpoint)), sha256: await recordedDigest(fromSource) })
   } finally {
     await real.stop()
   }

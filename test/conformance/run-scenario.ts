@@ -82,12 +82,12 @@ class Run {
     const answer = await this.#sendUntil(step)
     const body = parsed(answer)
     for (const [name, path] of Object.entries(step.save ?? {})) this.#variables.set(name, String(at(body, path)))
-    const picked = step.pick === undefined || answer.status !== 200 ? body : step.pick(body)
+    const picked = step.pick === undefined || answer.status >= 300 ? body : step.pick(body)
     this.#transcripts.push({
       request: `${number} ${step.method} ${step.path}`,
       status: answer.status,
-      headers: this.#headers(answer),
-      ...(picked === undefined ? {} : { body: this.#normalised(picked) }),
+      headers: step.statusOnly ? {} : this.#headers(answer, step.compareHeaders),
+      ...(picked === undefined || step.statusOnly ? {} : { body: this.#normalised(picked) }),
     })
   }
 
@@ -118,17 +118,17 @@ class Run {
     const held = this.#watches.get(id)
     if (held === undefined) throw new Error(`${this.#scenario.name}: no watch ${id} is open`)
     const { step, number, opened } = held
-    await opened.wait(events === 'end' || opened.status !== 200 ? Number.POSITIVE_INFINITY : events, WATCH_DEADLINE_MS)
+    await opened.wait(events === 'end' || opened.status > 200 ? Number.POSITIVE_INFINITY : events, WATCH_DEADLINE_MS)
     opened.stop()
     this.#watches.delete(id)
     const text = opened.lines.join('\n')
     const answer = { status: opened.status, headers: opened.headers, text }
-    if (opened.status === 200) this.#judge(step.path, opened.lines)
+    if (opened.status <= 200) this.#judge(step.path, opened.lines)
     this.#transcripts.push({
       request: `${number} WATCH ${step.path}`,
       status: opened.status,
       headers: this.#headers(answer),
-      ...(opened.status === 200
+      ...(opened.status <= 200
         ? { events: opened.lines.map((line) => this.#normalised(parseJson(line))) }
         : { body: this.#normalised(parsed(answer)) }),
     })
@@ -145,8 +145,8 @@ class Run {
     return typeof value === 'string' ? this.#placeholders.text(value) : this.#placeholders.normalise(value)
   }
 
-  #headers({ headers }: Answer): Record<string, string> {
-    const kept = HEADERS.flatMap((name) => {
+  #headers({ headers }: Answer, more: readonly string[] = []): Record<string, string> {
+    const kept = [...HEADERS, ...more].flatMap((name) => {
       const value = headers[name]
       return value === undefined ? [] : [[name, this.#placeholders.text(String(value))]]
     })
@@ -187,7 +187,10 @@ function parsed({ headers, text }: Answer): unknown {
 /** Text that is not JSON, such as the lines of a stream, stands for itself. */
 function parseJson(text: string): unknown {
   try {
-    return JSON.parse(text)
+    // Large integers are compared by their digits.
+    return JSON.parse(text, (_key, value, { source = '' } = {}) =>
+      /^-?\d{16,}$/.test(source) ? `<integer ${source}>` : value,
+    )
   } catch {
     return text
   }

@@ -11,6 +11,8 @@ export interface Scenario {
   readonly showsManagedFields?: boolean
   /** Default true. False: the scenario has no namespace made for it. */
   readonly needsNamespace?: boolean
+  /** Recorded from the release that `npm run assets` installs, not from the one that is built from source. */
+  readonly fromInstalledRelease?: true
   /** Why the scenario waits: it is neither recorded nor compared. */
   readonly switchedOff?: string
 }
@@ -27,6 +29,10 @@ export interface RequestStep extends RequestOptions {
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>
+  /** Headers of the answer that are compared besides the usual ones. */
+  readonly compareHeaders?: readonly string[]
+  /** For an answer whose words cannot be the same. */
+  readonly statusOnly?: true
   /** Name for later steps -> dotted path in the answer. */
   readonly save?: Readonly<Record<string, string>>
   /** Sends the request again until this status is answered, at most ten seconds; only the last answer counts. */
@@ -121,6 +127,7 @@ export const watch = (path: string, headers: Readonly<Record<string, string>> = 
   return [open(id, `${path}${path.includes('?') ? '&' : '?'}watch=1&timeoutSeconds=1`, headers), close(id, 'end')]
 }
 
+export const WEBSOCKET = { upgrade: 'websocket' }
 export const TABLE = 'application/json;as=Table;v=v1;g=meta.k8s.io,application/json'
 export const METADATA = 'application/json;as=PartialObjectMetadata;v=v1;g=meta.k8s.io'
 export const METADATA_LIST = 'application/json;as=PartialObjectMetadataList;v=v1;g=meta.k8s.io'

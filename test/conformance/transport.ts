@@ -1,6 +1,9 @@
 /** Plain HTTPS requests and watches, the same way to whichever API server. */
+import { once } from 'node:events'
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http'
 import { Agent, request as httpsRequest } from 'node:https'
+import { PassThrough, type Readable } from 'node:stream'
+import { Agent as Dispatcher, WebSocket } from 'undici'
 
 export interface Endpoint {
   readonly url: string
@@ -46,7 +49,23 @@ export class Transport {
   }
 
   async watch(outgoing: Outgoing): Promise<OpenedWatch> {
+    if (outgoing.headers?.['upgrade'] === 'websocket') return await this.#watchOverWebSocket(outgoing)
     return follow(await this.#request(outgoing))
+  }
+
+  /** Each message becomes one line; one that is not a single JSON text fails the scenario. */
+  async #watchOverWebSocket({ path }: Outgoing): Promise<OpenedWatch> {
+    const { url, token, ca } = this.#endpoint
+    const headers = { authorization: `Bearer ${token}`, origin: url }
+    const socket = new WebSocket(url + path, {
+      headers,
+      dispatcher: new Dispatcher({ connect: { ca }, allowH2: false }),
+    })
+    const lines = new PassThrough().on('close', () => socket.close())
+    socket.addEventListener('message', ({ data }) => lines.write(`${String(data).replaceAll('\n', ' ')}\n`))
+    socket.addEventListener('close', () => lines.end())
+    await Promise.race([once(socket, 'open'), once(socket, 'close')])
+    return follow(Object.assign(lines, { statusCode: socket.readyState === WebSocket.OPEN ? 101 : 0, headers: {} }))
   }
 
   close(): void {
@@ -83,7 +102,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString('utf8')
 }
 
-function follow(response: IncomingMessage): OpenedWatch {
+function follow(response: Readable & Pick<IncomingMessage, 'statusCode' | 'headers'>): OpenedWatch {
   const lines: string[] = []
   let rest = ''
   let over = false

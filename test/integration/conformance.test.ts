@@ -1,8 +1,10 @@
 /** Our answers are those that a real kube-apiserver was recorded to give, but for the differences that are documented. */
+
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compareScenario, readExpectedDifferences, surprises, type Verdict } from '../conformance/compare.ts'
+import { compareSurvey, KNOWN_DIFFERENCES } from '../conformance/manifests/survey.ts'
 import { identify } from '../conformance/record.ts'
 import { SCENARIOS } from '../conformance/scenarios/index.ts'
 import { type ServerUnderTest, startOurs } from '../conformance/servers.ts'
@@ -36,9 +38,9 @@ describe('answers as a real kube-apiserver gives them', () => {
     expect(stale).toEqual([])
   })
 
-  it('agrees in at least 97 of 100 transcripts', () => {
+  it('agrees in at least 98 of 100 transcripts', () => {
     const agree = verdicts.filter(({ differences }) => differences.length === 0).length
-    expect(agree / verdicts.length).toBeGreaterThanOrEqual(0.97)
+    expect(agree / verdicts.length).toBeGreaterThanOrEqual(0.98)
   })
 })
 
@@ -46,10 +48,17 @@ describe('the expected differences', () => {
   it('each have their reason in the documentation', async () => {
     const text = await readFile(DOCUMENT, 'utf8')
     const reasons = (await readExpectedDifferences()).map(({ reason }) => reason)
+    reasons.push(...KNOWN_DIFFERENCES.map(([, topic]) => topic))
     expect(reasons.filter((reason) => !text.includes(reason))).toEqual([])
   })
 })
 
 it('never records its own answers', async () => {
   await expect(identify(ours.endpoint)).rejects.toThrow('is no kube-apiserver')
+})
+
+it('accepts and refuses mutated manifests as a real server does', { timeout: 120_000 }, async () => {
+  const { total, sameFields, surprises: unexpected } = await compareSurvey(ours.endpoint, 3)
+  expect(unexpected).toEqual([])
+  expect(sameFields / total).toBeGreaterThan(0.96)
 })

@@ -88,7 +88,6 @@ export const applyScenarios: readonly Scenario[] = [
             }),
           ],
         }),
-        { pick: () => undefined },
       ),
       get(THINGS, { until: 200 }),
       applyPatch(`${THINGS}/t${A}`, {

@@ -151,16 +151,12 @@ export const customScenarios: readonly Scenario[] = [
       ),
       established(`things.${C}`),
       served(at(C, 'things')),
-      post(
-        at(C, 'things'),
-        {
-          apiVersion: `${C}/v1`,
-          kind: 'Thing',
-          metadata: { name: 'a', labels: { team: 'x' } },
-          spec: { color: 'red', n: 3, on: true, at: '2020-01-01T00:00:00Z' },
-        },
-        { pick: () => undefined },
-      ),
+      post(at(C, 'things'), {
+        apiVersion: `${C}/v1`,
+        kind: 'Thing',
+        metadata: { name: 'a', labels: { team: 'x' } },
+        spec: { color: 'red', n: 3, on: true, at: '2020-01-01T00:00:00Z' },
+      }),
       post(at(C, 'things'), { apiVersion: `${C}/v1`, kind: 'Thing', metadata: { name: 'b' }, spec: {} }),
       get(at(C, 'things'), {
         headers: { accept: TABLE },

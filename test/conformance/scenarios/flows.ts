@@ -78,7 +78,7 @@ export const flowScenarios: readonly Scenario[] = [
       jsonPatch(`${DEPLOYMENTS}/d`, [{ op: 'replace', path: '/spec/paused', value: true }], small),
       jsonPatch(`${DEPLOYMENTS}/d`, [{ op: 'add', path: '/spec/paused', value: true }], small),
       get(`${DEPLOYMENTS}?labelSelector=a%3Db`, { headers: { accept: TABLE } }),
-      post(PODS, pod('p'), { pick: () => undefined }),
+      post(PODS, pod('p')),
       del(
         `${PODS}/p`,
         { kind: 'DeleteOptions', apiVersion: 'v1', propagationPolicy: 'Background' },

@@ -1,11 +1,14 @@
 /** All scenarios, in the order in which they are sent. */
+
 import type { Scenario } from '../scenario.ts'
 import { accessScenarios } from './access.ts'
 import { applyScenarios } from './apply.ts'
 import { builtinScenarios } from './builtin.ts'
 import { crudScenarios } from './crud.ts'
 import { customScenarios } from './custom.ts'
+import { customValueScenarios } from './custom-values.ts'
 import { discoveryScenarios } from './discovery.ts'
+import { everydayScenarios } from './everyday.ts'
 import { flowScenarios } from './flows.ts'
 import { lifecycleScenarios } from './lifecycle.ts'
 import { listScenarios } from './lists.ts'
@@ -22,4 +25,6 @@ export const SCENARIOS: readonly Scenario[] = [
   ...applyScenarios,
   ...flowScenarios,
   ...accessScenarios,
+  ...everydayScenarios,
+  ...customValueScenarios,
 ]

@@ -70,13 +70,12 @@ export const watchScenarios: readonly Scenario[] = [
   {
     name: 'watch-forms',
     steps: [
-      post(PODS, pod('a'), { pick: () => undefined, save: { rv: 'metadata.resourceVersion' } }),
+      post(PODS, pod('a'), { save: { rv: 'metadata.resourceVersion' } }),
       ...watch(`${PODS}?resourceVersion=0`, { accept: TABLE }),
       ...watch(`${PODS}`, { accept: METADATA }),
       ...watch(`${PODS}`, { accept: 'application/yaml' }),
       get('/api/v1/watch/namespaces/{ns}/configmaps?timeoutSeconds=1'),
       post(PODS, pod('bound', {}, { nodeName: 'n1' }), {
-        pick: () => undefined,
         save: { rv: 'metadata.resourceVersion' },
       }),
       open('node', `${PODS}?watch=true&fieldSelector=spec.nodeName%3Dn1&resourceVersion={rv}`),
