@@ -1,0 +1,104 @@
+/** A Service with a PodDisruptionBudget, and the witnesses of what a rollout does to it. */
+import { get } from 'node:http'
+import { type Node, PODS } from '../../../src/api/core-resources.ts'
+import { hasReadyCondition } from '../../../src/api/node-facts.ts'
+import { createInformer } from '../../../src/kube/informer.ts'
+import { eventually } from '../run.ts'
+import { repeat } from './machines.ts'
+import type { RealNodes } from './world.ts'
+
+export const MIN_AVAILABLE = 3
+const NODE_PORT = 30080
+const KUBE_PROXY_HEALTH_PORT = 10256
+const MANIFESTS = `
+apiVersion: apps/v1
+kind: Deployment
+metadata: {name: web}
+spec:
+  replicas: 4
+  selector: {matchLabels: {app: web}}
+  template:
+    metadata: {labels: {app: web}}
+    spec:
+      containers:
+        - name: web
+          image: busybox:1.35
+          command: [sh, -c, 'echo ok >/tmp/index.html; trap exit TERM; httpd -f -p 80 -h /tmp & wait']
+          startupProbe: {tcpSocket: {port: 80}, periodSeconds: 1, failureThreshold: 60}
+          lifecycle: {preStop: {sleep: {seconds: 3}}}
+---
+apiVersion: v1
+kind: Service
+metadata: {name: web}
+spec: {type: NodePort, selector: {app: web}, ports: [{port: 80, nodePort: ${NODE_PORT}}]}
+---
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata: {name: web}
+spec: {minAvailable: ${MIN_AVAILABLE}, selector: {matchLabels: {app: web}}}
+`
+
+const inService = (node: Node | undefined) => hasReadyCondition(node) && node?.spec?.unschedulable !== true
+
+/** Answers `200`, or what went wrong. Each request takes a new connection. */
+const ask = ({ status }: Node, port: number) =>
+  new Promise<string>((resolve) => {
+    const host = status!.addresses!.find(({ type }) => type === 'InternalIP')!.address
+    const options = {
+      host,
+      port,
+      path: port === NODE_PORT ? '/' : '/healthz',
+      agent: false,
+      signal: AbortSignal.timeout(5_000),
+    }
+    get(options, (response) => resolve(String(response.resume().statusCode))).on('error', (error) =>
+      resolve(error.message),
+    )
+  })
+
+export async function deployWorkload({ cluster, client, nodes, node, signal }: RealNodes) {
+  await cluster.kubectl(['apply', '-f', '-'], { input: MANIFESTS })
+  const pods = createInformer(client, PODS, { labelSelector: 'app=web' })
+  await pods.start(signal)
+  const readyPods = () => pods.list().filter((pod) => !pod.metadata.deletionTimestamp && hasReadyCondition(pod)).length
+
+  /** Waits until all is well, then looks at every change of a pod or node until the answer is called. */
+  return async function witness() {
+    await eventually('the Service answers on all four nodes', 180_000, async () => {
+      const answers = await Promise.all(
+        nodes
+          .list()
+          .filter(inService)
+          .map((one) => ask(one, NODE_PORT)),
+      )
+      return readyPods() === 4 && answers.join() === '200,200,200,200'
+    })
+    const seen = { requests: 0, failures: [] as string[], fewestPods: 4, mostNodesOut: 0 }
+    const count = () => {
+      seen.fewestPods = Math.min(seen.fewestPods, readyPods())
+      seen.mostNodesOut = Math.max(seen.mostNodesOut, nodes.list().filter((one) => !inService(one)).length)
+    }
+    // Like a load balancer: to nodes that are in service and whose kube-proxy is up. A request is never retried.
+    const request = async (one: Node) => {
+      if ((await ask(one, KUBE_PROXY_HEALTH_PORT)) !== '200') return
+      const answer = await ask(one, NODE_PORT)
+      const now = node(one.metadata.name)
+      if (!inService(now) || now?.status?.nodeInfo?.bootID !== one.status?.nodeInfo?.bootID) return
+      seen.requests += 1
+      if (answer !== '200') seen.failures.push(`${new Date().toISOString()} ${one.metadata.name}: ${answer}`)
+    }
+    const stops = [
+      pods.on(count),
+      nodes.on(count),
+      repeat(200, async () => {
+        await Promise.all(nodes.list().filter(inService).map(request))
+      }),
+    ]
+    return {
+      seen,
+      async stop() {
+        for (const stop of stops) await stop()
+      },
+    }
+  }
+}
