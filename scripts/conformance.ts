@@ -1,8 +1,9 @@
 /**
  * Compares the embedded control plane with the recorded answers of a real kube-apiserver.
  * `npm run conformance [-- --record] [-- scenario...]`; `--record` needs the version that is recorded
- * (`npm run assets -- source`).
+ * (`npm run assets -- source`), or for the scenario `leased` a machine that can run the real test cluster.
  */
+
 import { parseArgs } from 'node:util'
 import {
   compareScenario,
@@ -11,9 +12,12 @@ import {
   surprises,
   type Verdict,
 } from '../test/conformance/compare.ts'
+import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
 import { record } from '../test/conformance/record.ts'
 import { SCENARIOS } from '../test/conformance/scenarios/index.ts'
 import { startOurs } from '../test/conformance/servers.ts'
+import { ROOT } from '../test/support/run.ts'
+import { ensureKubectl } from './assets/kubectl.ts'
 
 const say = (line: string): void => {
   process.stdout.write(`${line}\n`)
@@ -54,10 +58,19 @@ function printVerdict({ scenario, request, differences }: Verdict, reasons: Read
   if (differences.length > 12) say(`  ... ${differences.length - 12} more`)
 }
 
+function hasTools(): boolean {
+  const tools = ensureKubectl(ROOT)
+  if ('skipped' in tools) say(`The scenario ${LEASED} is skipped: ${tools.skipped}`)
+  return !('skipped' in tools)
+}
+
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true })
-  if (values.record) await record(chosen(positionals), say)
-  return print(await compareAll(positionals), await readExpectedDifferences())
+  const leased = (positionals.length === 0 || positionals.includes(LEASED)) && hasTools()
+  if (values.record && chosen(positionals).length > 0) await record(chosen(positionals), say)
+  if (values.record && leased) await recordLeased()
+  const verdicts = [...(await compareAll(positionals)), ...(leased ? await compareLeased() : [])]
+  return print(verdicts, await readExpectedDifferences())
 }
 
 process.exitCode = await main()
