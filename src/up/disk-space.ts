@@ -3,8 +3,8 @@ import { statfsSync } from 'node:fs'
 import { EXIT, UserError } from '../cli/user-error.ts'
 
 const MIB = 1024 * 1024
-/** The host API and the first pool write about this much while they start. */
-export const BYTES_TO_START = 4 * MIB
+/** The host API's write-ahead log alone grows to 4 MiB. */
+export const BYTES_TO_START = 8 * MIB
 /** Below this, the next SQLite transaction may not fit. */
 const BYTES_TO_RUN = MIB / 4
 const CHECK_INTERVAL_MS = 1_000
@@ -20,7 +20,7 @@ export function diskFullError(path: string, neededBytes = BYTES_TO_RUN): UserErr
 }
 
 /** Reports when the disk fills up and when it has room again. Returns a function that stops watching. */
-export function watchDiskSpace(path: string, report: (message: string) => void): () => void {
+export function watchDiskSpace(path: string, report: (message: string, full: boolean) => void): () => void {
   let wasFull = false
   const timer = setInterval(() => {
     const full = freeBytes(path) < (wasFull ? MIB : BYTES_TO_RUN)
@@ -30,6 +30,7 @@ export function watchDiskSpace(path: string, report: (message: string) => void):
       full
         ? `kobe: the disk of ${path} is full; new leases and writes fail until you free some space`
         : `kobe: the disk of ${path} has free space again`,
+      full,
     )
   }, CHECK_INTERVAL_MS)
   return () => clearInterval(timer)

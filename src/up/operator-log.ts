@@ -42,16 +42,6 @@ export function createOperatorLog(level: LogLevel, file?: string): OperatorLog {
     },
     destination,
   )
-  return { log, flush: () => flush(destination) }
+  // An empty write retries the backlog once. flushSync would retry forever on a full disk, blocking the process.
+  return { log, flush: () => destination.write('') }
 }
-
-function flush(destination: { flushSync(): void }): void {
-  try {
-    destination.flushSync()
-  } catch (error) {
-    // The disk is still full, which is reported elsewhere. The buffered lines are lost.
-    if (!isSystemError(error)) throw error
-  }
-}
-
-const isSystemError = (error: unknown): boolean => error instanceof Error && 'code' in error

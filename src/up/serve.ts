@@ -2,7 +2,6 @@
 
 import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
-import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import { processEnv } from '../config.ts'
 import type { KubeClient } from '../kube/client.ts'
@@ -40,7 +39,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca: up.tls.ca }, null, 2)}\n`,
   )
   rememberChoices(dir, served)
-  const pools = await warmUp(operator, context, seedsPool)
+  const pools = await warmUp(operator, up, seedsPool)
   if (!context.signal.aborted) {
     printScreen(context.output, {
       pools,
@@ -80,17 +79,18 @@ const WARM_TIMEOUT_MS = 60_000
 
 async function warmUp(
   operator: RunningOperator,
-  context: CommandContext,
+  { context, diskFull }: UpContext,
   seedsPool: boolean,
 ): Promise<readonly PoolSummary[]> {
   let latest: readonly PoolSummary[] = []
-  const signal = AbortSignal.any([context.signal, AbortSignal.timeout(WARM_TIMEOUT_MS)])
+  const signal = AbortSignal.any([context.signal, diskFull, AbortSignal.timeout(WARM_TIMEOUT_MS)])
   await waitWarm(operator.caches.pools, signal, { atLeast: seedsPool ? 1 : 0 }, (pools) => {
     latest = pools
     if (pools.length === 0) return
     context.output.progress(pools.map((pool) => `pool ${pool.name}: ${pool.ready} of ${pool.target} ready`).join(', '))
   })
   context.output.progressDone()
+  diskFull.throwIfAborted()
   return latest
 }
 

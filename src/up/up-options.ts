@@ -36,5 +36,7 @@ export interface UpContext {
   readonly context: CommandContext
   readonly dir: StateDir
   readonly tls: ListenerTls
+  /** Aborts when the disk first fills up. That ends a start, but not a server that already has users. */
+  readonly diskFull: AbortSignal
   readonly startedAt: number
 }

@@ -31,10 +31,14 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
   const tooFull = diskFullError(dir.path, BYTES_TO_START)
   if (tooFull !== undefined) throw tooFull
   const lock = await acquireRunLock(dir.lockFile)
-  const stopWatching = watchDiskSpace(dir.path, context.output.note)
+  const diskFull = new AbortController()
+  const stopWatching = watchDiskSpace(dir.path, (message, full) => {
+    context.output.note(message)
+    if (full) diskFull.abort(diskFullError(dir.path, Number.POSITIVE_INFINITY))
+  })
   try {
     const tls = await loadListenerTls(options, dir.tls, systemClock.now())
-    await runLocked({ options, context, dir, tls, startedAt })
+    await runLocked({ options, context, dir, tls, startedAt, diskFull: diskFull.signal })
   } catch (error) {
     throw diskFullError(dir.path) ?? error
   } finally {
@@ -54,6 +58,9 @@ async function runLocked(up: UpContext): Promise<void> {
   if (host.damaged.length > 0) context.output.note(damageNote(host.damaged, dir.hostKubeconfig))
   try {
     await runOnHost(up, { host, settings, storage, operatorLog })
+  } catch (error) {
+    // Check before stopping the host, which frees its write-ahead log.
+    throw diskFullError(dir.path) ?? error
   } finally {
     context.output.progress('stopping')
     await host.stop()

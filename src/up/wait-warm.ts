@@ -60,7 +60,7 @@ export function waitWarm(
     const check = () => {
       const summaries = pools.list().map(summarize)
       onChange(summaries)
-      if (summaries.length >= atLeast && summaries.every(isSettled)) finish()
+      if (signal.aborted || (summaries.length >= atLeast && summaries.every(isSettled))) finish()
     }
     signal.addEventListener('abort', finish, { once: true })
     unsubscribe = pools.on(check)

@@ -2,7 +2,7 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/kobe.ts'
-import { eventually, run } from '../../support/run.ts'
+import { eventually, NODE, ROOT, run, start } from '../../support/run.ts'
 import { isNamedRun, shell, shellOk } from './shell.ts'
 
 const canMount = process.getuid?.() === 0 && process.platform === 'linux' && !ON_REAL_HOST
@@ -51,6 +51,19 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await shellOk(kobe, 'rmdir .kobe; mv copy .kobe')
     await kobe.up()
     await eventually('the cluster is back', 30_000, () => shellOk(kobe, 'kubectl --kubeconfig k get namespace kept'))
+  })
+
+  test.runIf(isNamedRun)('filled during the start: kobe up ends with the cause', async () => {
+    await mount('32m')
+    // The log is as good as full from its first line, so unwritten lines are pending at the end.
+    await shellOk(kobe, 'ln -s /dev/full .kobe/operator.log')
+    const args = ['up', '--http-port', '0', '--https-port', '0']
+    const running = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args], { cwd: kobe.dir, env: kobe.env })
+    await eventually('the host API is up', 60_000, async () => existsSync(kobe.hostKubeconfig))
+    await fill()
+    expect(await running.exited, running.output()).toBe(6)
+    expect(running.output()).toContain('not enough disk space')
+    await expectNoProcess()
   })
 
   test.runIf(isNamedRun)('full after a crash: kobe down stops every process', async () => {
