@@ -36,7 +36,7 @@ import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 export interface OperatorOptions extends StartLimits {
   readonly client: KubeClient
   readonly namespace: string
-  /** Who this replica is in the leader election. Two living processes never share one. */
+  /** Leader election identity; unique among running processes. */
   readonly identity: string
   /** The first one is the default of pools. */
   readonly backends: readonly Backend[]
@@ -47,13 +47,13 @@ export interface OperatorOptions extends StartLimits {
   readonly installCrds: boolean
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
-  /** Name of the Node that this process runs on: runs over nodes take it last. */
+  /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
-  /** Of the HTTP API. */
+  /** HTTP API limits. */
   readonly limits?: Partial<HttpLimits>
-  /** Where diagnostics of leases are kept. Absent: none are made. Replicas that share it serve each other's. */
+  /** Directory for lease diagnostics, which replicas may share. Absent: none are captured. */
   readonly diagnosticsDir?: string
-  /** Called each time this replica begins to lead, before its controllers start. */
+  /** Called whenever this replica becomes the leader, before its controllers start. */
   readonly onLeading?: () => Promise<void>
   readonly clock: Clock
   readonly log: Log
@@ -63,13 +63,13 @@ export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
   readonly caches: ControllerCaches
-  /** Rejects when something that must not end has ended; resolves after `stop`. */
+  /** Rejects on a fatal failure; resolves after `stop`. */
   readonly done: Promise<void>
-  /** Hands leadership on, ends HTTP and controllers. Members go on; backends and client are the caller's to close. */
+  /** Gives up leadership and stops HTTP and the controllers. Members keep running; the caller closes backends and client. */
   stop(): Promise<void>
 }
 
-/** A plan that is only looked at is not held back by writes that are on their way. */
+/** A plan preview ignores pending expectations. */
 const SEES_ALL = { satisfied: () => true }
 
 const random = { uuid: () => randomUUID(), hex: (bytes: number) => randomBytes(bytes).toString('hex') }
@@ -117,7 +117,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       log.info({}, 'stopping')
       diagnostics?.close()
       await Promise.allSettled([http.close(), leading])
-      // A replica that never led has opened some for its HTTP API.
+      // Even a replica that never led has opened sessions for its HTTP API.
       await nodes.sessions.close()
       await deps.recorder.flush()
       deps.recorder.close()
@@ -140,18 +140,18 @@ async function installCrds({ client, clock, backends }: ControllerDeps, { provid
   await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), clock)
 }
 
-/** Also in a replica that does not lead: its HTTP API counts by pool as well. */
+/** Runs on followers too, because their HTTP metrics are labelled by pool. */
 function forgetDeletedPools({ caches, metrics, log }: ControllerDeps): void {
   caches.pools.on(({ type, object }) => {
     if (type !== 'DELETED') return
     const { name = '' } = object.metadata
     metrics
       .forgetPool(name)
-      .catch((error: unknown) => log.error({ pool: name, err: error }, 'series of a deleted pool stay'))
+      .catch((error: unknown) => log.error({ pool: name, err: error }, 'cannot remove the metrics of a deleted pool'))
   })
 }
 
-/** A candidate for as long as it runs: one that lost the lead (a pause, a slow API) queues up for it again. */
+/** A replica that loses leadership (a pause, a slow API server) rejoins the election. */
 async function lead(
   options: OperatorOptions,
   { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },

@@ -69,7 +69,7 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
     const env = {
       ...kobe.env,
       PATH: `${bin}:${process.env['PATH']}`,
-      KUBECONFIG: document.endsWith('/pools.md') ? kobe.hostKubeconfig : join(kobe.dir, 'no-kubeconfig'),
+      KUBECONFIG: join(kobe.dir, 'no-kubeconfig'),
       JOB_ID: '4711',
     }
     // A watch goes on for ever; that it starts and prints is what can be shown.
