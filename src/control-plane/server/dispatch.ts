@@ -1,8 +1,10 @@
 /** From an HTTP request to its answer: who, what, may they, do it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Authenticator } from '../auth/authenticate.ts'
 import { type Attributes, requireAllowed } from '../auth/authorize.ts'
 import { MASTERS_GROUP } from '../auth/user.ts'
+import { ensureApiService } from '../bootstrap.ts'
 import { methodNotAllowed, NoSuchPage, noSuchPath, unauthorized } from '../errors.ts'
 import type { Answer, ApiRequest } from '../handlers/api-request.ts'
 import { handlerFor } from '../handlers/handler-table.ts'
@@ -158,7 +160,7 @@ async function answerResource(deps: DispatchDeps, call: ResourceCall): Promise<A
   if (http.method === 'HEAD') throw methodNotAllowed()
   checkScope(definition, address, verb)
   const handler = handlerFor(definition, { ...address, verb })
-  if (storageName(definition) === CRD_RESOURCE) await deps.crds.load()
+  await prepareResource(deps, storageName(definition))
   const request: ApiRequest = {
     core,
     definition: await definitionFor(rbac, definition, attributes),
@@ -177,6 +179,12 @@ async function answerResource(deps: DispatchDeps, call: ResourceCall): Promise<A
   const { deprecationWarning } = definition
   if (deprecationWarning !== undefined) response.setHeader('Warning', warningHeaders([deprecationWarning]))
   return await handler(request)
+}
+
+/** What is left out of the start until somebody asks for the resource. */
+async function prepareResource({ core, crds }: DispatchDeps, resource: string): Promise<void> {
+  if (resource === CRD_RESOURCE) await crds.load()
+  if (resource === 'services') ensureApiService(core)
 }
 
 /** Some writes of those who may not do everything are checked further. */
