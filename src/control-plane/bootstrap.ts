@@ -1,9 +1,12 @@
 /** What a new control plane holds before anyone writes to it. */
 
+import { randomUUID } from 'node:crypto'
 import { API_SERVER_ADDRESS } from './builtin/service-addresses.ts'
-import type { Core } from './registry/core.ts'
+import { namespaceStrategy } from './builtin/strategies/configuration.ts'
+import { type Core, formatTime } from './registry/core.ts'
 import { createObject } from './registry/create-object.ts'
 import { FieldFindings } from './registry/field-findings.ts'
+import type { StoredObject } from './registry/resource-definition.ts'
 import { serviceAddresses } from './registry/store-lookups.ts'
 import { keyOf } from './store/entry.ts'
 import { atOnce } from './turns.ts'
@@ -13,7 +16,7 @@ const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-l
 /** Creates what is missing; a store that was used before keeps what it has. */
 export function bootstrap(core: Core): void {
   for (const name of SYSTEM_NAMESPACES) {
-    if (core.store.get('namespaces', name) === undefined) create(core, 'namespaces', undefined, { metadata: { name } })
+    if (core.store.get('namespaces', name) === undefined) putNamespace(core, name)
   }
 }
 
@@ -67,10 +70,15 @@ export class NamespaceFurniture {
     const owner = store.get('namespaces', namespace)
     if (owner === undefined || owner.object.metadata.deletionTimestamp !== undefined) return
     if (store.get('configmaps', keyOf(namespace, ROOT_CA)) === undefined) {
-      create(this.#core, 'configmaps', namespace, { metadata: { name: ROOT_CA }, data: { 'ca.crt': this.#rootCa } })
+      const object = {
+        ...newObject(this.#core, 'ConfigMap', { name: ROOT_CA, namespace }),
+        data: { 'ca.crt': this.#rootCa },
+      }
+      store.put('configmaps', keyOf(namespace, ROOT_CA), object, undefined)
     }
     if (store.get('serviceaccounts', keyOf(namespace, 'default')) === undefined) {
-      create(this.#core, 'serviceaccounts', namespace, { metadata: { name: 'default' } })
+      const object = newObject(this.#core, 'ServiceAccount', { name: 'default', namespace })
+      store.put('serviceaccounts', keyOf(namespace, 'default'), object, undefined)
     }
   }
 }
@@ -82,6 +90,22 @@ function isFurniture(resource: string, key: string): boolean {
     (resource === 'configmaps' && key.endsWith(`/${ROOT_CA}`)) ||
     (resource === 'serviceaccounts' && key.endsWith('/default'))
   )
+}
+
+/** Stored without decoding or validation: loading the schemas for that would be a fifth of the start. */
+function newObject(core: Core, kind: string, names: { name: string; namespace?: string }): StoredObject {
+  return {
+    apiVersion: 'v1',
+    kind,
+    metadata: { ...names, uid: randomUUID(), resourceVersion: '', creationTimestamp: formatTime(core.now()) },
+  }
+}
+
+function putNamespace(core: Core, name: string): void {
+  const object = newObject(core, 'Namespace', { name })
+  namespaceStrategy.defaults?.(object)
+  namespaceStrategy.prepareForCreate?.(object)
+  core.store.put('namespaces', name, object, undefined)
 }
 
 function create(core: Core, plural: string, namespace: string | undefined, body: object): void {
