@@ -2,6 +2,7 @@
  * Compares the embedded control plane with the recorded answers of a real kube-apiserver.
  * `npm run conformance [-- --record] [-- scenario...]`; `--record` needs the version that is recorded
  * (`npm run assets -- source`), or for the scenario `leased` a machine that can run the real test cluster.
+ * `manifests` names the survey of mutated manifests; it and the scenarios `fromInstalledRelease` need only `npm run assets`.
  */
 
 import { parseArgs } from 'node:util'
@@ -13,7 +14,8 @@ import {
   type Verdict,
 } from '../test/conformance/compare.ts'
 import { compareLeased, LEASED, recordLeased } from '../test/conformance/leased/compare-leased.ts'
-import { record } from '../test/conformance/record.ts'
+import { compareSurvey, recordSurvey } from '../test/conformance/manifests/survey.ts'
+import { onRealServer, record } from '../test/conformance/record.ts'
 import { SCENARIOS } from '../test/conformance/scenarios/index.ts'
 import { startOurs } from '../test/conformance/servers.ts'
 import { ROOT } from '../test/support/run.ts'
@@ -44,7 +46,7 @@ function print(verdicts: readonly Verdict[], expected: readonly ExpectedDifferen
   for (const verdict of verdicts) printVerdict(verdict, reasons)
   const agree = verdicts.filter(({ differences }) => differences.length === 0).length
   const share = ((100 * agree) / Math.max(1, verdicts.length)).toFixed(1)
-  say(`\n${agree} of ${verdicts.length} transcripts agree (${share} %)`)
+  if (verdicts.length > 0) say(`\n${agree} of ${verdicts.length} transcripts agree (${share} %)`)
   const unexpected = surprises(verdicts, expected).length
   if (unexpected > 0) say(`${unexpected} differ that test/conformance/expected-differences.json does not list`)
   return unexpected > 0 ? 1 : 0
@@ -64,13 +66,26 @@ function hasTools(): boolean {
   return !('skipped' in tools)
 }
 
+async function surveyManifests(recordFirst: boolean): Promise<number> {
+  if (recordFirst) await onRealServer(false, recordSurvey)
+  const ours = await startOurs()
+  const result = await compareSurvey(ours.endpoint).finally(() => ours.stop())
+  for (const line of result.surprises) say(`  ${line}`)
+  say(
+    `${result.sameStatus} of ${result.total} mutated manifests get the status that ${result.gitVersion} gave; ${result.sameFields} also name the same fields`,
+  )
+  return result.surprises.length > 0 ? 1 : 0
+}
+
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true })
-  const leased = (positionals.length === 0 || positionals.includes(LEASED)) && hasTools()
+  const isChosen = (name: string) => positionals.length === 0 || positionals.includes(name)
+  const leased = isChosen(LEASED) && hasTools()
   if (values.record && chosen(positionals).length > 0) await record(chosen(positionals), say)
   if (values.record && leased) await recordLeased()
   const verdicts = [...(await compareAll(positionals)), ...(leased ? await compareLeased() : [])]
-  return print(verdicts, await readExpectedDifferences())
+  const code = print(verdicts, await readExpectedDifferences())
+  return Math.max(code, isChosen('manifests') ? await surveyManifests(values.record === true) : 0)
 }
 
 process.exitCode = await main()
