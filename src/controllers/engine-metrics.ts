@@ -1,8 +1,14 @@
 /** The counters of the engine, per controller. */
+
+import { initSeries } from '../base/init-series.ts'
 import type { ControllerMetrics } from './engine/controller.ts'
 import type { OperatorMetrics } from './metrics.ts'
 
 export function engineMetrics(metrics: OperatorMetrics, controller: string): ControllerMetrics {
+  initSeries(metrics.reconciliations, {
+    controller: [controller],
+    result: ['success', 'requeue', 'conflict', 'error', 'terminal'],
+  })
   return {
     reconciled: (result, seconds) => {
       metrics.reconciliations.inc({ controller, result })

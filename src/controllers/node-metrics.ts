@@ -3,6 +3,8 @@
  * of a cluster go when it goes; gauges go when this operator stops leading, as it does not know them any more.
  */
 import type { Registry } from 'prom-client'
+import { OPERATION_OUTCOMES, OPERATION_TYPES } from '../api/v1alpha1/node-phases.ts'
+import { initSeries } from '../base/init-series.ts'
 import { type MetricMakers, metricMakers, removeSeries } from './metric-makers.ts'
 
 const STEP_BUCKETS = [0.1, 0.5, 1, 5, 15, 30, 60, 120, 300, 600, 1800, 3600]
@@ -15,14 +17,24 @@ export function createNodeMetrics(registry: Registry, onScrape: () => void = () 
   const makers = metricMakers(registry)
   const gauges = clusterGauges(makers)
   const counters = clusterCounters(makers, onScrape)
+  const checks = makers.counter('kobe_health_checks_total', 'Results of health checks: `passed` or `failed`.', [
+    'type',
+    'result',
+  ])
+  const histograms = durations(makers)
+  for (const outcome of ['drained', 'skipped', 'failed']) histograms.drainDuration.zero({ outcome })
+  for (const outcome of ['done', 'failed']) histograms.batchDuration.zero({ outcome })
   return {
     ...gauges,
     ...counters,
-    ...durations(makers),
-    checks: makers.counter('kobe_health_checks_total', 'Results of health checks: `passed` or `failed`.', [
-      'type',
-      'result',
-    ]),
+    ...histograms,
+    checks,
+    initCluster(cluster: string, checkTypes: readonly string[]): void {
+      initSeries(counters.ended, { cluster: [cluster], type: OPERATION_TYPES, phase: OPERATION_OUTCOMES })
+      initSeries(counters.evictions, { cluster: [cluster], result: ['accepted', 'refused', 'failed'] })
+      initSeries(counters.frozenSeconds, { cluster: [cluster] })
+      initSeries(checks, { type: checkTypes, result: ['passed', 'failed'] })
+    },
     clearGauges(): void {
       for (const metric of Object.values(gauges)) metric.reset()
     },

@@ -161,8 +161,11 @@ describe('the meter of standing clusters', () => {
     await world.run({ phase: 'Running' })
     await world.clock.advance(10_000)
     expect(await world.scraped('kobe_node_operation_frozen_seconds_total')).toEqual(['{cluster="prod"} 30'])
+    expect(await world.scraped('kobe_node_operations_ended_total')).toContain(
+      '{cluster="prod",type="Rollout",phase="Failed"} 0',
+    )
     await world.run({ phase: 'Succeeded' })
-    expect(await world.scraped('kobe_node_operations_ended_total')).toEqual([
+    expect((await world.scraped('kobe_node_operations_ended_total')).filter((line) => !line.endsWith(' 0'))).toEqual([
       '{cluster="prod",type="Rollout",phase="Succeeded"} 1',
     ])
     expect((await world.scraped('kobe_node_operations')).filter((line) => line.endsWith(' 1'))).toEqual([
@@ -181,7 +184,11 @@ describe('the meter of standing clusters', () => {
     ])
     world.meter.checked({ cluster: 'prod', check: 'web', type: 'http', passed: false, seconds: 2 })
     expect(await world.scraped('kobe_health_check_passing')).toEqual(['{cluster="prod",check="web"} 0'])
-    expect(await world.scraped('kobe_health_checks_total')).toEqual(['{type="http",result="failed"} 1'])
+    expect(await world.scraped('kobe_health_checks_total')).toEqual([
+      '{type="nodesReady",result="passed"} 0',
+      '{type="nodesReady",result="failed"} 0',
+      '{type="http",result="failed"} 1',
+    ])
   })
 
   it('series of a cluster go with it, and gauges when this operator does not lead any more', async () => {
@@ -190,7 +197,7 @@ describe('the meter of standing clusters', () => {
     await world.cluster({ state: 'Running', groups })
     world.stop()
     expect(await world.scraped('kobe_cluster_state')).toEqual([])
-    expect(await world.scraped('kobe_node_evictions_total')).toHaveLength(1)
+    expect(await world.scraped('kobe_node_evictions_total')).toHaveLength(3)
     await using other = await startMeter()
     other.meter.evicted('prod', 'Accepted')
     await other.client.delete(MANAGED_CLUSTERS, { name: 'prod', namespace })

@@ -107,6 +107,10 @@ class Meter implements NodeMeter {
     for (const one of CLUSTER_STATES) this.#metrics.clusterState.set({ cluster, state: one }, one === state ? 1 : 0)
     this.#groups(object, holder && operations.get(namespace, holder.name)?.spec.maxUnavailable)
     this.#batch(object)
+    this.#metrics.initCluster(
+      cluster,
+      object.spec.healthChecks.map(({ type }) => type),
+    )
   }
 
   #groups({ metadata: { name: cluster }, spec, status }: ManagedCluster, asked: number | string | undefined): void {

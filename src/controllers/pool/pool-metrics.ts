@@ -1,5 +1,7 @@
 /** The gauges of a pool, from its status. */
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import { initSeries } from '../../base/init-series.ts'
+import { RECYCLE_REASONS } from '../../core/instance/recycle-reason.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
 
@@ -18,6 +20,13 @@ export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, 
     quarantined: status.quarantined,
   }
   for (const [dimension, value] of Object.entries(sizes)) metrics.poolSize.set({ profile, dimension }, value)
+  initSeries(metrics.instanceRecycles, { profile: [profile], reason: RECYCLE_REASONS })
+  initSeries(metrics.instanceCreates, {
+    profile: [profile],
+    backend: [pool.spec.backend.type],
+    outcome: ['ready', 'failed'],
+  })
+  initSeries(metrics.claims, { profile: [profile], event: ['created', 'bound', 'extended', 'released', 'expired'] })
   metrics.queueDepth.set({ profile }, status.queueDepth)
   metrics.consecutiveFailures.set({ profile }, status.consecutiveFailures)
   metrics.upgradeDrifted.set({ profile }, status.drifted ?? 0)

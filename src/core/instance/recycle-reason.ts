@@ -1,14 +1,16 @@
 /** The `reason` label of `kobe_instance_recycles_total`, from the cause that stands in the Ready condition. */
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 
-export type RecycleReason =
-  | 'spec_drift'
-  | 'lease_released'
-  | 'lease_expired'
-  | 'unhealthy'
-  | 'stuck_creating'
-  | 'scale_down'
-  | 'pool_deleted'
+export const RECYCLE_REASONS = [
+  'spec_drift',
+  'lease_released',
+  'lease_expired',
+  'unhealthy',
+  'stuck_creating',
+  'scale_down',
+  'pool_deleted',
+] as const
+export type RecycleReason = (typeof RECYCLE_REASONS)[number]
 
 const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReason>([
   [Reason.DriftedReady, 'spec_drift'],

@@ -2,30 +2,34 @@
 import { STATUS_CODES } from 'node:http'
 
 /** Outcome label of `kobe_connect_proxy_request_outcome_total`. */
-export type ConnectOutcome =
-  | 'ok'
-  | 'missing_token'
-  | 'invalid_token'
-  | 'lease_not_found'
-  | 'phase_not_bound'
-  | 'expired'
-  | 'backend_error'
+export const CONNECT_OUTCOMES = [
+  'ok',
+  'missing_token',
+  'invalid_token',
+  'lease_not_found',
+  'phase_not_bound',
+  'expired',
+  'backend_error',
+] as const
+export type ConnectOutcome = (typeof CONNECT_OUTCOMES)[number]
 
 /** Reason label of `kobe_connect_proxy_error_reason_total`. */
-export type ConnectErrorReason =
-  | 'kubeconfig_unavailable'
-  | 'kubeconfig_parse'
-  | 'lease_lookup'
-  | 'upstream_response'
-  | 'upgrade_dial'
-  | 'upgrade_handshake'
-  | 'upgrade_timeout'
-  | 'upgrade_capacity'
-  | 'upgrade_request'
-  | 'upstream_unreachable'
-  | 'upstream_timeout'
-  | 'binding_resolution'
-  | 'other'
+export const CONNECT_ERROR_REASONS = [
+  'kubeconfig_unavailable',
+  'kubeconfig_parse',
+  'lease_lookup',
+  'upstream_response',
+  'upgrade_dial',
+  'upgrade_handshake',
+  'upgrade_timeout',
+  'upgrade_capacity',
+  'upgrade_request',
+  'upstream_unreachable',
+  'upstream_timeout',
+  'binding_resolution',
+  'other',
+] as const
+export type ConnectErrorReason = (typeof CONNECT_ERROR_REASONS)[number]
 
 export interface Refusal {
   readonly status: number

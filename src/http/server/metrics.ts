@@ -1,5 +1,7 @@
 /** Metrics of the HTTP side, in the registry of the process. No label holds an identity, a lease id or a path as sent. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
+import { initSeries } from '../../base/init-series.ts'
+import { CONNECT_ERROR_REASONS, CONNECT_OUTCOMES } from '../connect/status-body.ts'
 
 export interface HttpMetrics {
   readonly requests: Counter<'method' | 'route' | 'status'>
@@ -17,6 +19,17 @@ const REQUEST_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 const CONNECT_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5]
 
 export function createHttpMetrics(registry: Registry): HttpMetrics {
+  const metrics = registerMetrics(registry)
+  initSeries(metrics.authFailure, {
+    provider: ['all'],
+    reason: ['no_credential', 'no_matching_policy', 'no_matching_rule'],
+  })
+  initSeries(metrics.connectOutcomes, { outcome: CONNECT_OUTCOMES })
+  initSeries(metrics.connectErrors, { reason: CONNECT_ERROR_REASONS })
+  return metrics
+}
+
+function registerMetrics(registry: Registry): HttpMetrics {
   const registers = [registry]
   return {
     requests: new Counter({

@@ -140,7 +140,9 @@ describe('metrics', () => {
       () => world.inPhase('a', 'Ready')[0]?.status?.createdWith?.cluster?.version === 'v1.36.0',
     )
     await world.untilWarm('a', 1)
-    const recycles = await series(world, 'kobe_instance_recycles_total')
+    const all = await series(world, 'kobe_instance_recycles_total')
+    expect(all).toContain('kobe_instance_recycles_total{profile="a",reason="unhealthy"} 0')
+    const recycles = all.filter((line) => !line.endsWith(' 0'))
     expect(recycles.filter((line) => line.includes('profile="a"')).sort()).toEqual([
       'kobe_instance_recycles_total{profile="a",reason="lease_expired"} 1',
       'kobe_instance_recycles_total{profile="a",reason="lease_released"} 1',
