@@ -2609,29 +2609,25 @@ export interface Operations {
        */
       settings?: {
         /**
-         * Desired settings for every node in the group.
+         * Changes to the settings of a group.
          */
         [k: string]: {
           /**
-           * Machine size, in the provider's terms.
+           * Machine size, in the provider's terms. `null` removes the setting.
            */
-          offering?: string
+          offering?: string | null
           /**
-           * Size of the root disk in GB.
+           * Size of the root disk in GB. `null` removes the setting.
            */
-          rootDiskSizeGB?: number
+          rootDiskSizeGB?: number | null
           /**
-           * The complete list of the machine's affinity groups.
-           *
-           * @maxItems 64
-           *
-           * Items: One group.
+           * The complete list of the machine's affinity groups. `null` removes the setting.
            */
-          affinityGroups?: string[]
+          affinityGroups?: string[] | null
           /**
-           * Image of the machine. Only a replacement changes it.
+           * Image of the machine. Only a replacement changes it. `null` removes the setting.
            */
-          image?: string
+          image?: string | null
         }
       }
       /**
@@ -2929,29 +2925,25 @@ export interface Operations {
        */
       groups: {
         /**
-         * Desired settings for every node in the group.
+         * Changes to the settings of a group.
          */
         [k: string]: {
           /**
-           * Machine size, in the provider's terms.
+           * Machine size, in the provider's terms. `null` removes the setting.
            */
-          offering?: string
+          offering?: string | null
           /**
-           * Size of the root disk in GB.
+           * Size of the root disk in GB. `null` removes the setting.
            */
-          rootDiskSizeGB?: number
+          rootDiskSizeGB?: number | null
           /**
-           * The complete list of the machine's affinity groups.
-           *
-           * @maxItems 64
-           *
-           * Items: One group.
+           * The complete list of the machine's affinity groups. `null` removes the setting.
            */
-          affinityGroups?: string[]
+          affinityGroups?: string[] | null
           /**
-           * Image of the machine. Only a replacement changes it.
+           * Image of the machine. Only a replacement changes it. `null` removes the setting.
            */
-          image?: string
+          image?: string | null
         }
       }
     }
@@ -3408,29 +3400,25 @@ export interface Operations {
        */
       settings?: {
         /**
-         * Desired settings for every node in the group.
+         * Changes to the settings of a group.
          */
         [k: string]: {
           /**
-           * Machine size, in the provider's terms.
+           * Machine size, in the provider's terms. `null` removes the setting.
            */
-          offering?: string
+          offering?: string | null
           /**
-           * Size of the root disk in GB.
+           * Size of the root disk in GB. `null` removes the setting.
            */
-          rootDiskSizeGB?: number
+          rootDiskSizeGB?: number | null
           /**
-           * The complete list of the machine's affinity groups.
-           *
-           * @maxItems 64
-           *
-           * Items: One group.
+           * The complete list of the machine's affinity groups. `null` removes the setting.
            */
-          affinityGroups?: string[]
+          affinityGroups?: string[] | null
           /**
-           * Image of the machine. Only a replacement changes it.
+           * Image of the machine. Only a replacement changes it. `null` removes the setting.
            */
-          image?: string
+          image?: string | null
         }
       }
       /**

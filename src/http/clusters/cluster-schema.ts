@@ -1,5 +1,5 @@
 /** Request and response schemas of the cluster routes (camelCase). */
-import { type Static, Type } from '@sinclair/typebox'
+import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
@@ -33,7 +33,25 @@ const SettingsView = Type.Object(
   { description: 'Desired settings for every node in the group.', additionalProperties: false },
 )
 
-export const SettingsByGroup = Type.Record(Type.String(), SettingsView, {
+const removable = <T extends TSchema>(setting: T) =>
+  Type.Optional(
+    Type.Unsafe<Static<T> | null>({
+      anyOf: [setting, { type: 'null' }],
+      description: `${setting.description} \`null\` removes the setting.`,
+    }),
+  )
+
+const SettingsChange = Type.Object(
+  {
+    offering: removable(SettingsView.properties.offering),
+    rootDiskSizeGB: removable(SettingsView.properties.rootDiskSizeGB),
+    affinityGroups: removable(SettingsView.properties.affinityGroups),
+    image: removable(SettingsView.properties.image),
+  },
+  { description: 'Changes to the settings of a group.', additionalProperties: false },
+)
+
+export const SettingsByGroup = Type.Record(Type.String(), SettingsChange, {
   description: 'Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.',
   minProperties: 1,
 })

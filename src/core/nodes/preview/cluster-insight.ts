@@ -22,8 +22,8 @@ export interface ClusterInsight {
   nodes(cluster: ManagedCluster): Promise<readonly NodeRow[]>
 }
 
-/** Settings to store, by name of a group or of a type; a name of a group comes first. What is left out stays as it is. */
-export type AskedSettings = Readonly<Record<string, NodeSettings>>
+/** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
+export type AskedSettings = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
 export interface RolloutRequest {
   readonly settings?: AskedSettings

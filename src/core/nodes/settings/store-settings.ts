@@ -30,17 +30,20 @@ export function withSettings(
 ): { readonly nodeGroups: NodeGroup[]; readonly problems: readonly Problem[] } {
   const names = new Set(groups.map(({ name }) => name))
   const types = new Set<string>(groups.map(({ type }) => type))
-  const ofType = (type: string): NodeSettings => (names.has(type) ? {} : (asked[type] ?? {}))
+  const ofType = (type: string) => (names.has(type) ? {} : (asked[type] ?? {}))
   return {
     nodeGroups: groups.map((group) => ({
       ...group,
-      settings: { ...group.settings, ...ofType(group.type), ...asked[group.name] },
+      settings: withoutNulls({ ...group.settings, ...ofType(group.type), ...asked[group.name] }),
     })),
     problems: Object.keys(asked)
       .filter((name) => !names.has(name) && !types.has(name))
       .map((name) => refused(`there is no node group or type ${name}`)),
   }
 }
+
+const withoutNulls = (settings: AskedSettings[string]): NodeSettings =>
+  Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null))
 
 const refused = (message: string): Problem => ({ reason: NodeReason.SettingsRefused, message })
 
