@@ -12,6 +12,7 @@ import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
 import { createNodeMeter } from '../controllers/cluster/meter.ts'
 import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
 import { type ClosableClient, createSessions } from '../controllers/cluster/sessions.ts'
+import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
 import type { KubeClient } from '../kube/client.ts'
@@ -97,6 +98,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
       tell: sessions.tell,
       checked: (result) => meter.checked(result),
     }),
+    crdGuard: createCrdGuard({ client, clock, log, recorder }),
     random: Math.random,
     ...(ownNode === undefined ? {} : { ownNode }),
   }

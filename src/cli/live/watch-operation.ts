@@ -54,9 +54,16 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function judged({ phase, type, name, cluster, lastError, message }: OperationView): ExitCode {
+function howToResume({ type, cluster, restart, uid }: OperationView): string {
+  if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
+  const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
+  return `\`kobe ${command} ${cluster}\` takes up what is left`
+}
+
+function judged(operation: OperationView): ExitCode {
+  const { phase, type, name, cluster, lastError, message } = operation
   if (phase === 'Succeeded') return EXIT.ok
-  const again = `\`kobe node rollout ${cluster}\` takes up what is left`
+  const again = howToResume(operation)
   if (phase === 'Failed') {
     throw new UserError(`${type} ${name} of ${cluster} failed`, {
       why: lastError ?? message,

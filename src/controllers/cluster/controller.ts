@@ -34,7 +34,7 @@ export function createClusterController(deps: NodeDeps): Controller {
     clock: deps.clock,
     log: deps.log,
     metrics: deps.metrics('managedcluster'),
-    reconcile: (key) => reconcile(key),
+    reconcile: deps.crdGuard.suspend(reconcile),
   })
 
   async function reconcile(key: string): Promise<ReconcileResult> {

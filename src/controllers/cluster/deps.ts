@@ -7,6 +7,7 @@ import type { EventRecorder } from '../../kube/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import type { OwnWrites } from '../../kube/own-writes.ts'
 import type { Provider } from '../../providers/provider.ts'
+import type { CrdGuard } from '../crd-guard.ts'
 import type { ControllerMetrics } from '../engine/controller-metrics.ts'
 import type { NodeCaches } from './caches.ts'
 import type { HealthMonitor } from './health/monitor.ts'
@@ -34,6 +35,7 @@ export interface NodeDeps {
   readonly log: Log
   readonly recorder: EventRecorder
   readonly meter: NodeMeter
+  readonly crdGuard: CrdGuard
   /** By the name of the controller. */
   readonly metrics: (controller: string) => ControllerMetrics
   /** In [0, 1). */

@@ -96,12 +96,18 @@ function ownership(
   node: Node,
   cluster: ManagedCluster,
   now: number,
-): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun'> {
+): Pick<NodeFacts, 'cordon' | 'mark' | 'markFromEarlierRun' | 'markRestartId'> {
   const annotations = foreignOwnerOf(node, cluster, now) === undefined ? node.metadata.annotations : undefined
   const cordonedBy = annotations?.[Annotation.cordonedBy] === undefined ? 'foreign' : 'ours'
   // Our annotation on a schedulable node means nothing: someone uncordoned it.
   const cordon = node.spec?.unschedulable ? cordonedBy : 'none'
   const mark = annotations?.[markAnnotation(cluster)]
   if (mark === undefined) return { cordon }
-  return { cordon, mark, markFromEarlierRun: markOwnerOf(node)?.operation !== holderOf(cluster)?.name }
+  const owner = markOwnerOf(node)
+  return {
+    cordon,
+    mark,
+    markRestartId: owner?.restartId,
+    markFromEarlierRun: owner?.operation !== holderOf(cluster)?.name,
+  }
 }

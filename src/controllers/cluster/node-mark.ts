@@ -4,6 +4,8 @@ import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import type { NodesObserved } from '../../core/nodes/model.ts'
+import { restartIdOf } from '../../core/nodes/run/restart.ts'
 import { momentOf, nodeTimeoutMs } from '../../core/nodes/run/run-facts.ts'
 import { objectKey } from '../../kube/object-key.ts'
 
@@ -15,6 +17,7 @@ export interface MarkOwner {
   readonly operation: string
   /** Deadline of the batch. After it the owner has given up, and any rollout may take the node over. */
   readonly until: string
+  readonly restartId?: string | undefined
 }
 
 /** CloudStack has its own name for the mark. */
@@ -22,9 +25,16 @@ export function markAnnotation({ spec }: ManagedCluster): string {
   return spec.provider.type === 'cloudstack' ? Annotation.cloudstackRolloutBootId : Annotation.rolloutBootId
 }
 
-export function renderMark(cluster: ManagedCluster, operation: string, bootId: string): Record<string, string> {
+export function renderMark(observed: NodesObserved, bootId: string): Record<string, string> {
+  const { cluster, operation } = observed
   const until = formatTimestamp(momentOf(holderOf(cluster)?.batch?.startedAt, 0) + nodeTimeoutMs(cluster))
-  const owner: MarkOwner = { cluster: objectKey(cluster), uid: cluster.metadata.uid, operation, until }
+  const owner: MarkOwner = {
+    cluster: objectKey(cluster),
+    uid: cluster.metadata.uid,
+    operation: operation.metadata.name,
+    until,
+    restartId: restartIdOf({ observed }),
+  }
   return { [markAnnotation(cluster)]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
 }
 
@@ -33,9 +43,9 @@ export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
   const text = metadata.annotations?.[Annotation.rolloutOwner]
   if (text === undefined) return undefined
   try {
-    const { cluster, uid, operation, until } = JSON.parse(text)
-    const owner = { cluster, uid, operation, until }
-    return Object.values(owner).every((value) => typeof value === 'string') ? owner : undefined
+    const { cluster, uid, operation, until, restartId } = JSON.parse(text)
+    const isValid = [cluster, uid, operation, until, restartId ?? ''].every((value) => typeof value === 'string')
+    return isValid ? { cluster, uid, operation, until, restartId } : undefined
   } catch {
     return undefined
   }

@@ -43,7 +43,7 @@ export function createOperationController(deps: NodeDeps): Controller {
     clock: deps.clock,
     log: deps.log,
     metrics: deps.metrics('nodeoperation'),
-    reconcile: (key) => reconcile(key),
+    reconcile: deps.crdGuard.suspend(reconcile),
   })
 
   async function reconcile(key: string): Promise<ReconcileResult> {

@@ -16,7 +16,6 @@ import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { field } from '../../core/optional-field.ts'
-import { fencedStatusPatch } from '../../kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
@@ -26,7 +25,7 @@ import { forgetHistory } from '../cluster/history.ts'
 import { markAnnotation, renderMark } from '../cluster/node-mark.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { trimNode } from '../cluster/trim.ts'
-import { type WriteResult, writeStatus } from '../write-status.ts'
+import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
 import { freshSubject, type OperationView, observeOperation, type Subject } from './observe.ts'
@@ -135,14 +134,14 @@ async function actAll(executor: Executor, view: OperationView, actions: readonly
 
 async function act(executor: Executor, view: OperationView, action: Exclude<Guarded, Of<'DrainNode'>>): Promise<void> {
   const { link, target, observed } = view
-  const { name, uid } = observed.operation.metadata
+  const { uid } = observed.operation.metadata
   if (isMachineAction(action))
     return await link?.requests.send(uid, action, () => callProvider(link.provider, target, action))
   switch (action.kind) {
     case 'SetCluster':
       return await setCluster(executor, view, action)
     case 'MarkNode':
-      return await patchNode(view, action, { annotations: renderMark(observed.cluster, name, action.bootId) })
+      return await patchNode(view, action, { annotations: renderMark(observed, action.bootId) })
     case 'CordonNode':
       // If someone uncordoned it during the drain, pods that arrived since did not defy a cordon.
       executor.drains.forget(action.node)
@@ -181,10 +180,10 @@ async function callProvider(provider: Provider, target: ClusterTarget, action: M
 type Of<K extends NodeAction['kind']> = Extract<NodeAction, { kind: K }>
 
 async function setCluster({ deps }: Executor, { observed }: OperationView, action: Of<'SetCluster'>): Promise<void> {
-  const patch = fencedStatusPatch(observed.cluster, action.status)
-  if (patch === undefined) return
-  deps.own.clusters.record(
-    await deps.client.patch(MANAGED_CLUSTERS, refOf(observed.cluster), patch, { subresource: 'status' }),
+  await patchStatus(
+    { client: deps.client, type: MANAGED_CLUSTERS, record: deps.own.clusters.record },
+    observed.cluster,
+    action.status,
   )
 }
 

@@ -54,6 +54,8 @@ export interface MachineFacts {
   readonly awaitingAnswer?: boolean
   /** A recent stop or reboot may still take effect, although the machine is reported as Running. */
   readonly mayGoDown?: boolean
+  /** We have requested nothing for so long that a Ready Node cannot be left over from before a stop. */
+  readonly undisturbed?: boolean
 }
 
 export type MachineRequestKind = 'StopMachine' | 'RebootMachine' | 'ApplySettings' | 'StartMachine' | 'TerminateMachine'
@@ -89,6 +91,8 @@ export interface NodeFacts {
   readonly mark?: string
   /** The mark's owner annotation is from an earlier operation: it no longer keeps other operators away. */
   readonly markFromEarlierRun?: boolean
+  /** ID of the rolling restart that set the mark. */
+  readonly markRestartId?: string | undefined
   /** It asks not to be disrupted: it is left out and reported. */
   readonly doNotDisrupt?: boolean
   /** The operator runs on it: it goes last. */

@@ -5,6 +5,8 @@
  * Any failure before the settings are stored cancels the operation and restores the cluster's state. If this process dies
  * then, the operation gives up after `nodeTimeout`; a retry with the same idempotency key resumes it.
  */
+
+import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../api/v1alpha1/node-operation.ts'
@@ -52,8 +54,15 @@ export async function createOperation(
 /** Fails early, so that a request that cannot succeed leaves no operation behind. */
 function requireEnterable({ type }: OperationRequest, cluster: ManagedCluster): void {
   requireFree(cluster)
-  const entry = entryOf(type, stateOf(cluster))
-  if (!entry.allowed) throw new ApiError('cluster_state_refused', { detail: entry.message, field: 'cluster' })
+  const state = stateOf(cluster)
+  const entry = entryOf(type, state)
+  // Recovering lasts only a moment, and the operation waits for it.
+  if (entry.allowed || state === 'Recovering') return
+  const cause = state === 'Created' ? findCondition(cluster.status?.conditions, 'Ready')?.message : undefined
+  throw new ApiError('cluster_state_refused', {
+    detail: cause === undefined ? entry.message : `${entry.message} (${cause})`,
+    field: 'cluster',
+  })
 }
 
 async function fresh({ clusters }: Stores, { metadata }: ManagedCluster): Promise<ManagedCluster> {

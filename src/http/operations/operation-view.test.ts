@@ -19,7 +19,8 @@ const nodes = [at('a', 'Verifying'), at('b', 'Failed'), at('c', 'Skipped')]
 
 it('of a run that has ended names no node that it was working on when it was seen last', () => {
   expect(view({ phase: 'Succeeded', nodes }).nodes.map(({ name }) => name)).toEqual(['b', 'c'])
-  for (const phase of ['Running', 'Failed', 'Cancelled'] as const) expect(view({ phase, nodes }).nodes).toHaveLength(2)
+  expect(view({ phase: 'Running', nodes }).nodes).toHaveLength(3)
+  for (const phase of ['Failed', 'Cancelled'] as const) expect(view({ phase, nodes }).nodes).toHaveLength(2)
 })
 
 it('says how long it will still take, and never less than nothing', () => {

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, MachineFailure } from '../../../core/nodes/model.ts'
 import type { MachineAction } from '../../../core/nodes/run/action.ts'
 import { takesNodeDown } from '../../../core/nodes/run/action.ts'
+import { PROVIDER_PATIENCE_MS } from '../../../core/nodes/run/run-facts.ts'
 import { sameStatus } from '../../../core/status-equality.ts'
 import type { Machine, ProviderError } from '../../../providers/provider.ts'
 import { BRIEF_WAIT_MS, CALL_TIMEOUT_MS, type ProviderCalls, retryDelayMs } from './provider-calls.ts'
@@ -26,11 +27,14 @@ const MAX_RETRY_DELAY_MS = 30_000
 export class MachineRequests {
   readonly #calls: ProviderCalls
   readonly #onSent: () => void
+  /** An earlier operator may have sent requests until then. */
+  readonly #createdAt: number
   readonly #byMachine = new Map<string, SentRequest>()
 
   constructor(calls: ProviderCalls, onSent: () => void) {
     this.#calls = calls
     this.#onSent = onSent
+    this.#createdAt = calls.clock.monotonic()
   }
 
   /** Time until the action may be sent. Accepted requests back off too: a provider may accept one and do nothing. */
@@ -61,14 +65,16 @@ export class MachineRequests {
   /** The machine as the planner sees it. A failure in a list from before the request ended may belong to an older request. */
   describe(operationUid: string | undefined, machine: Machine, listedAt: number): MachineFacts {
     const last = this.#last(operationUid, machine.id)
-    if (last === undefined && machine.failure === undefined) return machine
+
     const { failure: listed, ...rest } = machine
-    if (last === undefined) return rest
+    const isLongAgo = (time?: number): boolean => time !== undefined && listedAt - time >= PROVIDER_PATIENCE_MS
+    if (last === undefined) return { ...rest, undisturbed: isLongAgo(this.#createdAt) }
     const isListCurrent = last.finishedAt !== undefined && listedAt >= last.finishedAt
     const failure = failureOf(last, isListCurrent ? listed : undefined)
     return omitUndefined({
       ...rest,
       failure,
+      undisturbed: isLongAgo(last.finishedAt),
       awaitingAnswer: last.finishedAt === undefined,
       mayGoDown: this.#mayGoDown(last, failure),
     })

@@ -44,19 +44,23 @@ export function planEnter(observed: NodesObserved, now: number): Step {
   if (ended !== undefined && ended.uid === operation.metadata.uid)
     return over(ended.phase, NodeReason.Released, 'it has ended')
   if (isCancelled(observed)) return over('Cancelled', NodeReason.Cancelled, 'cancelled before it took the cluster')
+  // The scanner is about to move it to Running or Alert. This is just when someone retries after a repair.
+  if (stateOf(cluster) === 'Recovering' && missingData(observed) === undefined)
+    return waitForData('the cluster is recovering', now)
   const refused = refusal(observed) ?? settingsRefusal(observed)
   if (refused !== undefined) return over('Failed', refused.reason, refused.message)
   const unchecked = cannotCheckYet(observed)
-  if (unchecked !== undefined) {
-    const until = momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)
-    if (now < until) return waitForData(unchecked, now)
-    return over('Failed', NodeReason.NoData, `could not start within ${cluster.spec.nodeTimeout}: ${unchecked}`)
-  }
+  if (unchecked !== undefined) return waitOrFail(observed, unchecked, now)
   if (!(operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)) {
     const message = 'about to take the cluster'
     return { actions: [{ kind: 'AddFinalizer' }], phase: OperationPhase.Pending, reason: NodeReason.Entered, message }
   }
   return take(observed, now)
+}
+
+function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: number): Step {
+  if (now < momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)) return waitForData(why, now)
+  return over('Failed', NodeReason.NoData, `could not start within ${cluster.spec.nodeTimeout}: ${why}`)
 }
 
 /** Why the settings or the selector cannot be validated now; undefined if they can. */

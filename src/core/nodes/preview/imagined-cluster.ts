@@ -3,6 +3,7 @@
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdFacts, MachineFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import { releaseNode } from '../run/action.ts'
 import { restartIdOf } from '../run/restart.ts'
 import { hasNode, isServing, type RunFacts, wantedOf } from '../run/run-facts.ts'
 import { changesOf } from '../settings/out-of-date.ts'
@@ -58,17 +59,18 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
-  return { ...rest, machine: { ...machine, settings }, ...(node === undefined ? {} : { node: restarted(facts, node) }) }
+  return {
+    ...rest,
+    machine: { ...machine, settings },
+    ...(node === undefined ? {} : { node: givenBack(node, restartIdOf(facts)) }),
+  }
 }
 
-function restarted(facts: RunFacts, node: NodeFacts): NodeFacts {
-  const id = restartIdOf(facts)
-  return givenBack(id === undefined ? node : { ...node, annotations: { [Annotation.restartId]: id } })
-}
-
-/** As `release` leaves it: the cordon of somebody else stays. */
-export function givenBack({ mark: _off, ...node }: NodeFacts): NodeFacts {
-  return { ...node, cordon: node.cordon === 'ours' ? 'none' : node.cordon }
+/** The node as `ReleaseNode` leaves it. */
+export function givenBack(marked: NodeFacts, restartId = releaseNode(marked).restartId): NodeFacts {
+  const { mark: _removed, ...node } = marked
+  const released = { ...node, cordon: node.cordon === 'ours' ? 'none' : node.cordon } as const
+  return restartId === undefined ? released : { ...released, annotations: { [Annotation.restartId]: restartId } }
 }
 
 function mended(member: Member): Member {

@@ -55,8 +55,9 @@ export const takesNodeDown = (action: NodeAction | undefined): boolean =>
 
 export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => ({ node: name, uid, resourceVersion })
 
-export const releaseNode = (node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> => ({
-  kind: 'ReleaseNode',
-  ...nodeFence(node),
-  uncordon: node.cordon === 'ours',
-})
+/** A node that came back after its operation gave up has completed that restart all the same. */
+export function releaseNode(node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> {
+  const release = { kind: 'ReleaseNode', ...nodeFence(node), uncordon: node.cordon === 'ours' } as const
+  const restartId = node.mark === node.bootId ? undefined : node.markRestartId
+  return restartId === undefined ? release : { ...release, restartId }
+}

@@ -20,7 +20,7 @@ import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
 import type { RunFacts } from './run-facts.ts'
-import { batchDeadline, differs, hasNode, isProviderLost, isStopped, momentOf } from './run-facts.ts'
+import { batchDeadline, differs, hasNode, isProviderLost, isRunning, isStopped, momentOf } from './run-facts.ts'
 import type { MemberWithMachine, NextStep, StepView } from './step-view.ts'
 import { failStep, truncate } from './step-view.ts'
 
@@ -47,11 +47,14 @@ function inTransition(facts: RunFacts, entry: BatchNode, { state, activity }: Ma
 }
 
 /** A node is gone only if the provider and the cluster both answered and both lack it: a provider's list may be incomplete. */
-function withoutMachine({ observed }: RunFacts, { name }: BatchNode, member: Member | undefined): NextStep {
+function withoutMachine({ observed }: RunFacts, { name, machineId }: BatchNode, member: Member | undefined): NextStep {
   const step = observed.operation.status?.nodes?.find((node) => node.name === name)?.step ?? 'Claimed'
   const unreadable = missingData(observed)
   if (unreadable !== undefined) return { step, waits: unreadable.message }
   if (observed.ungrouped.includes(name)) return { step, waits: 'it no longer belongs to a node group' }
+  // An external etcd machine has no Node to confirm it; its membership does.
+  if (member === undefined && observed.etcd?.members.some((one) => one.machineId === machineId))
+    return { step, waits: 'the provider does not list its machine, but it is still a member of etcd' }
   if (member === undefined) return { step, gone: true }
   return {
     step,
@@ -162,7 +165,9 @@ function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined):
 
 function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): Omit<NextStep, 'step'> {
   if (member?.node === undefined || !isHeld(member.node)) return { settled: true }
-  const isBack = hasRestarted(entry, member) && member.node.ready
+  // A provider may have reported a stop that never happened.
+  const stayedUp = isRunning(member) && member.machine?.undisturbed === true
+  const isBack = member.node.ready && (hasRestarted(entry, member) || stayedUp)
   if (!isBack && !neverWentDown(facts, entry, member)) return { settled: true }
   if (!isBack && member.machine?.mayGoDown) return { waits: 'the provider may still take the machine down' }
   return { action: releaseNode(member.node) }

@@ -128,6 +128,11 @@ export const freezesOf = ({ spec, observed }: RunFacts): readonly { readonly rea
 
 /** Nodes that an earlier run left behind and that are still on their way back are waited for. */
 function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {
+  const unlisted = unlistedMachines(facts)
+  if (unlisted.length > 0) {
+    const message = `the provider lists no machine for ${named(unlisted)}, so its settings are unknown`
+    return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
+  }
   const waiting = facts.observed.members.filter(
     (member) => member.node?.mark !== undefined && isOnItsWay(facts, member),
   )
@@ -142,6 +147,16 @@ function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {
     ...end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message }),
     notes: [...notes, ...upToDate],
   }
+}
+
+/** A Node or etcd member that the provider omits must not pass as up to date. */
+export function unlistedMachines({ observed, externalEtcd }: RunFacts): { readonly name: string }[] {
+  const listed = new Set(observed.members.map(({ machine }) => machine?.id))
+  const etcdMembers = externalEtcd && !observed.ungroupedMachines?.length ? (observed.etcd?.members ?? []) : []
+  return [
+    ...observed.members.filter((member) => member.machine === undefined && isSelected(observed, member)),
+    ...etcdMembers.filter(({ machineId }) => machineId !== undefined && !listed.has(machineId)),
+  ]
 }
 
 function frozen(

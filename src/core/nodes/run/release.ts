@@ -21,6 +21,7 @@ import type { Member, NodeFacts } from '../model.ts'
 import type { NodeAction } from './action.ts'
 import { releaseNode } from './action.ts'
 import { hasRestarted, isHeld, neverWentDown } from './node-step.ts'
+import { unlistedMachines } from './plan-next.ts'
 import { restartIdOf } from './restart.ts'
 import { isProviderLost, isStopped, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
@@ -89,7 +90,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
   const restartId = restartIdOf(facts)
-  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && (facts.holder.done ?? 0) > 0
+  const isResumable = restartId !== undefined && outcome.phase !== 'Succeeded' && facts.holder.done !== undefined
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
@@ -177,8 +178,14 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
 const list = (title: string, parts: readonly string[]): string[] =>
   parts.length === 0 ? [] : [`${title}: ${parts.join('; ')}`]
 
-const leftOut = (facts: RunFacts, { phase }: Outcome): string[] =>
-  phase === 'Cancelled' ? [] : workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`)
+function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
+  if (phase === 'Cancelled') return []
+  const unlisted = facts.holder.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
+  return [
+    ...workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`),
+    ...unlisted.map(({ name }) => `${name}: the provider does not list its machine`),
+  ]
+}
 
 /** Cordoned or marked by us and not back, or down. */
 function leftBehind(facts: RunFacts): string[] {

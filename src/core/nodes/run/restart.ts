@@ -18,7 +18,7 @@ interface Run {
 }
 
 /** Undefined unless the operation is a rolling restart. */
-export function restartIdOf({ observed: { operation } }: Run): string | undefined {
+export function restartIdOf({ observed: { operation } }: Pick<Run, 'observed'>): string | undefined {
   const { restart } = operation.spec
   return restart === undefined ? undefined : (restart.id ?? operation.metadata.uid)
 }
