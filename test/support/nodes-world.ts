@@ -57,7 +57,7 @@ export interface NodesOperator {
 }
 
 /** The node it runs on, and where its metrics go. */
-export type OperatorFacts = Pick<NodeDepsOptions, 'ownNode' | 'registry'>
+export type OperatorFacts = Partial<Pick<NodeDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock'>>
 
 export interface NodesWorld extends AsyncDisposable {
   readonly client: KubeClient
@@ -169,7 +169,7 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
   return nodesWorld
 }
 
-async function startNodesOperator(client: KubeClient, log: Log, facts: OperatorFacts): Promise<NodesOperator> {
+export async function startNodesOperator(client: KubeClient, log: Log, facts: OperatorFacts): Promise<NodesOperator> {
   const stopping = new AbortController()
   const caches = createNodeCaches({ client, namespace: NAMESPACE, clock: systemClock, log })
   const recorder = createEventRecorder({ client, component: 'kobe', instance: 'test', clock: systemClock, log })

@@ -1,9 +1,11 @@
 /** Defects to plant in the planners of nodes: at least one per invariant, and one per rule that their worlds can show. */
 import type { PlantedDefect } from './planted-defect.ts'
+import { PROVIDER_DEFECTS } from './provider-defects.ts'
 
 const NODES = 'src/core/nodes'
 
 export const NODE_DEFECTS: readonly PlantedDefect[] = [
+  ...PROVIDER_DEFECTS,
   {
     name: 'nodes that are unavailable already do not count against the budget',
     breaks: 'N1',
@@ -71,9 +73,9 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the cordon of somebody else is removed',
     breaks: 'N3',
-    file: `${NODES}/run/node-step.ts`,
-    find: "const uncordon = node.cordon === 'ours'",
-    replace: "const uncordon = node.cordon !== 'none'",
+    file: `${NODES}/run/action.ts`,
+    find: "uncordon: node.cordon === 'ours'",
+    replace: "uncordon: node.cordon !== 'none'",
     worlds: ['nodes-foreign-late'],
   },
   {
@@ -88,8 +90,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'the cordon comes before the mark',
     breaks: 'C18',
     file: `${NODES}/run/node-step.ts`,
-    find: 'if (node.mark !== bootId) return',
-    replace: "if (node.mark !== bootId && node.cordon !== 'none') return",
+    find: 'if (node.mark !== bootId ||',
+    replace: "if ((node.mark !== bootId && node.cordon !== 'none') ||",
     worlds: ['nodes-roll'],
   },
   {
@@ -104,8 +106,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'an old mark is good enough',
     breaks: 'C18',
     file: `${NODES}/run/node-step.ts`,
-    find: 'if (node.mark !== bootId) return',
-    replace: 'if (node.mark === undefined) return',
+    find: 'if (node.mark !== bootId ||',
+    replace: 'if (node.mark === undefined ||',
     worlds: ['nodes-no-room-once', 'nodes-cancel-again', 'nodes-everything-fails'],
   },
   {
@@ -141,19 +143,19 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['nodes-roll'],
   },
   {
-    name: 'a node that went down again is not asked for yet another boot ID',
+    name: 'a node that went down again is started while its Ready is stale',
     breaks: 'N6',
     file: `${NODES}/run/node-step.ts`,
-    find: 'if (hasRestarted(entry, on.member)) return give',
-    replace: 'if (entry.name === undefined) return give',
+    find: 'if (hasRestarted(entry, on.member) && node.ready)',
+    replace: 'if (false)',
     worlds: ['nodes-by-hand-dies'],
   },
   {
     name: 'settings that did not take count as done',
     breaks: 'C22',
     file: `${NODES}/run/node-step.ts`,
-    find: '  if (differs(facts, member)) {\n    const message',
-    replace: '  if (entry.failed !== undefined) {\n    const message',
+    find: 'if (differs(facts, member))',
+    replace: 'if (false)',
     worlds: ['nodes-by-hand', 'nodes-by-hand-twice'],
   },
   {
@@ -223,9 +225,9 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the old settings are not put back',
     breaks: 'ours',
-    file: `${NODES}/run/node-step.ts`,
-    find: "return give('Restoring', { restoring: true })",
-    replace: 'return startFailed(machine)',
+    file: `${NODES}/run/machine-step.ts`,
+    find: 'if (!canRestore)',
+    replace: 'if (true)',
     worlds: ['nodes-no-room'],
   },
   {

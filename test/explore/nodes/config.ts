@@ -39,6 +39,22 @@ export interface NodeBudget {
   readonly operations: number
   /** Time passes while something is still under way. */
   readonly slow: number
+  /** The provider refuses one request. */
+  readonly refusals: number
+  /** One request times out: without effect, or with a late one. */
+  readonly timeouts: number
+  /** The provider answers nothing for a while. */
+  readonly outages: number
+  /** The provider never answers again. */
+  readonly blackouts: number
+  /** For a while the provider reports an old state of a machine, or omits it. */
+  readonly staleReports: number
+  /** For a while the provider reports a running machine as stopped. */
+  readonly falseReports: number
+  /** A node is deleted with its machine. */
+  readonly removals: number
+  /** Another operator starts to work on the cluster. */
+  readonly rivals: number
 }
 
 export interface NodesConfig {
@@ -64,6 +80,9 @@ export interface NodesConfig {
   readonly blocked?: readonly string[]
   readonly blockedForEver?: readonly string[]
   readonly doNotDisrupt?: readonly string[]
+  readonly restartRequired?: readonly string[]
+  /** If the run fails, this is the reason, and every machine runs at the end. */
+  readonly failsWith?: string
   readonly budget?: Partial<NodeBudget>
   /** Whatever may happen here, the run has to succeed. */
   readonly succeeds?: true

@@ -3,7 +3,8 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import { changeOperation } from '../../simulate/nodes/effects.ts'
-import { changeMachine, changeNode, holdsEtcd, type SimMember } from '../../simulate/nodes/world.ts'
+import type { ProviderFault } from '../../simulate/nodes/world.ts'
+import { changeMachine, changeNode, holdsEtcd, NO_CAPACITY, type SimMember } from '../../simulate/nodes/world.ts'
 import type { Step } from '../engine/model.ts'
 import type { NodeBudget } from './config.ts'
 import { seenBy } from './pass.ts'
@@ -29,16 +30,39 @@ const chosen = ({ members, config }: World): readonly SimMember[] =>
 
 const active = ({ operations }: World): NodeOperation[] => operations.filter((operation) => !hasEnded(operation))
 
+/** One fault of the provider at a time. */
+const fault = (world: World, what: string, next: ProviderFault): [string, World][] =>
+  world.fault === undefined && active(world).length > 0 ? [[`the provider ${what}`, { ...world, fault: next }]] : []
+
 const DISTURBANCES: Partial<Record<keyof NodeBudget, Disturbance>> = {
   *noRoom(world) {
     for (const { name, machine } of chosen(world)) {
       if (machine.state === 'Starting')
-        yield [
-          `${name} finds no room`,
-          changeMachine(world, name, { state: 'Stopped', failure: 'InsufficientCapacity' }),
-        ]
+        yield [`${name} finds no room`, changeMachine(world, name, { state: 'Stopped', failure: NO_CAPACITY })]
     }
   },
+  refusals: (world) => fault(world, 'will refuse the next request', { nextRequest: 'Refused' }),
+  timeouts: (world) => [
+    ...fault(world, 'will lose the next request', { nextRequest: 'Transient' }),
+    ...fault(world, 'will carry out the next stop late', { nextRequest: 'late' }),
+  ],
+  outages: (world) => fault(world, 'stops answering', { downSince: world.now }),
+  blackouts: (world) => fault(world, 'never answers again', { downSince: world.now, isPermanent: true }),
+  staleReports: (world) =>
+    chosen(world).flatMap(({ name, machine }) => [
+      ...fault(world, `keeps reporting ${name} as ${machine.state}`, { reports: { name, machine } }),
+      ...fault(world, `omits ${name}`, { reports: { name, machine: undefined } }),
+    ]),
+  falseReports: (world) =>
+    chosen(world).flatMap(({ name, machine }) =>
+      fault(world, `reports ${name} as Stopped`, { reports: { name, machine: { ...machine, state: 'Stopped' } } }),
+    ),
+  removals: (world) =>
+    chosen(world).map((member) => [
+      `${member.name} is deleted with its machine`,
+      { ...world, members: world.members.filter((other) => other !== member) },
+    ]),
+  rivals: (world) => [['another operator marks a node', { ...world, hasRival: true }]],
   *deaths(world) {
     for (const { name, machine } of chosen(world)) {
       if (machine.state === 'Starting') yield [`${name} boots and never answers`, dies(world, name, machine.boot)]

@@ -4,6 +4,7 @@ import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { SimMember } from '../../simulate/nodes/world.ts'
+import { memberNamed } from '../../simulate/nodes/world.ts'
 import { stillRight, writesOf } from './pass.ts'
 import { TICK_MS, type World } from './world.ts'
 
@@ -31,7 +32,10 @@ function textOf(world: World): string {
     ofOperations(world.operations),
     members.map((member) => ofMachine(member) + ofNode(member)).join(','),
     world.freezes.length,
+    ofFault(world),
+    // Who sent a request matters only while it has a consequence that the sender can see.
     [...world.attempted]
+      .filter(([name]) => hasOpenRequest(memberNamed(world, name)))
       .map(([machine, by]) => `${machine}:${by}`)
       .sort()
       .join(','),
@@ -41,6 +45,23 @@ function textOf(world: World): string {
     world.violations.length,
   ]
   return parts.join('|')
+}
+
+const hasOpenRequest = (member: SimMember | undefined): boolean =>
+  member !== undefined &&
+  (member.machine.failure !== undefined || member.machine.lateStop === true || member.machine.state === 'Starting')
+
+function ofFault({ fault, now }: World): string {
+  if (fault === undefined) return ''
+  const { nextRequest, downSince, isPermanent, reports } = fault
+  return [
+    nextRequest,
+    downSince && now > downSince,
+    isPermanent,
+    reports?.name,
+    reports?.machine?.state,
+    reports?.machine?.settings.offering,
+  ].join(':')
 }
 
 function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): string {
@@ -55,8 +76,16 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
   ]
   if (holder === undefined) return base.join(';')
   const batch = holder.batch
-  const nodes = (batch?.nodes ?? []).map(({ name, bootId, before, restoring, failed, skipped }) =>
-    [name, bootId, before?.offering, restoring ? 'r' : '', failed?.reason, skipped === undefined ? '' : 's'].join(':'),
+  const nodes = (batch?.nodes ?? []).map(({ name, bootId, before, restoring, failed, skipped, stopped }) =>
+    [
+      name,
+      bootId,
+      stopped,
+      before?.offering,
+      restoring ? 'r' : '',
+      failed?.reason,
+      skipped === undefined ? '' : 's',
+    ].join(':'),
   )
   return [
     ...base,
@@ -69,6 +98,8 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     world.cluster.spec.pace.bakeTime === undefined ? '' : age(world, holder.lastBatchAt),
     age(world, holder.holdSince),
     holder.done ?? 0,
+    holder.restarted,
+    holder.gone,
     (holder.skipped ?? []).map(({ name }) => name).join(),
     holder.outcome === undefined ? '' : holder.outcome.phase + holder.outcome.reason,
   ].join(';')
@@ -95,7 +126,8 @@ function ofMachine({ name, machine, claimedAt }: SimMember): string {
     state,
     settings.offering,
     boot,
-    failure?.[0],
+    failure && [failure.code, failure.request, failure.settings?.offering, failure.attempts],
+    machine.lateStop ? 'l' : '',
     dead ? 'x' : '',
     sick ? '~' : '',
     member?.[0],
@@ -106,7 +138,7 @@ function ofMachine({ name, machine, claimedAt }: SimMember): string {
 function ofNode({ node }: SimMember): string {
   if (node === undefined) return ''
   const { ready, boot, cordon, owned, mark, pods, blocked } = node
-  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}`
+  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}`
 }
 
 /** What a lagging cache shows, and whether it is what is there. */

@@ -23,6 +23,8 @@ export function match(world: World): Match {
   if (held !== undefined) return { missing: `${held.metadata.name} has ended and keeps its finalizer` }
   const state = cluster.status?.state ?? 'Created'
   if (state === 'Destroying') return destroyed(world)
+  // The run has ended and let go; without its provider, the state of the cluster cannot follow.
+  if (world.fault?.isPermanent) return 'excused'
   const well =
     world.members.every(serves) &&
     world.members.every(({ machine }) => machine.sick !== true && machine.member !== 'zombie')
@@ -43,7 +45,29 @@ function destroyed({ cluster, operations, members }: World): Match {
 
 /** Where only no-op steps are left. */
 export function atRest(world: World): string[] {
-  return [...quiet(world), ...achieved(world), ...restored(world)]
+  return [...quiet(world), ...achieved(world), ...restored(world), ...failedCleanly(world), ...restarted(world)]
+}
+
+function failedCleanly({ config: { failsWith }, cluster, members }: World): string[] {
+  if (failsWith === undefined || cluster.status?.lastOperation?.phase !== 'Failed') return []
+  const error = cluster.status.lastError ?? ''
+  if (!error.startsWith(failsWith) || !error.includes('the provider says no'))
+    return [`provider: expected ${failsWith} with the provider's words, got: ${error}`]
+  return members
+    .filter((member) => !serves(member) || member.node?.cordon)
+    .map(({ name }) => `provider: ${name} is left out of service`)
+}
+
+function restarted({ config, cluster, members }: World): string[] {
+  const restart = config.operation?.restart
+  const { lastOperation, lastError = '' } = cluster.status ?? {}
+  if (restart === undefined || lastOperation?.phase !== 'Succeeded') return []
+  return members
+    .filter(
+      ({ name, machine }) =>
+        machine.boot === 1 && !lastError.includes(name) && (restart.when !== 'Required' || machine.restartRequired),
+    )
+    .map(({ name }) => `restart: the run succeeded, and ${name} was not restarted`)
 }
 
 /** Counts and messages may be written once more; then nothing is. */
@@ -77,7 +101,8 @@ function achieved(world: World): string[] {
       return [`C27: the rollout succeeded, and ${name} keeps our cordon or mark though it is well`]
     if (error.includes(name)) return []
     const wrong: string[] = []
-    if (!edited && machine.settings.offering !== wanted) wrong.push(`is ${machine.settings.offering}`)
+    if (!edited && wanted !== undefined && machine.settings.offering !== wanted)
+      wrong.push(`is ${machine.settings.offering}`)
     if (!byHand && machine.state !== 'Running') wrong.push(`is ${machine.state}`)
     if (held) wrong.push('keeps our cordon or mark')
     return wrong.map((what) => `C26: the rollout succeeded, and ${name} ${what}`)

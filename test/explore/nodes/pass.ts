@@ -2,10 +2,12 @@
 
 import { planManagedCluster } from '../../../src/core/nodes/cluster/plan-managed-cluster.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import { Freshness, freshnessFor } from '../../../src/core/nodes/run/freshness.ts'
 import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import { sameStatus } from '../../../src/core/status-equality.ts'
 import { carryOut, writeOperation } from '../../simulate/nodes/effects.ts'
 import { live, observeCluster, observeOperation, type Seen } from '../../simulate/nodes/observe.ts'
+import { memberNamed } from '../../simulate/nodes/world.ts'
 import type { NodesPass, World } from './world.ts'
 
 export function seenBy(world: World): Seen {
@@ -53,8 +55,11 @@ const FREE: ReadonlySet<NodeAction['kind']> = new Set(['AddFinalizer', 'RemoveFi
 /** Whether a plan made afresh, from what is true now, asks for the same. */
 export function stillRight(world: World, pass: NodesPass, action: NodeAction): boolean {
   if (FREE.has(action.kind) || pass.freshIn === world) return true
+  // As in the executor: not every action waits for a new list of the nodes.
+  const listsNodes = freshnessFor(action, world.cluster) === Freshness.Everything
+  const seen = listsNodes ? live(world) : { ...live(world), nodes: seenBy(world).nodes }
   const fresh =
-    pass.operation === undefined ? beginScan(world, live(world)) : beginOperation(world, pass.operation, live(world))
+    pass.operation === undefined ? beginScan(world, live(world)) : beginOperation(world, pass.operation, seen)
   return fresh?.actions.some((candidate) => sameStatus(candidate, action)) ?? false
 }
 
@@ -66,12 +71,26 @@ export function run(world: World, pass: NodesPass, until = writesOf(pass)): { wo
     const action = pass.actions[at]
     // Another write came between: the pass is planned again from the start.
     if (action === undefined || !stillRight(state, pass, action)) return { world: state }
-    state = carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action)
+    state = withOwnWrite(
+      state,
+      carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action),
+      action,
+    )
   }
   const { status } = pass
   if (status === undefined) return { world: state }
   if (until <= pass.actions.length) return { world: state, paused: stoppedAt(pass, pass.actions.length) }
   return { world: writeOperation(state, status.of, status.to) }
+}
+
+/** The operator sees its own write to a Node even while the watch lags. */
+function withOwnWrite(before: World, after: World, action: NodeAction): World {
+  const { lag } = after.memory
+  if (lag?.kind !== 'nodes' || !('uid' in action) || before.members === after.members) return after
+  const nodes = lag.seen.nodes.map((member) =>
+    member.name === action.node ? (memberNamed(after, member.name) ?? member) : member,
+  )
+  return { ...after, memory: { ...after.memory, lag: { ...lag, seen: { ...lag.seen, nodes } } } }
 }
 
 function stoppedAt({ freshIn: _then, ...pass }: NodesPass, next: number): NodesPass {

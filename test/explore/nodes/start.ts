@@ -28,6 +28,14 @@ export const NO_BUDGET: NodeBudget = {
   spoils: 0,
   operations: 0,
   slow: 0,
+  refusals: 0,
+  timeouts: 0,
+  outages: 0,
+  blackouts: 0,
+  staleReports: 0,
+  falseReports: 0,
+  removals: 0,
+  rivals: 0,
 }
 
 const PREFIX: Readonly<Record<NodeType, string>> = { control: 'c', etcd: 'e', worker: 'w' }
@@ -66,11 +74,11 @@ export function startOf(config: NodesConfig): World {
   return newOperation(world)
 }
 
-const groupOf = ({ maxUnavailable }: NodesConfig, type: NodeType): NodeGroup => ({
+const groupOf = ({ maxUnavailable, operation }: NodesConfig, type: NodeType): NodeGroup => ({
   name: type,
   type,
   selector: {},
-  settings: { offering: 'v2' },
+  settings: operation?.restart === undefined ? { offering: 'v2' } : {},
   maxUnavailable: type === 'worker' ? (maxUnavailable ?? 1) : 1,
 })
 
@@ -85,6 +93,7 @@ function memberOf(config: NodesConfig, type: NodeType, name: string): SimMember 
       state: down ? 'Stopped' : 'Running',
       settings: { offering: isIn(config.upToDate) ? 'v2' : 'v1', rootDiskSizeGB: 20 },
       boot: 1,
+      restartRequired: isIn(config.restartRequired),
     },
     ...(type === 'etcd' ? {} : { node: nodeOf(config, name, isIn) }),
   }

@@ -34,6 +34,9 @@ function* undisturbed(world: World, passes: readonly NodesPass[]): Generator<Ste
     const { lag: _over, ...memory } = world.memory
     yield { label: `the watch of ${lag.kind} catches up`, fair: true, next: { ...world, memory } }
   }
+  const { fault } = world
+  if (fault !== undefined && fault.nextRequest === undefined && !fault.isPermanent)
+    yield { label: 'the provider recovers', fair: true, next: { ...world, fault: undefined } }
   const forEver = new Set(world.config.blockedForEver)
   for (const { kind, member, label, next } of progress(world)) {
     if (kind !== 'evictable' || !forEver.has(member)) yield { label, fair: true, next }

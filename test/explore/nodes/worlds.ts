@@ -2,6 +2,7 @@
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodesConfig } from './config.ts'
+import { PROVIDER_WORLDS } from './provider-worlds.ts'
 
 const { drain, pace } = withManagedClusterDefaults({
   metadata: {},
@@ -32,7 +33,7 @@ const SMALL: readonly NodesConfig[] = [
   },
   { name: 'nodes-only-worker', workers: 1, budget: { crashes: 1 } },
   { name: 'nodes-no-room', workers: 2, rules: { noRoomFor: 'v2' }, budget: { crashes: 1 } },
-  { name: 'nodes-refused', workers: 2, rules: { refused: 'v2' }, budget: { crashes: 1 } },
+  { name: 'nodes-refused', workers: 2, rules: { refused: 'v2' }, failsWith: 'Restored', budget: { crashes: 1 } },
   { name: 'nodes-no-room-once', workers: 2, budget: { noRoom: 2, operations: 1 } },
   { name: 'nodes-never-back', control: 3, workers: 1, budget: { deaths: 1 } },
   { name: 'nodes-drain-blocked', workers: 2, blockedForEver: ['w1'], budget: { crashes: 1 } },
@@ -191,5 +192,5 @@ const LARGE: readonly NodesConfig[] = [
   },
 ]
 
-export const SMALL_NODE_WORLDS: readonly NodesConfig[] = SMALL
-export const NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...LARGE]
+export const SMALL_NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...PROVIDER_WORLDS]
+export const NODE_WORLDS: readonly NodesConfig[] = [...SMALL_NODE_WORLDS, ...LARGE]

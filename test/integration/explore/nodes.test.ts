@@ -1,3 +1,4 @@
+import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { explore } from '../../explore/engine/explore.ts'
 import { NODE_DEFECTS } from '../../explore/mutants/node-defects.ts'
@@ -18,6 +19,11 @@ const QUICK = new Set([
   'nodes-delete',
   'nodes-storing',
   'nodes-only-worker',
+  'nodes-restart',
+  'nodes-reboot',
+  'nodes-refused',
+  'nodes-stale-report',
+  'nodes-blackout',
 ])
 const quick = SMALL_NODE_WORLDS.filter(({ name }) => QUICK.has(name))
 
@@ -37,6 +43,11 @@ describe('defects planted in the planners of nodes', () => {
     const [violation] = answers.at(-1)!.exploration.violations
     expect(violation?.message).toMatch(/^N6: /)
     expect(violation!.trace.length).toBeGreaterThan(0)
+  })
+
+  test('each still matches its source file exactly once', () => {
+    const stale = NODE_DEFECTS.filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)
+    expect(stale.map(({ name }) => name)).toEqual([])
   })
 
   test('each is named once, and no invariant of the nodes is without one', () => {

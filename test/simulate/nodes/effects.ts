@@ -5,8 +5,10 @@ import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-clu
 import type { NodeOperation, NodeOperationStatus } from '../../../src/api/v1alpha1/node-operation.ts'
 import { assertNever } from '../../../src/base/assert-never.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
-import { checkApply, checkCluster, checkCordon, checkRelease, checkStop } from './invariants.ts'
-import { blame, changeMachine, changeNode, memberNamed, type NodesWorld } from './world.ts'
+import { isMachineAction } from '../../../src/core/nodes/run/action.ts'
+import { checkCluster, checkCordon, checkRelease } from './invariants.ts'
+import { requestOfProvider } from './provider.ts'
+import { blame, changeNode, memberNamed, type NodesWorld } from './world.ts'
 
 /** Who acts: the operation's UID. The scanner holds nothing. */
 export interface Actor {
@@ -16,6 +18,8 @@ export interface Actor {
 
 export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: NodeAction): W {
   const held = checkHolder(world, actor, action)
+  if (isMachineAction(action)) return requestOfProvider(held, actor.uid, action)
+  if ('uid' in action && !passesFence(held, action)) return held
   switch (action.kind) {
     case 'AddFinalizer':
       return changeFinalizer(held, actor, true)
@@ -24,23 +28,17 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'SetCluster':
       return setCluster(held, action)
     case 'MarkNode':
-      return onNode(held, action, (node) => ({ ...node, mark: Number(action.bootId.slice('boot-'.length)) }))
+      return changeNode(held, action.node, (node) => ({ ...node, mark: Number(action.bootId.slice('boot-'.length)) }))
     case 'CordonNode':
-      return onNode(checkCordon(held, action.node), action, (node) => ({ ...node, cordon: 'ours', owned: true }))
+      return changeNode(checkCordon(held, action.node), action.node, (node) => ({
+        ...node,
+        cordon: 'ours',
+        owned: true,
+      }))
     case 'ReleaseNode':
       return release(held, action)
     case 'DrainNode':
       return drain(held, action)
-    case 'StopMachine':
-      return stop(held, action.node)
-    case 'RebootMachine':
-      return reboot(held, action)
-    case 'ApplySettings':
-      return apply(held, actor, action)
-    case 'StartMachine':
-      return start(held, actor, action.node)
-    case 'TerminateMachine':
-      return { ...held, members: held.members.filter(({ name }) => name !== action.node) }
     case 'DeleteCluster':
       return deleteCluster(held, action.resourceVersion)
     default:
@@ -53,6 +51,7 @@ const ON_NODES: ReadonlySet<NodeAction['kind']> = new Set([
   'CordonNode',
   'DrainNode',
   'StopMachine',
+  'RebootMachine',
   'ApplySettings',
   'StartMachine',
   'TerminateMachine',
@@ -142,28 +141,22 @@ function rememberClaims<W extends NodesWorld>(world: W, before: ManagedClusterSt
   return { ...world, members }
 }
 
-type Node = NonNullable<NodesWorld['members'][number]['node']>
-
 interface Fenced {
   readonly node: string
   readonly uid: string
   readonly resourceVersion: string
 }
 
-function onNode<W extends NodesWorld>(
-  world: W,
-  { node, uid, resourceVersion }: Fenced,
-  change: (node: Node) => Node,
-): W {
+function passesFence(world: NodesWorld, { node, uid, resourceVersion }: Fenced): boolean {
   const present = memberNamed(world, node)?.node
-  if (present === undefined || present.uid !== uid || String(present.version) !== resourceVersion) return world
-  return changeNode(world, node, change)
+  return present?.uid === uid && String(present.version) === resourceVersion
 }
 
 function release<W extends NodesWorld>(world: W, action: Extract<NodeAction, { kind: 'ReleaseNode' }>): W {
   const checked = checkRelease(world, action.node, action.uncordon)
-  return onNode(checked, action, ({ mark: _mark, owned, cordon, ...node }) => ({
+  return changeNode(checked, action.node, ({ mark: _mark, owned, cordon, ...node }) => ({
     ...node,
+    restartId: action.restartId ?? node.restartId,
     ...(action.uncordon || cordon === undefined ? {} : { cordon, ...(owned === undefined ? {} : { owned }) }),
   }))
 }
@@ -175,52 +168,4 @@ function drain<W extends NodesWorld>(world: W, { node, startedAt }: Extract<Node
   const forced = world.cluster.spec.drain.onTimeout === 'Force' && world.now > startedAt
   if (present.blocked === true && !forced) return world
   return changeNode(world, node, ({ blocked: _gone, ...rest }) => ({ ...rest, pods: 0 }))
-}
-
-function stop<W extends NodesWorld>(world: W, name: string): W {
-  const member = memberNamed(world, name)
-  if (member?.machine.state !== 'Running') return world
-  return changeMachine(checkStop(world, member), name, { state: 'Stopping' })
-}
-
-const attempt = <W extends NodesWorld>(world: W, name: string, { uid }: Actor): W => ({
-  ...world,
-  attempted: new Map(world.attempted).set(name, uid),
-})
-
-function withoutFailure<W extends NodesWorld>(world: W, name: string): W {
-  return {
-    ...world,
-    members: world.members.map((member) => {
-      if (member.name !== name) return member
-      const { failure: _tried, ...machine } = member.machine
-      return { ...member, machine }
-    }),
-  }
-}
-
-function apply<W extends NodesWorld>(
-  world: W,
-  actor: Actor,
-  { node, settings }: Extract<NodeAction, { kind: 'ApplySettings' }>,
-): W {
-  const member = memberNamed(world, node)
-  if (member?.machine.state !== 'Stopped') return world
-  const tried = attempt(withoutFailure(checkApply(world, member, settings), node), node, actor)
-  if (settings.offering !== undefined && settings.offering === world.rules.refused)
-    return changeMachine(tried, node, { failure: 'Refused' })
-  const disk = Math.max(member.machine.settings.rootDiskSizeGB ?? 0, settings.rootDiskSizeGB ?? 0)
-  const next = { ...member.machine.settings, ...settings, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
-  return changeMachine(tried, node, { settings: next })
-}
-
-function start<W extends NodesWorld>(world: W, actor: Actor, name: string): W {
-  if (memberNamed(world, name)?.machine.state !== 'Stopped') return world
-  return changeMachine(attempt(withoutFailure(world, name), name, actor), name, { state: 'Starting' })
-}
-
-function reboot<W extends NodesWorld>(world: W, { node, bootId }: Extract<NodeAction, { kind: 'RebootMachine' }>): W {
-  const member = memberNamed(world, node)
-  if (member?.machine.state !== 'Running' || bootId !== `boot-${member.machine.boot}`) return world
-  return changeMachine(checkStop(world, member), node, { state: 'Starting' })
 }

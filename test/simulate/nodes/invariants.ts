@@ -43,7 +43,16 @@ export function checkStop<W extends NodesWorld>(world: W, member: SimMember): W 
     )
     next = blame(next, served, `C16: stopping ${member.name} leaves no control node that serves`)
   }
-  return checkPrepared(next, member)
+  next = blame(next, !world.hasRival, `N8: ${member.name} goes down while another operator works on the cluster`)
+  return checkPrepared(checkRestart(next, member), member)
+}
+
+/** A rolling restart takes a node down once, and with `Required` only one that requests it. */
+function checkRestart<W extends NodesWorld>(world: W, { name, machine }: SimMember): W {
+  const restart = world.operations[0]?.spec.restart
+  if (restart === undefined) return world
+  const once = blame(world, machine.boot === 1, `restart: ${name} goes down a second time`)
+  return blame(once, restart.when !== 'Required' || machine.restartRequired === true, `restart: ${name} requested none`)
 }
 
 /** What is away in truth, of the nodes that the run itself took down; of the others, what anybody can see. */
@@ -105,6 +114,8 @@ export function checkCluster<W extends NodesWorld>(world: W, status: ManagedClus
   checked = blame(checked, !claimed || !frozen, 'N7: a batch is claimed while frozen')
   const operation = world.operations.find(({ metadata }) => metadata.uid === next?.uid)
   checked = blame(checked, !claimed || operation?.spec.cancel !== true, 'C25: a batch is claimed after the cancel')
+  const present = next?.gone?.find((name) => memberNamed(world, name) !== undefined)
+  checked = blame(checked, present === undefined, `gone: ${present} counts as deleted and exists`)
   return checkDone(checked, status)
 }
 

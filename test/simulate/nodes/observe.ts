@@ -1,20 +1,23 @@
 /** What the operator sees of a simulated cluster. */
 import { parseDuration } from '../../../src/api/duration.ts'
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
+import { omitUndefined } from '../../../src/base/omit-undefined.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
 import type {
   Capabilities,
   ClusterFacts,
   DrainFacts,
   EtcdFacts,
+  MachineFacts,
   ManagedClusterObserved,
   Member,
   NodeFacts,
   NodesObserved,
 } from '../../../src/core/nodes/model.ts'
-import { answers, etcdAnswers, etcdMembers, type NodesWorld, type SimMember } from './world.ts'
+import { answers, etcdAnswers, etcdMembers, type NodesWorld, type SimMember, serves } from './world.ts'
 
 /** The objects of the API as the operator's caches show them; each may be older than the others. */
 export interface Seen {
@@ -40,7 +43,9 @@ export function observeOperation(world: NodesWorld, name: string, seen: Seen = l
     cluster: seen.cluster,
     operation,
     freezes: world.freezes,
-    capabilities: CAPABILITIES,
+    capabilities: world.rules.rebootOnly
+      ? { restart: false, reboot: true, replace: false, changes: new Set() }
+      : CAPABILITIES,
   }
 }
 
@@ -53,47 +58,63 @@ export const observeCluster = (world: NodesWorld, seen: Seen = live(world)): Man
 function clusterFacts(world: NodesWorld, seen: Seen, uid: string): ClusterFacts {
   const shown = new Map(seen.nodes.map((member) => [member.name, member]))
   const serving = world.members.filter((member) => member.type === 'control' && answers(member))
-  return {
-    members: world.members.map((member) => memberFacts(world, seen, { member, shown: shown.get(member.name), uid })),
+  const downSince = world.fault?.downSince
+  return omitUndefined({
+    members: world.members
+      .map((member) => memberFacts(world, seen, { member, shown: shown.get(member.name), uid }))
+      .filter(({ machine, node }) => (machine ?? node) !== undefined),
     ungrouped: [],
     nodesKnown: serving.length > 0,
-    machinesKnown: true,
-    etcd: etcdFacts(world),
+    machinesKnown: downSince === undefined,
+    providerDownMs: downSince === undefined ? undefined : world.now - downSince,
+    foreignMark: world.hasRival ? { node: 'w9', cluster: 'other', operation: 'theirs', until: 'later' } : undefined,
+    etcd: downSince === undefined ? etcdFacts(world) : undefined,
     serving: new Set(serving.map(({ name }) => name)),
     health: [],
-  }
+  })
 }
 
-interface Asked {
+interface MemberQuery {
   readonly member: SimMember
   readonly shown: SimMember | undefined
+  /** Of the operation that observes. */
   readonly uid: string
 }
 
-function memberFacts(world: NodesWorld, seen: Seen, { member, shown, uid }: Asked): Member {
-  const { name, type, group, machine } = member
-  const node = shown?.node
-  const drain = drainFacts(world, seen, member)
-  const failure = world.attempted.get(name) === uid ? machine.failure : undefined
-  return {
+function memberFacts(world: NodesWorld, seen: Seen, { member, shown, uid }: MemberQuery): Member {
+  const { name, type, group, zone } = member
+  const node = shown?.node && nodeFacts(name, shown.node)
+  return omitUndefined({
     name,
     type,
     group,
-    ...(member.zone === undefined ? {} : { zone: member.zone }),
-    machine: {
-      id: name,
-      name,
-      type,
-      group,
-      state: machine.state,
-      settings: machine.settings,
-      cpu: 2,
-      memoryMiB: 4096,
-      ...(failure === undefined ? {} : { failure: { code: failure, message: 'no host has room for it' } }),
-    },
-    ...(node === undefined ? {} : { node: nodeFacts(name, node) }),
-    ...(drain === undefined ? {} : { drain }),
-  }
+    zone,
+    node,
+    machine: machineFacts(world, member, uid),
+    drain: drainFacts(world, seen, member),
+  })
+}
+
+function machineFacts({ fault, attempted }: NodesWorld, member: SimMember, uid: string): MachineFacts | undefined {
+  const { name, type, group, machine } = member
+  const reported = fault?.reports?.name === name ? fault.reports.machine : machine
+  if (reported === undefined || fault?.downSince !== undefined) return undefined
+  const isOurs = attempted.get(name) === uid
+  return omitUndefined<MachineFacts>({
+    id: name,
+    name,
+    type,
+    group,
+    state: reported.state,
+    settings: reported.settings,
+    cpu: 2,
+    memoryMiB: 4096,
+    restartRequired: machine.restartRequired ? 'a marker file exists' : undefined,
+    failure: isOurs ? machine.failure : undefined,
+    mayGoDown: isOurs && machine.lateStop === true,
+    // In the product this takes two minutes, after which the Node shows the truth.
+    undisturbed: serves(member) && !machine.lateStop,
+  })
 }
 
 const bootId = (boot: number): string => `boot-${boot}`
@@ -103,6 +124,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   uid: node.uid,
   resourceVersion: String(node.version),
   ready: node.ready,
+  annotations: node.restartId === undefined ? {} : { [Annotation.restartId]: node.restartId },
   bootId: bootId(node.boot),
   cordon: node.cordon === undefined ? 'none' : node.owned === true ? 'ours' : 'foreign',
   ...(node.mark === undefined ? {} : { mark: bootId(node.mark) }),

@@ -1,5 +1,7 @@
 /** What happens in a simulated cluster by itself: machines stop and boot, kubelets report, silence is noticed. */
-import { answers, changeMachine, changeNode, type NodesWorld, type SimMember } from './world.ts'
+
+import { stopMachine } from './provider.ts'
+import { answers, changeMachine, changeNode, NO_CAPACITY, type NodesWorld, type SimMember } from './world.ts'
 
 export type ProgressKind = 'stopped' | 'booted' | 'noRoom' | 'reported' | 'silent' | 'recovered' | 'evictable'
 
@@ -28,6 +30,7 @@ interface Possible {
 
 function possible({ rules }: NodesWorld, member: SimMember): Possible[] {
   const { machine } = member
+  if (machine.lateStop) return [{ kind: 'stopped', label: 'gets the stop that timed out', apply: stopMachine }]
   if (machine.state === 'Stopping') return [STOPPED, ...silent(member)]
   if (machine.state === 'Stopped') return silent(member)
   if (machine.state === 'Starting') {
@@ -57,7 +60,7 @@ const BOOTED: Possible = {
 const NO_ROOM: Possible = {
   kind: 'noRoom',
   label: 'finds no room',
-  apply: (world, name) => changeMachine(world, name, { state: 'Stopped', failure: 'InsufficientCapacity' }),
+  apply: (world, name) => changeMachine(world, name, { state: 'Stopped', failure: NO_CAPACITY }),
 }
 
 const RECOVERED: Possible = {

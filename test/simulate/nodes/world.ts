@@ -5,15 +5,25 @@
  */
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { Freeze, MachineState, Settings } from '../../../src/core/nodes/model.ts'
+import type {
+  Freeze,
+  MachineFailure,
+  MachineRequestKind,
+  MachineState,
+  Settings,
+} from '../../../src/core/nodes/model.ts'
 
 export interface SimMachine {
   readonly state: MachineState
   readonly settings: Settings
   /** How many times it has booted. */
   readonly boot: number
-  /** Why the last start or change failed. */
-  readonly failure?: 'InsufficientCapacity' | 'Refused'
+  /** Why the last request failed. */
+  readonly failure?: MachineFailure | undefined
+  /** A stop that was not answered is still going to take effect. */
+  readonly lateStop?: boolean
+  /** It requests a restart, and keeps doing so afterwards. */
+  readonly restartRequired?: boolean
   /** It boots, and nothing on it ever answers. */
   readonly dead?: true
   /** Its etcd does not answer, though the machine runs. */
@@ -35,6 +45,7 @@ export interface SimNode {
   readonly owned?: true
   /** Boot in the mark. */
   readonly mark?: number
+  readonly restartId?: string | undefined
   /** Pods that have to be moved before it may go down. */
   readonly pods: number
   /** A budget does not allow their eviction. */
@@ -59,6 +70,28 @@ export interface SimRules {
   readonly noRoomFor?: string
   /** Offering that is refused when it is asked for. */
   readonly refused?: string
+  /** Requests that always fail, with this code. */
+  readonly fails?: Partial<Record<MachineRequestKind, string>>
+  /** Machines can only be restarted in place. */
+  readonly rebootOnly?: true
+}
+
+/** What is wrong with the provider at the moment. */
+export interface ProviderFault {
+  /** The next request is refused, times out without effect, or (a stop) times out and takes effect later. */
+  readonly nextRequest?: 'Refused' | 'Transient' | 'late'
+  /** It answers nothing since this time. */
+  readonly downSince?: number
+  readonly isPermanent?: boolean
+  /** It reports this of one machine, whatever is true; undefined omits the machine. */
+  readonly reports?: { readonly name: string; readonly machine: SimMachine | undefined }
+}
+
+export const NO_CAPACITY: MachineFailure = {
+  code: 'InsufficientCapacity',
+  message: 'no host has room for it',
+  request: 'StartMachine',
+  afterAccepting: true,
 }
 
 export interface NodesWorld {
@@ -69,6 +102,9 @@ export interface NodesWorld {
   readonly members: readonly SimMember[]
   readonly freezes: readonly Freeze[]
   readonly rules: SimRules
+  readonly fault?: ProviderFault | undefined
+  /** Another operator has marked a node. */
+  readonly hasRival?: boolean
   /** Machines on which this process has acted, and for which operation. Lost in a crash. */
   readonly attempted: ReadonlyMap<string, string>
   /** What went wrong, as `N1: sentence`. */
