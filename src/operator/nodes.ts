@@ -1,4 +1,4 @@
-/** The controllers of standing clusters: what they share, and how their clusters are reached. */
+/** Wiring of the ManagedCluster and NodeOperation controllers. */
 import { Registry } from 'prom-client'
 import { SECRETS } from '../api/core-resources.ts'
 import { KUBECONFIG_KEY, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
@@ -31,15 +31,15 @@ import { createProviders } from './catalog.ts'
 export interface NodeDepsOptions extends Pick<NodeDeps, 'recorder' | 'metrics'> {
   readonly client: KubeClient
   readonly caches: NodeCaches
-  /** Who reports in Events of the clusters themselves. */
+  /** The reporting instance in Events on the managed clusters. */
   readonly identity?: string
-  /** Where metrics of clusters and operations go. Default: one of its own, which nobody reads. */
+  /** Registry for cluster and operation metrics. Default: a private one. */
   readonly registry?: Registry
-  /** Name of the Node that this process runs on: it goes last. */
+  /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
-  /** Default: all that this version has. */
+  /** Default: every implemented provider. */
   readonly providers?: readonly Provider[]
-  /** How often the API servers of the clusters are asked whether they serve; see there for the defaults. */
+  /** How the clusters' API servers are probed; see `FallbackOptions` for the defaults. */
   readonly probing?: Omit<FallbackOptions, 'clock'>
   readonly clock: Clock
   readonly log: Log
@@ -63,7 +63,7 @@ export function createNodeCaches({ client, namespace, clock, log }: NodeCacheOpt
   }
 }
 
-/** Resolves when both caches are filled, or at abort. */
+/** Resolves when both caches have synced, or on abort. */
 export async function startNodeCaches({ clusters, operations }: NodeCaches, signal: AbortSignal): Promise<void> {
   await Promise.all([clusters.start(signal), operations.start(signal)])
 }
@@ -106,7 +106,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
 
 const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [createClusterController, createOperationController]
 
-/** Runs them until the signal aborts; resolves when the passes under way have ended and all connections are closed. */
+/** Runs until the signal aborts, then waits for reconciles in progress and closes all connections. */
 export async function runNodeControllers(deps: NodeDeps, signal: AbortSignal): Promise<void> {
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)
@@ -125,7 +125,7 @@ async function connect(
   probing: FallbackOptions,
 ): Promise<ClosableClient> {
   const { inCluster, kubeconfigSecretRef, endpoints } = spec.connection
-  // The operator's own connections: they are not ours to close.
+  // The operator's shared client must stay open.
   const keep = (): void => undefined
   if (inCluster === true) return createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing)
   const ref = { name: kubeconfigSecretRef?.name ?? '', namespace: metadata.namespace ?? '' }
