@@ -1,6 +1,7 @@
 /** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. Pure. */
 
 import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { lastLogLine } from '../../core/instance/last-log-line.ts'
 import type { MemberProblem } from '../backend.ts'
@@ -18,9 +19,7 @@ const VOLUME_EVENTS = new Set(['FailedMount', 'FailedAttachVolume'])
 /** Every dynamically provisioned claim is pending for a while. */
 const PROVISIONING_GRACE_MS = 60_000
 
-export const isReady = ({ metadata, status }: Pod): boolean =>
-  metadata.deletionTimestamp === undefined &&
-  (status?.conditions?.some(({ type, status: holds }) => type === 'Ready' && holds === 'True') ?? false)
+export const isReady = (pod: Pod): boolean => pod.metadata.deletionTimestamp === undefined && hasReadyCondition(pod)
 
 /** What the status of a pod shows to be wrong with it. */
 export function podCause(pod: Pod): MemberProblem | undefined {
