@@ -90,9 +90,13 @@ describe.skipIf(whyNoK3s)(k3sTitle('a k3s member with a full template'), { timeo
     await lease.kubectl(['get', 'namespace', 'mine'])
   })
 
-  test('is gone only when its claim and its volume are', async () => {
+  test('ends its lease when it comes back empty, and is gone only when its claim and its volume are', async () => {
     await world.host('delete', 'clusterpool', 'full', '--wait=false')
-    await world.kobe.cliOk('release', lease.id)
+    await world.host('exec', SERVER, '--', 'rm', '-r', '/var/lib/rancher/k3s/server/db')
+    await world.host('delete', 'pod', SERVER)
+    await expect
+      .poll(() => world.host('events', `--for=clusterlease/${lease.id}`), POLL)
+      .toContain('came back as an empty cluster')
     await expect
       .poll(async () => [...(await world.objectsOf(MEMBER)).keys()], POLL)
       .toEqual([`Secret ${MEMBER}-kubeconfig`])
