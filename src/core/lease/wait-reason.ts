@@ -131,10 +131,11 @@ function atCeiling(context: WaitContext): LeaseCause | undefined {
       reason: Reason.Quarantined,
       message: withPoolNotice(`${limit}, with ${quarantined} quarantined member(s)`, pool),
     }
-  const recycling = inBucket(context, 'recycling').length
+  if (inBucket(context, 'recycling').length + inBucket(context, 'unhealthy').length === 0) return undefined
+  // Without counts: each change of the message is a write to every lease in the queue.
   return {
     reason: Reason.Warming,
-    message: withPoolNotice(`${limit} (${leased} leased, ${recycling} being recycled)`, pool),
+    message: withPoolNotice(`${limit} until a recycled member is gone`, pool),
   }
 }
 

@@ -53,10 +53,17 @@ export function encodeLeaseStatus(status: LeaseStatus | undefined, now: number):
   if (status === undefined) return '?'
   const { phase, queuePosition, expiresAt, endedAt, conditions } = status
   const reason = conditions?.find(({ type }) => type === 'Bound')?.reason ?? '-'
+  // Two causes of waiting share one reason.
+  const forRoom = phase === 'Pending' && status.message?.includes('recycled member') ? 'r' : ''
   const ends = phase === 'Bound' ? ageOf(expiresAt, now) : ageOf(endedAt, now)
-  return [phase[0], queuePosition, ends, reason, status.clusterName ? 'c' : '', status.lastHeartbeat ? 'h' : ''].join(
-    ',',
-  )
+  return [
+    phase[0],
+    queuePosition,
+    ends,
+    reason + forRoom,
+    status.clusterName ? 'c' : '',
+    status.lastHeartbeat ? 'h' : '',
+  ].join(',')
 }
 
 export function encodePoolStatus(status: PoolStatus | undefined, now: number): string {
