@@ -212,7 +212,7 @@ async function serve(
     },
     supportsVerifiedDestroy: ({ spec }) =>
       backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
-    crdProblem: () => deps.crdGuard.recheck(),
+    crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),
     onStatusPruned: (error) => deps.crdGuard.report(error),
     notReady: () => unsyncedCaches({ ...caches, ...nodes.caches }),
     ...field('diagnostics', diagnostics),

@@ -1,0 +1,28 @@
+import { expect, test } from 'vitest'
+import { findCondition } from '../../../src/api/v1alpha1/conditions.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { startNodesWorld } from '../../support/nodes-world.ts'
+import { dropStatusField, upgradeCrds } from '../../support/older-crd.ts'
+
+test.concurrent.for([
+  { type: MANAGED_CLUSTERS, field: 'operation' },
+  { type: NODE_OPERATIONS, field: 'startedAt' },
+])('$type.kind without status.$field: a rollout pauses, and finishes after the upgrade', async ({ type, field }) => {
+  await using world = await startNodesWorld({ size: { control: 1, workers: 2, etcd: 0 } })
+  await world.startOperator()
+  await world.until('the cluster is Running', async () => (await world.cluster()).status?.state === 'Running')
+  await dropStatusField(world.client, type, field)
+  await world.want('workers', { offering: 'large' })
+  await world.begin('roll', { type: 'Rollout' })
+  const stalled = async () => {
+    const { status } = await (type === MANAGED_CLUSTERS ? world.cluster() : world.operation('roll'))
+    return findCondition(status?.conditions, 'Stalled')
+  }
+  expect(await world.until('it is stalled', stalled)).toMatchObject({
+    reason: 'CrdOutdated',
+    message: expect.stringContaining(`status.${field}`),
+  })
+  await upgradeCrds(world.client)
+  await world.until('the rollout succeeds', async () => (await world.operation('roll')).status?.phase === 'Succeeded')
+  expect(await stalled()).toBeUndefined()
+})
