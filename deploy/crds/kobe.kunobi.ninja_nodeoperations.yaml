@@ -142,7 +142,7 @@ spec:
                       pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
                       type: string
                 settingsStored:
-                  description: While false, the operation holds the cluster and waits for its requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
+                  description: While false, the operation holds the cluster and waiting for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
                   type: boolean
                   default: true
                 cancel:

@@ -130,13 +130,13 @@ worker-2: done
     bench.answers[`GET ${EVENTS_PATH}`] = stream(['operation', OPERATION])
     const { code, stderr } = await bench.kobe('node', 'rollout', 'demo', '--timeout', '2s')
     expect(code).toBe(5)
-    expect(stderr).toContain('1 node(s) are worked on: 1 Draining')
+    expect(stderr).toContain('1 node(s) in progress: 1 Draining')
     expect(stderr).toContain('fix: rollout-1 goes on')
   })
 
   test.each([
     ['failed', FAILED, 9, 'worker-1: drain: default/web-1'],
-    ['was cancelled', { ...FAILED, phase: 'Cancelled', lastError: undefined }, 10, 'takes up what is left'],
+    ['was cancelled', { ...FAILED, phase: 'Cancelled', lastError: undefined }, 10, 'resumes it'],
     ['was superseded', { ...FAILED, phase: 'Superseded', lastError: undefined }, 10, 'is Superseded'],
   ])('one that %s has a code of its own', async (_title, operation, code, text) => {
     bench.answers[`GET ${EVENTS_PATH}`] = stream(['operation', operation], ['end', {}])
@@ -184,7 +184,7 @@ describe('what is refused', () => {
     [['node', 'rollout', 'demo', '--max-unavailable', '0'], 'neither a number nor a percentage'],
     [['node', 'rollout', 'demo', '--label', 'x'], 'not a key and a value'],
     [['node', 'rollout', 'demo', '--no-wait', '--timeout', '1m'], 'cannot go with'],
-    [['node', 'status', '--follow'], 'follow what'],
+    [['node', 'status', '--follow'], '--follow needs'],
     [['cluster', 'set', 'demo'], 'nothing to store'],
     [['cluster', 'set', 'demo', '--group', 'a', '--root-disk', '4x'], 'not a size'],
     [['cluster', 'create', 'x', '--in-cluster'], 'what runs its machines'],

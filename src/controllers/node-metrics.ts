@@ -1,5 +1,5 @@
 /**
- * Metrics of standing clusters. Labels are names of ManagedClusters, their groups and checks, and closed sets; never a node. Series
+ * Metrics of managed clusters. Labels are names of ManagedClusters, their groups and checks, and closed sets; never a node. Series
  * of a cluster go when it goes; gauges go when this operator stops leading, as it does not know them any more.
  */
 import type { Registry } from 'prom-client'

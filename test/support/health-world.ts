@@ -3,7 +3,7 @@ import { SECRETS } from '../../src/api/core-resources.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import type { ManagedCluster, NodeHealthCheck, OperationHolder } from '../../src/api/v1alpha1/managed-cluster.ts'
-import type { Sight } from '../../src/controllers/cluster/health/check.ts'
+import type { CheckInput } from '../../src/controllers/cluster/health/check.ts'
 import {
   type CheckResult,
   createHealthMonitor,
@@ -20,7 +20,7 @@ import { aMember } from './objects/node-builders.ts'
 
 export const NAMESPACE = 'kobe-system'
 
-type CheckInput = Omit<NodeHealthCheck, 'http' | 'prometheus' | 'job'> & {
+type CheckSpec = Omit<NodeHealthCheck, 'http' | 'prometheus' | 'job'> & {
   http?: object
   prometheus?: object
   job?: object
@@ -37,13 +37,13 @@ export interface HealthWorld {
   /** Undefined: the API of the cluster cannot be reached. */
   session: ClusterSession | undefined
   members: readonly Member[]
-  facts: Partial<Sight['facts']>
+  facts: Partial<CheckInput['facts']>
   holder: OperationHolder | undefined
-  sight(check: CheckInput): Sight
+  sight(check: CheckSpec): CheckInput
   /** What is known now. */
-  look(check: CheckInput): HealthFacts
+  look(check: CheckSpec): HealthFacts
   /** What is known after the try that this look began. */
-  settled(check: CheckInput): Promise<HealthFacts>
+  settled(check: CheckSpec): Promise<HealthFacts>
   secret(name: string, data: Readonly<Record<string, string>>): Promise<void>
 }
 
@@ -110,7 +110,7 @@ export function createHealthWorld(): HealthWorld {
   return world
 }
 
-function sightOf({ members, facts, holder, session }: HealthWorld, check: CheckInput): Sight {
+function sightOf({ members, facts, holder, session }: HealthWorld, check: CheckSpec): CheckInput {
   const bare = {
     members,
     ungrouped: [],
@@ -123,7 +123,7 @@ function sightOf({ members, facts, holder, session }: HealthWorld, check: CheckI
   return { cluster: clusterOf(check, holder), facts: bare, session }
 }
 
-function clusterOf(check: CheckInput, holder: OperationHolder | undefined): ManagedCluster {
+function clusterOf(check: CheckSpec, holder: OperationHolder | undefined): ManagedCluster {
   const cluster = withManagedClusterDefaults({
     metadata: { name: 'prod', namespace: NAMESPACE, uid: 'prod-uid' },
     spec: {

@@ -204,7 +204,7 @@ async function untilSame(kube: KubeClient, { type, informer }: Cached): Promise<
 /** Clusters of which nothing is to be said. */
 export const QUIET_INSIGHT: ClusterInsight = {
   nodes: async () => [],
-  judgeSettings: async ({ spec }, { settings }) => {
+  validateSettings: async ({ spec }, { settings }) => {
     const { nodeGroups, problems } = withSettings(spec.nodeGroups, settings)
     return { nodeGroups, refusals: problems }
   },

@@ -1,4 +1,4 @@
-/** Answers of the HTTP API about a standing cluster and a rollout of it, for tests of its clients. */
+/** Returns of the HTTP API about a managed cluster and a rollout of it, for tests of its clients. */
 import type { ServerResponse } from 'node:http'
 import type { Answer } from '../../src/client/api.ts'
 import { json } from './cli-bench.ts'
@@ -26,7 +26,7 @@ export const OPERATION: Operation = {
   phase: 'Running',
   ended: false,
   state: 'Updating',
-  message: '1 node(s) are worked on: 1 Draining',
+  message: '1 node(s) in progress: 1 Draining',
   startedAt: '2026-01-02T10:00:00Z',
   progress: STARTED,
   nodes: [nodeAt('worker-1', 1)],

@@ -1,4 +1,4 @@
-/** A standing cluster of simulated nodes with its machines, workloads and operator, on one API server. Fast. */
+/** A managed cluster of simulated nodes with its machines, workloads and operator, on one API server. Fast. */
 import { CONFIG_MAPS, NAMESPACES, NODES, type Node } from '../../src/api/core-resources.ts'
 import { customResourceDefinitions } from '../../src/api/v1alpha1/crds.ts'
 import { withNodeOperationDefaults } from '../../src/api/v1alpha1/defaults.ts'
@@ -76,7 +76,7 @@ export interface NodesWorld extends AsyncDisposable {
   nodes(): Promise<readonly Node[]>
   /** Resolves when the cluster is Running and all of its workloads are ready. */
   settled(): Promise<void>
-  /** Resolves with the operation when it has ended, holds nothing any more, and the groups are counted anew. */
+  /** Resolves with the operation when it has ended, holds nothing any more, and the groups are counted again. */
   ended(name: string, deadlineMs?: number): Promise<NodeOperation>
   until<T>(what: string, check: () => Promise<T | undefined | false>, deadlineMs?: number): Promise<T>
 }

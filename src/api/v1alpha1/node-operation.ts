@@ -108,7 +108,7 @@ export const NodeOperationSpecSchema = withRules(
     restart: optional(RestartSchema),
     settingsStored: defaulted(
       flag(
-        'While false, the operation holds the cluster and waits for its requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
+        'While false, the operation holds the cluster and waiting for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
       ),
       true,
     ),

@@ -7,7 +7,7 @@ import { showClusterCommand } from './cluster/show.ts'
 
 export const clusterCommand = defineCommand({
   details: [
-    'Standing clusters are those whose nodes Kobe keeps as their groups say: ManagedClusters. Clusters that are leased come from',
+    'Managed clusters are long-lived clusters whose nodes Kobe restarts and updates. Leased clusters come from',
     'pools; `kobe pools` shows those.',
   ].join('\n'),
   examples: [
@@ -19,10 +19,14 @@ export const clusterCommand = defineCommand({
     ],
   ],
   subcommands: [
-    { name: 'list', summary: 'List the standing clusters', load: async () => listClustersCommand },
+    { name: 'list', summary: 'List the managed clusters', load: async () => listClustersCommand },
     { name: 'show', summary: 'Show a cluster with its groups and nodes', load: async () => showClusterCommand },
-    { name: 'set', summary: 'Store settings of node groups, and touch no node', load: async () => setSettingsCommand },
-    { name: 'create', summary: 'Describe a cluster that exists already', load: async () => createClusterCommand },
+    {
+      name: 'set',
+      summary: 'Store node group settings without rolling them out',
+      load: async () => setSettingsCommand,
+    },
+    { name: 'create', summary: 'Register an existing cluster', load: async () => createClusterCommand },
     { name: 'start', summary: 'Start all machines of a cluster', load: async () => startCommand },
     { name: 'stop', summary: 'Stop all machines of a cluster', load: async () => stopCommand },
     { name: 'destroy', summary: 'Destroy a cluster and its machines', load: async () => destroyCommand },

@@ -4,7 +4,7 @@ import { type OperationNodeView, type OperationView, progressText, shownNodes, w
 import { leftText } from './render-operation.ts'
 
 /** What was said last of a node. */
-interface Told {
+interface ChangeLine {
   readonly step: string
   readonly waitingFor: string
   readonly at: number
@@ -19,7 +19,7 @@ export interface ChangeLog {
 const REPEAT_MS = 15_000
 
 export function createChangeLog(): ChangeLog {
-  const told = new Map<string, Told>()
+  const told = new Map<string, ChangeLine>()
   let last: OperationView | undefined
   return {
     push(operation, now) {
@@ -49,7 +49,7 @@ function phaseLines(before: OperationView | undefined, after: OperationView, now
   return lines
 }
 
-function nodeLines(told: Map<string, Told>, node: OperationNodeView, now: number): string[] {
+function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: number): string[] {
   const { name, step, estimateMs } = node
   const waitingFor = waitText(node)
   const before = told.get(name)
@@ -62,7 +62,7 @@ function nodeLines(told: Map<string, Told>, node: OperationNodeView, now: number
 }
 
 /** A node that is no longer shown is through: those that failed or were skipped stay in the list. */
-function doneLines(told: Map<string, Told>, operation: OperationView): string[] {
+function doneLines(told: Map<string, ChangeLine>, operation: OperationView): string[] {
   const shown = new Set(shownNodes(operation).map(({ name }) => name))
   const gone = [...told].filter(([name, { step }]) => !shown.has(name) && step !== 'Failed' && step !== 'Skipped')
   for (const [name] of gone) told.delete(name)

@@ -57,7 +57,7 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
 function howToResume({ type, cluster, restart, uid }: OperationView): string {
   if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
   const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
-  return `\`kobe ${command} ${cluster}\` takes up what is left`
+  return `\`kobe ${command} ${cluster}\` resumes it`
 }
 
 function judged(operation: OperationView): ExitCode {

@@ -59,7 +59,8 @@ async function begin(
       onRetry: (error, ms) => output.progress(`${error.message}; asking again in ${(ms / 1000).toFixed(1)} s`),
     })
   } catch (error) {
-    if (signal.aborted) output.note(`it may have been asked for already: \`kobe node status ${request.cluster}\` tells`)
+    if (signal.aborted)
+      output.note(`the operation may already have been created: \`kobe node status ${request.cluster}\` tells`)
     throw error
   } finally {
     output.progressDone()
@@ -69,5 +70,5 @@ async function begin(
 async function show({ output, format }: CommandContext, operation: OperationAnswer): Promise<void> {
   if (format === 'json') output.event({ event: 'operation', operation })
   else if (format === 'yaml') await output.data(operation, 'yaml')
-  else output.line(`${operation.type} ${operation.name} of ${operation.cluster} is asked for; ${goesOn(operation)}`)
+  else output.line(`${operation.type} ${operation.name} of ${operation.cluster} was created; ${goesOn(operation)}`)
 }

@@ -24,7 +24,7 @@ async function parse(path: string): Promise<Readonly<Record<string, unknown>>> {
 }
 
 function unreadable(path: string, cause: unknown): UserError {
-  return new UserError(`${path} is no description of a cluster`, {
+  return new UserError(`${path} is not a valid ManagedCluster file`, {
     why: cause instanceof Error ? cause.message : 'it is not a mapping of fields',
     fix: 'write a ManagedCluster, or its spec, in YAML or JSON: docs/reference/kinds.md',
     exitCode: EXIT.usage,

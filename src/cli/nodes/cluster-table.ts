@@ -1,4 +1,4 @@
-/** Standing clusters in a row each, and one of them in full. */
+/** Managed clusters in a row each, and one of them in full. */
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
 import { since } from '../live/elapsed.ts'
@@ -62,7 +62,7 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     cluster.groups.map(groupRow),
   )
   output.line()
-  if (cluster.nodes.length === 0) output.line('No nodes are seen.')
+  if (cluster.nodes.length === 0) output.line('No nodes found.')
   else output.table(['NODE', 'GROUP', 'MACHINE', 'READY', 'CORDON', 'STEP', 'OUT OF DATE'], cluster.nodes.map(nodeRow))
   const { conditions = [] } = cluster
   if (format !== 'wide' || conditions.length === 0) return

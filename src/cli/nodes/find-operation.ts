@@ -23,7 +23,7 @@ export async function findOperation(name: string, { api, signal, orLast }: Opera
   const [last] = operations
   if (last !== undefined && (orLast || !last.ended)) return last
   throw new UserError(
-    orLast ? `nothing was ever done to the nodes of ${name}` : `no operation holds ${name}: it is ${holder.state}`,
+    orLast ? `no operation has run on ${name}` : `no operation holds ${name}: it is ${holder.state}`,
     { fix: `\`kobe node plan ${name}\` shows what a rollout would do`, exitCode: EXIT.notFound },
   )
 }

@@ -62,7 +62,7 @@ function printFindings({ output }: CommandContext, { batches }: RolloutPlan): vo
   ])
   if (rows.length === 0) return
   output.line()
-  output.table(['WHERE', 'WHAT', 'THE RUN WOULD MEET'], rows)
+  output.table(['WHERE', 'WHAT', 'DETAILS'], rows)
 }
 
 function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPlan): void {

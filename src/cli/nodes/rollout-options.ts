@@ -1,4 +1,4 @@
-/** How a rollout is asked for, and planned, on the command line. */
+/** Command-line options shared by `rollout` and `plan`. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
@@ -32,9 +32,10 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   },
   {
     flags: '--max-unavailable <amount>',
-    description: 'most workers of a group at a time, a number or a percentage (default: what the group says)',
+    description:
+      'maximum unavailable workers per group, a number or a percentage (default: the maxUnavailable of the group)',
   },
-  { flags: '--allow-last-worker', description: 'take down the only worker too: nothing serves meanwhile' },
+  { flags: '--allow-last-worker', description: 'allow taking down the only worker, which interrupts its workloads' },
   { flags: '--node <name>', description: 'only this node; may be repeated', repeatable: true },
   { flags: '--zone <name>', description: 'only nodes of this zone; may be repeated', repeatable: true },
   { flags: '--label <key=value>', description: 'only nodes with this label; may be repeated', repeatable: true },

@@ -21,7 +21,7 @@ export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--affinity <groups>', description: 'affinity groups, all of them, separated by commas; empty: none' },
   {
     flags: '--unset <setting>',
-    description: 'the group says nothing of this setting any more; may be repeated',
+    description: 'remove this setting from the group; may be repeated',
     repeatable: true,
     choices: Object.keys(FIELDS),
   },

@@ -1,4 +1,4 @@
-/** The scanner: counts a standing cluster, and moves it when no operation holds it. It never touches nodes. */
+/** The scanner: counts a managed cluster, and moves it when no operation holds it. It never touches nodes. */
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -16,18 +16,18 @@ import type { NodeDeps } from './deps.ts'
 import { trimHistory } from './history.ts'
 import type { ObserveOptions } from './observe-cluster.ts'
 import { observeCluster } from './observe-cluster.ts'
-import { createShowPace } from './show-pace.ts'
+import { createStatusThrottle } from './status-throttle.ts'
 
-/** Machines are not watched: so often a cluster is looked at when nothing happens. */
+/** Longest time between two reconciles of an idle cluster. */
 const SCAN_MS = 30_000
-/** Nodes and pods change in bursts: one look for all changes of so long. */
+/** Debounces bursts of node and pod events. */
 const GATHER_MS = 500
-/** While an operation changes nodes, counts change with every step: they are shown at most so often. */
+/** Minimum interval between status writes that change only counts. */
 const SHOW_MS = 10_000
 
 export function createClusterController(deps: NodeDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
-  const pace = createShowPace(deps.clock, SHOW_MS)
+  const pace = createStatusThrottle(deps.clock, SHOW_MS)
   const controller = createController({
     name: 'managedcluster',
     concurrency: 4,
@@ -57,7 +57,7 @@ export function createClusterController(deps: NodeDeps): Controller {
     return { requeueAfterMs: earliest(SCAN_MS, showIn, plan.requeueAfterMs, deps.providerLinks.of(cluster)?.pollInMs) }
   }
 
-  /** Answers when the status has to be shown, if not now. */
+  /** Returns when the status has to be shown, if not now. */
   async function show(key: string, cluster: ManagedCluster, plan: ManagedClusterPlan): Promise<number | undefined> {
     if (plan.actions.length === 0) return undefined
     const wait = pace.waitMs(key)

@@ -11,7 +11,7 @@ const BETWEEN_TWO_MS = 5_000
 
 export interface FollowedClient {
   readonly client: KubeClient
-  /** Whether changes of that kind are being told: its watch is open, or was ended in good order a moment ago. */
+  /** Whether the kind's watch is open, or ended normally a moment ago. */
   isFollowing(type: ResourceType): boolean
 }
 
@@ -21,7 +21,7 @@ interface Followed {
   until: number
 }
 
-/** `changed` hears when an answer of `isFollowing` may have changed. */
+/** `changed` is called whenever the result of `isFollowing` may have changed. */
 export function followClient(inner: KubeClient, clock: Clock, changed: () => void): FollowedClient {
   const kinds = new Map<string, Followed>()
   const of = ({ plural }: ResourceType): Followed => {

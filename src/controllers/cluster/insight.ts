@@ -1,16 +1,16 @@
-/** Answers what is asked about standing clusters without changing them. */
+/** Read-only queries about managed clusters. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { missingData } from '../../core/nodes/limits/preflight.ts'
 import type { Member, ProviderProblems, Settings } from '../../core/nodes/model.ts'
 import type {
-  AskedSettings,
   ClusterInsight,
-  JudgedSettings,
   Refusal,
   RolloutPlan,
   RolloutRequest,
+  SettingsChanges,
   SettingsCheck,
+  ValidatedSettings,
 } from '../../core/nodes/preview/cluster-insight.ts'
 import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
@@ -39,7 +39,7 @@ export function createClusterInsight(deps: NodeDeps): ClusterInsight {
       await filled(deps, waitedFor, cluster)
       return await nodeRows(deps, cluster)
     },
-    judgeSettings: (cluster, asked) => judgeSettings(deps, cluster, asked),
+    validateSettings: (cluster, asked) => validateSettings(deps, cluster, asked),
     plan: async (cluster, request) => {
       await filled(deps, waitedFor, cluster)
       return await plan({ deps, tryAll }, cluster, request)
@@ -47,7 +47,7 @@ export function createClusterInsight(deps: NodeDeps): ClusterInsight {
   }
 }
 
-/** Until when a session is waited for, from its first look on: a cluster that does not answer is not waited for each time. */
+/** One deadline per session, so that an unreachable cluster does not delay every request. */
 type Deadlines = WeakMap<ClusterSession, number>
 
 /** Resolves when the caches of the cluster are filled, or when there is no use in waiting any longer. */
@@ -102,18 +102,18 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     freshControlPlane: true,
     timeoutMs: PROVIDER_TIMEOUT_MS,
   })
-  const told = await askProvider(seen, cluster, request.settings)
+  const verdict = await askProvider(seen, cluster, request.settings)
   const observed = {
     ...seen.facts,
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),
     freezes: [],
-    problems: told.problems,
-    ...field('clusterWide', told.clusterWide),
+    problems: verdict.problems,
+    ...field('clusterWide', verdict.clusterWide),
   }
   const found = planRollout(observed, request, deps.clock.now())
-  const withProvider = told.refusal === undefined ? found : { ...found, refused: found.refused ?? told.refusal }
+  const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
   return await withDrains(planner, { cluster, seen }, withProvider)
 }
 
@@ -122,14 +122,14 @@ const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
     .byIndex(BY_CLUSTER, metadata.name)
     .filter((operation) => operation.metadata.namespace === metadata.namespace)
 
-interface Subject {
+interface PlanSubject {
   readonly cluster: ManagedCluster
   readonly seen: ObservedCluster
 }
 
 async function withDrains(
   { deps, tryAll }: Planner,
-  { cluster, seen }: Subject,
+  { cluster, seen }: PlanSubject,
   found: RolloutPlan,
 ): Promise<RolloutPlan> {
   const { session, facts } = seen
@@ -145,11 +145,11 @@ async function withDrains(
   return withFindings(found, findings, notes)
 }
 
-async function judgeSettings(
+async function validateSettings(
   deps: NodeDeps,
   cluster: ManagedCluster,
   { settings, rollout }: SettingsCheck,
-): Promise<JudgedSettings> {
+): Promise<ValidatedSettings> {
   const seen = await observeCluster(deps, cluster, { freshMachines: true, timeoutMs: PROVIDER_TIMEOUT_MS })
   const { refusal, problems, unknown, nodeGroups } = await askProvider(seen, cluster, settings)
   if (unknown.length > 0) return { nodeGroups, refusals: unknown }
@@ -157,30 +157,30 @@ async function judgeSettings(
   return { nodeGroups, refusals: problemsWith({ ...seen.facts, cluster }, { rollout, nodeGroups, problems }) }
 }
 
-interface Told {
+interface ProviderVerdict {
   /** As they would be stored. */
   readonly nodeGroups: ManagedCluster['spec']['nodeGroups']
   readonly problems: ProviderProblems
   readonly clusterWide?: Settings
   /** Names neither a group nor a type. */
   readonly unknown: readonly Refusal[]
-  /** It could not be asked. */
+  /** Set if the provider did not answer. */
   readonly refusal?: Refusal
 }
 
 async function askProvider(
   { link, target, facts }: ObservedCluster,
   { spec }: ManagedCluster,
-  asked: AskedSettings | undefined,
-): Promise<Told> {
+  asked: SettingsChanges | undefined,
+): Promise<ProviderVerdict> {
   const { nodeGroups } = spec
-  const unsure = (message: string): Told => {
+  const unsure = (message: string): ProviderVerdict => {
     const refusal = { reason: NodeReason.NoData, temporary: true, message }
     return { nodeGroups, problems: new Map(), unknown: [], refusal }
   }
   if (link === undefined || !facts.machinesKnown) return unsure(`${missingData(facts)?.message}`)
   const { provider } = link
-  const validate = async (): Promise<Told> => {
+  const validate = async (): Promise<ProviderVerdict> => {
     const clusterWide = asked === undefined ? undefined : await provider?.clusterSettings?.(target)
     const from = { members: facts.members, ...field('clusterWide', clusterWide) }
     const stored = asked === undefined ? { nodeGroups, problems: [] } : groupsToStore(nodeGroups, asked, from)

@@ -89,7 +89,7 @@ const holder: OperationHolder = {
   from: 'Running',
 }
 
-describe('the meter of standing clusters', () => {
+describe('the meter of managed clusters', () => {
   it('shows state, groups and budgets of a cluster, of the operation that holds it too', async () => {
     await using world = await startMeter()
     await world.cluster({ state: 'Running', groups })

@@ -1,5 +1,5 @@
 /**
- * Measures standing clusters: what their status says, out of the caches; how long nodes stay in each step, out of the plans, as the
+ * Measures managed clusters: what their status says, out of the caches; how long nodes stay in each step, out of the plans, as the
  * status is shown at a pace; and what drains and health checks tell.
  */
 import type { Registry } from 'prom-client'
@@ -137,7 +137,7 @@ class Meter implements NodeMeter {
     for (const { name: check } of old.spec.healthChecks) if (!checks.has(check)) checkPassing.remove({ cluster, check })
   }
 
-  /** It is over when it is let go of, and when the run has failed in it. */
+  /** A batch ends when it leaves the status, or when the operation fails in it. */
   #batch({ metadata: { uid }, status }: ManagedCluster): void {
     const { batch, outcome: end } = status?.operation ?? {}
     const open = batch === undefined || end !== undefined ? [] : [batch.startedAt]

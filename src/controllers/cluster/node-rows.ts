@@ -1,4 +1,4 @@
-/** The nodes of a cluster, one row each, for whoever looks at it. */
+/** The nodes of a cluster as rows for display. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'

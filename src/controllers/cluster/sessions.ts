@@ -1,7 +1,6 @@
 /**
- * Connections to standing clusters, each with the caches that a run needs: one watch per kind, no polling of nodes or pods. A
- * session is opened when its cluster is first looked at, and closed when the cluster is gone or is reached in another way. While its
- * watches are not open it says so: what its caches hold then is old. When that lasts it is opened anew.
+ * Connections to managed clusters, each with its watch caches. A session opens on first use and closes when the cluster is
+ * deleted or its connection changes. One whose watches stay down is reopened.
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -49,7 +48,7 @@ export interface Sessions {
   close(): Promise<void>
 }
 
-interface Held {
+interface OpenSession {
   readonly reachedBy: string
   readonly session: ClusterSession
   /** When it was opened, or seen to be current; monotonic. */
@@ -59,14 +58,14 @@ interface Held {
 }
 
 /**
- * So long a session may be behind before it is opened anew: its credentials may have been replaced. One that has never been current
- * may still be reading a large cluster.
+ * How long a session may be out of sync before it is reopened, in case its credentials were rotated. The first sync of a large
+ * cluster gets longer.
  */
 const PATIENCE_MS = { reading: 300_000, behind: 60_000 }
 
 export function createSessions(options: SessionsOptions): Sessions {
-  const held = new Map<string, Held>()
-  /** Two passes that look for the session of a cluster at once get the same. */
+  const held = new Map<string, OpenSession>()
+  /** Serializes access per cluster, so that concurrent reconciles share one session. */
   const turns = new Map<string, Promise<unknown>>()
   const listeners = new Set<(cluster: string) => void>()
   const tell = (cluster: string): void => {
@@ -115,14 +114,14 @@ export function createSessions(options: SessionsOptions): Sessions {
 }
 
 /** Addresses and credentials of one cluster may differ; the UIDs of its Nodes do not. */
-function sharingNodes(held: ReadonlyMap<string, Held>, key: string): string[] {
+function sharingNodes(held: ReadonlyMap<string, OpenSession>, key: string): string[] {
   const sample = held.get(key)?.session.nodes.list().slice(0, 3) ?? []
-  const shares = ({ session }: Held): boolean =>
+  const shares = ({ session }: OpenSession): boolean =>
     sample.some(({ metadata }) => session.nodes.get(undefined, metadata.name)?.metadata.uid === metadata.uid)
   return [...held].flatMap(([other, open]) => (other !== key && shares(open) ? other : []))
 }
 
-function isGood(held: Held, now: number): boolean {
+function isGood(held: OpenSession, now: number): boolean {
   if (held.session.isCurrent()) {
     held.goodAt = now
     held.wasCurrent = true
@@ -134,7 +133,7 @@ async function open(
   { connect, recorderOf, clock, log }: SessionsOptions,
   cluster: ManagedCluster,
   { reachedBy, tell }: { reachedBy: string; tell: () => void },
-): Promise<Held> {
+): Promise<OpenSession> {
   const closable = await connect(cluster)
   const followed = followClient(closable, clock, tell)
   const { client } = followed

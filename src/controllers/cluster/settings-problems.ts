@@ -3,7 +3,7 @@ import type { NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { ProviderProblems } from '../../core/nodes/model.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
 
-/** By name of the group. Groups without settings are not asked for. @throws ProviderError */
+/** By group name. Groups without settings are skipped. @throws ProviderError */
 export async function settingsProblems(
   provider: Provider | undefined,
   target: ClusterTarget,

@@ -1,14 +1,14 @@
 /** How long things stay what they are: nodes in a step, a cluster in a batch. */
 import type { Clock } from '../../kube/clock.ts'
 
-export interface Present<T> {
+export interface TimedState<T> {
   readonly name: string
   readonly is: T
   /** When it became that, as an object says, epoch milliseconds; absent: now. */
   readonly since: number | undefined
 }
 
-export interface Over<T> {
+export interface FinishedState<T> {
   readonly is: T
   /** What it became; absent: it is not there any more. */
   readonly next?: T
@@ -16,8 +16,8 @@ export interface Over<T> {
 }
 
 export interface Stopwatches<T> {
-  /** All that there is of an owner now. Answers what is over since the last time. */
-  show(owner: string, present: readonly Present<T>[]): readonly Over<T>[]
+  /** All that there is of an owner now. Returns what is over since the last time. */
+  show(owner: string, present: readonly TimedState<T>[]): readonly FinishedState<T>[]
   clear(): void
 }
 

@@ -1,4 +1,4 @@
-/** Workloads as the API shows them, with the fields that health checks look at. */
+/** The workload fields that health checks read. */
 import type { ContainerStatus } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { RoomPod } from '../../core/drain/room.ts'

@@ -1,4 +1,4 @@
-/** The controller of runs over nodes: when an operation is looked at, and one pass over it. */
+/** The NodeOperation controller: what triggers a reconcile, and the reconcile itself. */
 
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -14,7 +14,7 @@ import { removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
 import { BY_CLUSTER } from '../cluster/caches.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
-import { createShowPace } from '../cluster/show-pace.ts'
+import { createStatusThrottle } from '../cluster/status-throttle.ts'
 import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
 import { enqueueOnChange } from '../engine/sources.ts'
 import { withSources } from '../engine/with-sources.ts'
@@ -22,21 +22,21 @@ import { createNotePublisher, recordEvent } from '../note-publisher.ts'
 import { Drains } from './drains.ts'
 import { AT_ONCE_MS, executeOperation, writeOperationStatus } from './execute.ts'
 import { recordNodeEvents } from './node-events.ts'
-import type { Subject } from './observe.ts'
+import type { OperationSubject } from './observe.ts'
 import { cachedSubject, observeOperation } from './observe.ts'
 import { createPreviews } from './preview.ts'
 
-/** Changes of nodes and pods come in bursts: one look for all of so long. */
+/** Debounces bursts of node and pod events. */
 const GATHER_MS = 50
 
-/** Steps are shown at most so often, so that a node of a large run costs few writes. */
+/** Minimum interval between status writes within a phase, which keeps writes per node low. */
 const SHOW_MS = 2_000
 
 export function createOperationController(deps: NodeDeps): Controller {
   const drainsByOperation = new Map<string, Drains>()
   const previews = createPreviews(deps)
   const notes = createNotePublisher(deps.recorder, deps.log)
-  const pace = createShowPace(deps.clock, SHOW_MS)
+  const pace = createStatusThrottle(deps.clock, SHOW_MS)
   const controller = createController({
     name: 'nodeoperation',
     concurrency: 4,
@@ -59,7 +59,7 @@ export function createOperationController(deps: NodeDeps): Controller {
     return await pass(key, { operation, cluster })
   }
 
-  async function pass(key: string, subject: Subject): Promise<ReconcileResult> {
+  async function pass(key: string, subject: OperationSubject): Promise<ReconcileResult> {
     const { operation } = subject
     const drains = drainsByOperation.get(key) ?? new Drains(deps)
     drainsByOperation.set(key, drains)
@@ -79,7 +79,7 @@ export function createOperationController(deps: NodeDeps): Controller {
     return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, showIn) }
   }
 
-  /** Answers when the status has to be shown, if not now. */
+  /** Returns when the status has to be shown, if not now. */
   async function show(
     key: string,
     operation: NodeOperation,
@@ -111,7 +111,7 @@ async function withoutCluster(deps: NodeDeps, operation: NodeOperation): Promise
   return {}
 }
 
-/** An operation is looked at when it, its cluster, or a node, pod or budget of its cluster changes. */
+/** An operation is reconciled when it, its cluster, a node, or a pod on a cordoned node changes. */
 function sources(deps: NodeDeps, controller: Controller): (() => void)[] {
   const { clusters, operations } = deps.caches
   const openOf = (namespace: string | undefined, cluster: string): string[] =>

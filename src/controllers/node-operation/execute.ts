@@ -28,7 +28,7 @@ import { trimNode } from '../cluster/trim.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
-import { freshSubject, type OperationView, observeOperation, type Subject } from './observe.ts'
+import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
 
 export interface Executor {
   readonly deps: NodeDeps
@@ -88,10 +88,10 @@ async function finalizer({ deps }: Executor, { observed }: OperationView, { kind
 /** What an action is, whatever has become of the fences it carries. */
 const nameOf = (action: NodeAction): string => ('node' in action ? `${action.kind} ${action.node}` : action.kind)
 
-/** The stops of one plan are counted against the budget together, so one look before them is enough. */
+/** The stops of one plan count against the budget together, so one fresh read covers them all. */
 async function guarded(
   executor: Executor,
-  subject: Subject,
+  subject: OperationSubject,
   due: readonly NodeAction[],
 ): Promise<Execution | undefined> {
   const { deps, drains } = executor
@@ -108,7 +108,7 @@ async function guarded(
   return { plan, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
 }
 
-function rereadFor(actions: readonly NodeAction[], { cluster }: Subject): Reread {
+function rereadFor(actions: readonly NodeAction[], { cluster }: OperationSubject): Reread {
   const needed = actions.map((action) => freshnessFor(action, cluster))
   return {
     freshness: needed.sort().at(-1) ?? Freshness.Everything,
@@ -187,7 +187,7 @@ async function setCluster({ deps }: Executor, { observed }: OperationView, actio
   )
 }
 
-/** Its ended operations go with it; the one that destroyed it stays, to tell of it. */
+/** Also deletes its ended operations, except the Destroy, which stays as a record. */
 async function deleteCluster(deps: NodeDeps, { observed }: OperationView, action: Of<'DeleteCluster'>): Promise<void> {
   const { cluster, operation } = observed
   await forgetHistory(deps, operation)
@@ -212,7 +212,7 @@ function released({ observed }: OperationView, { uncordon, restartId }: Of<'Rele
   return omitUndefined({ annotations: { ...ours, ...restarted }, spec: uncordon ? { unschedulable: null } : undefined })
 }
 
-/** A node that somebody else wrote to meanwhile is looked at again in the next pass. */
+/** On a conflict the next reconcile plans again. */
 async function patchNode(
   view: OperationView,
   { node, uid, resourceVersion }: Of<'MarkNode' | 'CordonNode' | 'ReleaseNode'>,

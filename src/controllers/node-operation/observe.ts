@@ -17,13 +17,13 @@ export interface OperationView extends ObservedCluster {
   readonly observed: NodesObserved
 }
 
-export interface Subject {
+export interface OperationSubject {
   readonly operation: NodeOperation
   readonly cluster: ManagedCluster
 }
 
 /** From the caches and what this process wrote since. Undefined: the operation or its cluster is gone. */
-export function cachedSubject({ caches, own }: NodeDeps, key: string): Partial<Subject> {
+export function cachedSubject({ caches, own }: NodeDeps, key: string): Partial<OperationSubject> {
   const { namespace = '', name } = splitKey(key)
   const operation = caches.operations.get(namespace, name)
   if (operation === undefined) return {}
@@ -37,8 +37,8 @@ export function cachedSubject({ caches, own }: NodeDeps, key: string): Partial<S
 /** From the server: before an effect. */
 export async function freshSubject(
   { client, own }: NodeDeps,
-  { operation, cluster }: Subject,
-): Promise<Subject | undefined> {
+  { operation, cluster }: OperationSubject,
+): Promise<OperationSubject | undefined> {
   try {
     const [freshOperation, freshCluster] = await Promise.all([
       client.get(NODE_OPERATIONS, refOfNamed(operation)),
@@ -72,7 +72,7 @@ const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() 
 export async function observeOperation(
   deps: NodeDeps,
   drains: Drains,
-  { operation, cluster }: Subject,
+  { operation, cluster }: OperationSubject,
   { freshness, goingDown }: Reread = FROM_CACHES,
 ): Promise<OperationView> {
   const everything = freshness === Freshness.Everything
@@ -96,7 +96,7 @@ export async function observeOperation(
 /** Asks the provider about the stored settings, until the rollout has pinned them. */
 async function validateSettings(
   { link, target, facts }: ObservedCluster,
-  { operation, cluster }: Subject,
+  { operation, cluster }: OperationSubject,
 ): Promise<Pick<NodesObserved, 'problems' | 'problemsError'>> {
   const holder = cluster.status?.operation
   const { type, settingsStored } = operation.spec

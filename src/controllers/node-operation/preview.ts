@@ -1,4 +1,4 @@
-/** What the drains of a run will meet: by the objects that are cached, and by evictions on trial. */
+/** Previews the drains of a rollout, from cached objects and dry-run evictions. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { type Finding, type FindingKind, type NodePreview, previewDrain } from '../../core/drain/preview.ts'
@@ -16,7 +16,7 @@ import type { OperationView } from './observe.ts'
 
 /** A run over a large cluster says the worst of it, not everything. */
 const MOST_NOTES = 20
-/** Nodes whose drains are looked at: those that go first. What is true of later ones will have changed by then. */
+/** Only the first nodes are previewed: later ones will have changed by their turn. */
 const MOST_NODES = 500
 
 export interface DrainsPreview {
@@ -39,21 +39,21 @@ export async function previewDrains(
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
   const nodes = drained.slice(0, MOST_NODES)
-  const told = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
-  const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were looked at`
-  const notes = nodes.length < drained.length ? [told(part)] : []
-  const previews = lookAtDrains(cluster, session, { nodes, now: clock.now() })
+  const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
+  const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
+  const notes = nodes.length < drained.length ? [info(part)] : []
+  const previews = previewFromCaches(cluster, session, { nodes, now: clock.now() })
   const findings = previews.flatMap((preview) => preview.findings)
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
   const answers = await tryAll(session.client, pods)
   return {
     findings: [...findings, ...trialFindings(previews, answers)],
-    notes: [...notes, told(describeTrials(previews, answers))],
+    notes: [...notes, info(describeTrials(previews, answers))],
   }
 }
 
-function lookAtDrains(
+function previewFromCaches(
   cluster: ManagedCluster,
   session: ClusterSession,
   { nodes, now }: { readonly nodes: readonly string[]; readonly now: number },
@@ -72,7 +72,7 @@ function lookAtDrains(
 }
 
 export interface Previews {
-  /** Before the first node of a run is touched: what its drains will meet. Asked for once; the same afterwards. */
+  /** The preview notes, until the first batch starts. Computed once per operation. */
   notesFor(view: OperationView): Promise<readonly Note[]>
   forget(operationUid: string): void
 }

@@ -1,4 +1,4 @@
-/** Who keeps a node from being empty, grouped by cause, for people: status, Events, `lastError`. */
+/** What blocks a drain, grouped by cause, for the status, Events and `lastError`. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { budgetName, budgetsOf } from './budgets.ts'
@@ -8,7 +8,7 @@ import type { Answer, BlockCause, Blocker, DrainObserved, DrainPod } from './mod
 import { detaching } from './order.ts'
 import { podName } from './pod.ts'
 
-export interface Judged {
+export interface ClassifiedPod {
   readonly pod: DrainPod
   readonly verdict: PodVerdict
 }
@@ -27,7 +27,7 @@ const CAUSE_OF_ANSWER: Readonly<Record<Answer, BlockCause>> = {
   ServerError: 'ServerError',
 }
 
-export function blockersOf(observed: DrainObserved, judged: readonly Judged[]): readonly Blocker[] {
+export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedPod[]): readonly Blocker[] {
   const groups = new Map<BlockCause, DrainPod[]>()
   for (const one of judged) {
     const cause = causeOf(observed, one)
@@ -39,7 +39,7 @@ export function blockersOf(observed: DrainObserved, judged: readonly Judged[]): 
   return blockers.toSorted((a, b) => (a.cause < b.cause ? -1 : 1))
 }
 
-function causeOf(observed: DrainObserved, { pod, verdict }: Judged): BlockCause | undefined {
+function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): BlockCause | undefined {
   if (verdict.kind === 'skip') return undefined
   if (verdict.kind !== 'evict') return verdict.cause
   const known = observed.memory.get(pod.metadata.uid)

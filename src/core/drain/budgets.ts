@@ -2,7 +2,7 @@
 import { selectorMatches } from '../../api/label-selector.ts'
 import type { DisruptionBudget, DrainPod } from './model.ts'
 
-/** Those that cover the pod. The eviction API serves a pod of at most one [doc]. */
+/** Those that cover the pod. The eviction API serves a pod of at most one. */
 export function budgetsOf(pod: DrainPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
   const { namespace, labels } = pod.metadata
   return budgets.filter(
@@ -15,8 +15,8 @@ export function budgetName({ metadata }: DisruptionBudget): string {
 }
 
 /**
- * `open`: an eviction is allowed now. `closed`: not now, but when more pods are healthy. `never`: however healthy its pods
- * are, it wants all of them, so no eviction of them can ever be allowed. `unknown`: its controller has not looked yet.
+ * `open`: allows an eviction now. `closed`: will once more pods are healthy. `never`: requires all of its pods. `unknown`: its
+ * status is not current.
  */
 export function budgetState({ metadata, status }: DisruptionBudget): 'open' | 'closed' | 'never' | 'unknown' {
   const { disruptionsAllowed, expectedPods = 0, desiredHealthy = 0, observedGeneration = 0 } = status ?? {}

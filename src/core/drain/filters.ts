@@ -28,7 +28,7 @@ export type PodVerdict =
   | { readonly kind: 'evict' }
   | { readonly kind: 'block'; readonly cause: 'DaemonSetUnknown' | 'EmptyDir' | 'Unmanaged' }
 
-/** `skip`: the pod stays. `wait-completed`: it is not asked to go, its end is awaited. The second is Cluster API's [doc]. */
+/** `skip`: the pod stays. `wait-completed`: the drain waits for it to finish. The second label is Cluster API's. */
 export const DRAIN_LABELS = [`${GROUP}/drain`, 'cluster.x-k8s.io/drain'] as const
 
 type FilterContext = Pick<DrainObserved, 'node' | 'daemonSets' | 'policy' | 'pods' | 'budgets' | 'history'> & {

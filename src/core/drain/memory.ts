@@ -1,4 +1,4 @@
-/** What a drain remembers of its requests, and when it asks again. One counter per pod, whatever the answer was [C]. */
+/** What a drain remembers of its requests, and when it asks again. One counter per pod, whatever the answer was. */
 
 import { assertNever } from '../../base/assert-never.ts'
 import { budgetsOf } from './budgets.ts'
@@ -12,11 +12,11 @@ import type {
   PodMemory,
 } from './model.ts'
 
-/** Somebody wrote in between: what is there now is known after one look. */
+/** A conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
 /** Most that failures of the server make the wait grow to. A `Retry-After` may be longer. */
 const LONGEST_WAIT_MS = 30_000
-/** Share of the wait that is drawn by lot, so that many drains do not ask in step. */
+/** Random share of the delay, so that drains do not retry in lockstep. */
 const JITTER = 0.2
 
 export interface RecordContext {
@@ -44,7 +44,7 @@ export function keepOnly(memory: DrainMemory, pods: readonly DrainPod[]): DrainM
   return new Map([...memory].filter(([uid]) => present.has(uid)))
 }
 
-/** Never 0: whatever the server answers, it is not asked again at once. */
+/** Never 0, so that no response causes a hot loop. */
 function waitMs(answer: EvictionAnswer, attempts: number, { policy, jitter }: RecordContext): number {
   const base = baseWaitMs(answer.answer, attempts, policy)
   const jittered = base * (1 + JITTER * jitter)

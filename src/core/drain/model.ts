@@ -6,7 +6,7 @@
  *   a pod that must not go, with nothing to allow it      -> Failed at once, nothing is evicted
  *   the deadline passed                                   -> as `onTimeout` says: Failed, Skipped, or the rest is deleted
  *
- * The memory is a convenience: a drain whose memory was lost goes on from the pods, only its attempts count anew.
+ * The memory is a convenience: a drain whose memory was lost goes on from the pods, only its attempts count again.
  */
 import type { LabelSelector } from '../../api/label-selector.ts'
 import type { KubeObject } from '../../api/resource.ts'
@@ -56,7 +56,7 @@ export interface DisruptionBudget extends KubeObject {
 }
 
 export const ON_TIMEOUT = {
-  /** The drain fails; the caller gives back its cordon. */
+  /** The drain fails; the caller uncordons the node. */
   Fail: 'Fail',
   /** The node is left out and reported. */
   Skip: 'Skip',
@@ -66,7 +66,7 @@ export const ON_TIMEOUT = {
 export type OnTimeout = keyof typeof ON_TIMEOUT
 
 export interface DrainPolicy {
-  /** Default 300 s [C]. Milliseconds. */
+  /** Default 300 s. Milliseconds. */
   readonly timeoutMs: number
   /** Wait between two attempts for one pod. Default 5 s. Milliseconds. */
   readonly retryIntervalMs: number
@@ -74,7 +74,7 @@ export interface DrainPolicy {
   readonly gracePeriodSeconds: number
   /** Default true. */
   readonly deleteEmptyDirData: boolean
-  /** Pods without a controller may go for good. Default false. */
+  /** Whether pods without a controller may be evicted. Default false. */
   readonly force: boolean
   readonly onTimeout: OnTimeout
 }
@@ -105,7 +105,7 @@ export interface DrainObserved {
   /** All budgets of the cluster, or of the namespaces of these pods. */
   readonly budgets: readonly DisruptionBudget[]
   readonly policy: DrainPolicy
-  /** When the drain of this node began, epoch milliseconds: from an object, so that a restart does not begin it anew. */
+  /** Epoch milliseconds. Taken from the stored batch, so an operator restart does not reset the timeout. */
   readonly startedAt: number
   /** The operation's own deadline: the drain's is never later. Epoch milliseconds. */
   readonly operationDeadline: number
@@ -128,7 +128,7 @@ export const ANSWERS = {
   Accepted: 'Accepted',
   /** 404: it is gone. */
   Gone: 'Gone',
-  /** 409 of the UID: a namesake has taken its place, ours is gone. */
+  /** 409 on the UID: the pod was replaced by one with the same name. */
   OtherPod: 'OtherPod',
   /** 409 otherwise: somebody wrote in between. */
   Conflict: 'Conflict',
@@ -151,7 +151,7 @@ export type Answer = keyof typeof ANSWERS
 
 export interface EvictionAnswer {
   readonly answer: Answer
-  /** As the server said it, for people. */
+  /** The server's message. */
   readonly message: string
   /** `Retry-After`. Milliseconds. */
   readonly retryAfterMs?: number
@@ -206,7 +206,7 @@ export interface PodRef {
 }
 
 export type DrainAction =
-  /** POST eviction with the UID as precondition, after a look that the pod is still on this node. */
+  /** POST an eviction with the UID as precondition. */
   | { readonly kind: 'Evict'; readonly pod: PodRef; readonly gracePeriodSeconds?: number }
   /** DELETE with the UID as precondition: past the deadline with Force, or on a machine that is off. */
   | { readonly kind: 'Delete'; readonly pod: PodRef; readonly gracePeriodSeconds: number }
@@ -222,7 +222,7 @@ export interface DrainPlan {
   readonly returned: readonly string[]
   /** A sentence with the numbers: node, pods, budgets, last answers. */
   readonly message: string
-  /** Look again after so long. Milliseconds; present while InProgress. */
+  /** Present while InProgress. */
   readonly requeueAfterMs?: number
   readonly deadline: number
 }

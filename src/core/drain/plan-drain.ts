@@ -14,26 +14,26 @@
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { requeueAt } from '../requeue.ts'
-import { blockersOf, describeBlockers, type Judged } from './blockers.ts'
+import { blockersOf, type ClassifiedPod, describeBlockers } from './blockers.ts'
 import { verdictOf } from './filters.ts'
 import { isPermanent } from './memory.ts'
 import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan, DrainPod } from './model.ts'
 import { detaching, dueNow } from './order.ts'
 import { isCritical, isTerminating, podName, refOfPod } from './pod.ts'
 
-/** What is watched may be missed: a drain looks again at least so often. */
-const LONGEST_LOOK_MS = 30_000
+/** Longest time between two passes, in case a watch event is missed. */
+const MAX_REQUEUE_MS = 30_000
 
-interface Situation {
+interface DrainState {
   readonly observed: DrainObserved
   readonly now: number
-  readonly judged: readonly Judged[]
+  readonly judged: readonly ClassifiedPod[]
   /** All that must be gone and is not. */
   readonly left: readonly DrainPod[]
   readonly deadline: number
 }
 
-/** The drain's own, and never later than the operation's [C]. Without a timeout (0) only the operation's. */
+/** The drain's own, and never later than the operation's. Without a timeout (0) only the operation's. */
 export function drainDeadline({
   policy,
   startedAt,
@@ -56,7 +56,7 @@ export function planDrain(observed: DrainObserved, now: number): DrainPlan {
   return inProgress(situation, actions, situation.deadline)
 }
 
-function evictions({ observed, judged, now }: Situation): readonly DrainAction[] {
+function evictions({ observed, judged, now }: DrainState): readonly DrainAction[] {
   const of = (kind: string) => judged.filter(({ verdict }) => verdict.kind === kind).map(({ pod }) => pod)
   const due = dueNow(observed, { evict: of('evict'), wait: of('wait') }, now)
   return due.map((pod) => request(observed, pod))
@@ -73,15 +73,15 @@ function request({ node, policy }: DrainObserved, pod: DrainPod): DrainAction {
   })
 }
 
-/** Every pod that is left was refused for good, or is held until those are gone. */
-function isHopeless({ observed, left }: Situation): boolean {
+/** Every remaining pod was refused permanently, or must wait for one that was. */
+function isHopeless({ observed, left }: DrainState): boolean {
   const { memory, budgets } = observed
   const stuck = left.filter((pod) => isPermanent(memory.get(pod.metadata.uid), pod, budgets))
   const holdsCritical = stuck.some((pod) => !isCritical(pod))
   return stuck.length > 0 && left.every((pod) => stuck.includes(pod) || (holdsCritical && isCritical(pod)))
 }
 
-function expired(situation: Situation): DrainPlan {
+function expired(situation: DrainState): DrainPlan {
   const { observed, now, left } = situation
   if (observed.policy.onTimeout === 'Skip') return ending(situation, 'Skipped')
   if (observed.policy.onTimeout === 'Fail' || now >= observed.operationDeadline) return ending(situation, 'Failed')
@@ -91,8 +91,8 @@ function expired(situation: Situation): DrainPlan {
   return inProgress(situation, deletions, observed.operationDeadline)
 }
 
-/** Deleting is not asked for in a hot loop either. */
-function mayAskAgain({ observed, now }: Situation, { metadata }: DrainPod): boolean {
+/** Deletions back off like evictions. */
+function mayAskAgain({ observed, now }: DrainState, { metadata }: DrainPod): boolean {
   const known = observed.memory.get(metadata.uid)
   return known === undefined || known.notBefore <= now
 }
@@ -103,18 +103,18 @@ function shortGrace({ policy }: DrainObserved, { spec }: DrainPod): number {
   return Math.max(1, wanted)
 }
 
-function inProgress(situation: Situation, actions: readonly DrainAction[], until: number): DrainPlan {
+function inProgress(situation: DrainState, actions: readonly DrainAction[], until: number): DrainPlan {
   const { observed, now, deadline, left } = situation
   const retries = left.map(({ metadata }) => observed.memory.get(metadata.uid)?.notBefore)
-  const requeueAfterMs = requeueAt(now, [...retries, deadline, until, now + LONGEST_LOOK_MS]) ?? LONGEST_LOOK_MS
-  return { ...told(situation, 'InProgress'), actions, requeueAfterMs }
+  const requeueAfterMs = requeueAt(now, [...retries, deadline, until, now + MAX_REQUEUE_MS]) ?? MAX_REQUEUE_MS
+  return { ...summarize(situation, 'InProgress'), actions, requeueAfterMs }
 }
 
-function ending(situation: Situation, outcome: Exclude<DrainOutcome, 'InProgress'>): DrainPlan {
-  return { ...told(situation, outcome), actions: [] }
+function ending(situation: DrainState, outcome: Exclude<DrainOutcome, 'InProgress'>): DrainPlan {
+  return { ...summarize(situation, outcome), actions: [] }
 }
 
-function told(situation: Situation, outcome: DrainOutcome): Omit<DrainPlan, 'actions'> {
+function summarize(situation: DrainState, outcome: DrainOutcome): Omit<DrainPlan, 'actions'> {
   const { observed, judged, left, deadline, now } = situation
   const blockers = outcome === 'Drained' ? [] : blockersOf(observed, judged)
   const seconds = Math.max(0, Math.round((now - observed.startedAt) / 1000))

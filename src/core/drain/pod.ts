@@ -25,7 +25,7 @@ export function isTerminating({ metadata }: DrainPod): boolean {
   return metadata.deletionTimestamp !== undefined
 }
 
-/** Its grace period is over: a kubelet that worked would have removed it. `deletionTimestamp` includes the grace [doc]. */
+/** Its grace period is over: a kubelet that worked would have removed it. `deletionTimestamp` includes the grace. */
 export function isOverdue({ metadata }: DrainPod, now: number): boolean {
   const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now

@@ -1,7 +1,4 @@
-/**
- * What a drain of these nodes would meet, told before the first of them is touched. Findings that stop a drain say so; the
- * others cost something that a person may want to know.
- */
+/** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { someOf } from './blockers.ts'
@@ -9,7 +6,7 @@ import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import type { DisruptionBudget, DrainPolicy } from './model.ts'
 import { hasEmptyDir, isCritical, isFinished, podName, toleratesCordon } from './pod.ts'
-import { homeless, type RoomNode, type RoomPod, type Rooms, roomsOf } from './room.ts'
+import { podsWithoutRoom, type RoomNode, type RoomPod, type Rooms, roomsOf } from './room.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
@@ -27,7 +24,7 @@ export const FINDINGS = {
   NoRoom: 'NoRoom',
   /** Its replacement may be scheduled on the cordoned node again. */
   ToleratesCordon: 'ToleratesCordon',
-  /** An admission webhook refuses its eviction, or refuses to be asked on trial. */
+  /** An admission webhook denies its eviction, or does not support dry runs. */
   Denied: 'Denied',
   /** The operator may not evict it. */
   Forbidden: 'Forbidden',
@@ -75,17 +72,17 @@ export function previewDrain(input: PreviewInput, now: number): readonly NodePre
 }
 
 /** What all nodes share. */
-interface Surroundings extends PreviewInput {
+interface PreviewContext extends PreviewInput {
   readonly rooms: Rooms
   readonly budgetsByNamespace: ReadonlyMap<string, readonly DisruptionBudget[]>
   readonly now: number
 }
 
-function previewNode(input: Surroundings, node: string, pods: readonly RoomPod[]): NodePreview {
+function previewNode(input: PreviewContext, node: string, pods: readonly RoomPod[]): NodePreview {
   const context = { ...input, node: { name: node, reachable: true, machineOff: false } }
   const judged = pods.map((pod) => ({ pod, verdict: verdictOf(pod, context) }))
   const evicted = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
-  const found: Sorted = new Map()
+  const found: PodsByFinding = new Map()
   for (const { pod, verdict } of judged) {
     if (verdict.kind === 'block') note(found, verdict.cause, pod)
     if (verdict.kind === 'wait' && verdict.cause === 'LongJob') note(found, 'LongJob', pod)
@@ -95,21 +92,21 @@ function previewNode(input: Surroundings, node: string, pods: readonly RoomPod[]
   const findings = [...found].map(([kind, group]) => finding(input, { kind, node, group }))
   const movable = running.filter((pod) => !isCritical(pod))
   // The other nodes of a run come back before this one goes, or after.
-  const lost = homeless(movable, node, input.rooms)
+  const lost = podsWithoutRoom(movable, node, input.rooms)
   const room = lost.length === 0 ? [] : [noRoom(node, lost)]
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings: [...findings, ...room] }
 }
 
-const budgetsNear = ({ metadata }: RoomPod, { budgetsByNamespace }: Surroundings): readonly DisruptionBudget[] =>
+const budgetsNear = ({ metadata }: RoomPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
   budgetsByNamespace.get(metadata.namespace ?? '') ?? []
 
-type Sorted = Map<FindingKind, RoomPod[]>
+type PodsByFinding = Map<FindingKind, RoomPod[]>
 
-function note(found: Sorted, kind: FindingKind, pod: RoomPod): void {
+function note(found: PodsByFinding, kind: FindingKind, pod: RoomPod): void {
   found.set(kind, [...(found.get(kind) ?? []), pod])
 }
 
-function noteEviction(found: Sorted, pod: RoomPod, input: Surroundings): void {
+function noteEviction(found: PodsByFinding, pod: RoomPod, input: PreviewContext): void {
   const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
   if (blocker !== undefined) note(found, blocker, pod)
   if (hasEmptyDir(pod)) note(found, 'EmptyDir', pod)
@@ -135,15 +132,15 @@ const WHY: Readonly<Record<FindingKind, string>> = {
   ZeroBudget: 'never allows an eviction: raise the replicas or relax it',
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
-  Unmanaged: 'no controller would make it again: allow it with drain.force',
-  EmptyDir: 'its emptyDir data goes with it',
+  Unmanaged: 'no controller would recreate it: allow it with drain.force',
+  EmptyDir: 'its emptyDir data will be lost',
   DaemonSetUnknown: 'its DaemonSet could not be read',
-  LongJob: 'its end is awaited',
+  LongJob: 'the drain waits for it to finish',
   NoRoom: 'no other node has room for it now',
   ToleratesCordon: 'tolerates the cordon: if it is recreated on this node, it stays and goes down with the node',
-  Denied: 'its eviction is refused on trial',
+  Denied: 'a dry-run eviction was denied',
   Forbidden: 'the operator may not evict it',
-  ServerError: 'the API server failed at its eviction',
+  ServerError: 'the API server returned an error for its eviction',
 }
 
 const ALWAYS_BLOCKS: ReadonlySet<FindingKind> = new Set([
@@ -155,7 +152,7 @@ const ALWAYS_BLOCKS: ReadonlySet<FindingKind> = new Set([
 ])
 
 function finding(
-  input: Surroundings,
+  input: PreviewContext,
   { kind, node, group }: { kind: FindingKind; node: string; group: readonly RoomPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()

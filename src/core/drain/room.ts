@@ -8,7 +8,7 @@ interface Container {
   readonly resources?: { readonly requests?: Readonly<Record<string, string>> }
 }
 
-/** What the scheduler looks at, of a pod. */
+/** The pod fields that matter for scheduling. */
 export interface RoomPod extends DrainPod {
   readonly spec?: DrainPod['spec'] & {
     readonly containers?: readonly Container[]
@@ -48,7 +48,7 @@ export function roomsOf(nodes: readonly RoomNode[], podsByNode: ReadonlyMap<stri
  * Pods of a node that find no room on the others, as `namespace/name`. The largest are placed first, each on the first node that
  * has room.
  */
-export function homeless(evicted: readonly RoomPod[], from: string, { rooms }: Rooms): readonly string[] {
+export function podsWithoutRoom(evicted: readonly RoomPod[], from: string, { rooms }: Rooms): readonly string[] {
   const taken = new Map<Room, Request>()
   const bySize = evicted
     .map((pod) => ({ pod, request: { cpu: requestOf(pod, 'cpu'), memory: requestOf(pod, 'memory'), pods: 1 } }))

@@ -45,7 +45,7 @@ describe('what the answers add', () => {
     ['Forbidden', 'Forbidden', true],
   ])('%s -> %s', (answer, kind, blocks) => {
     const found = trialFindings([preview('n1', [pod('a1', 'a')])], answers({ a1: answer }))
-    const message = `default/a1: tried without carrying it out: ${answer} it is`
+    const message = `default/a1: dry run: ${answer} it is`
     expect(found).toEqual(
       kind === undefined ? [] : [{ kind, node: 'n1', pods: ['default/a1'], budgets: [], blocks, message }],
     )
@@ -63,7 +63,7 @@ describe('what the answers add', () => {
   it('are counted in a sentence', () => {
     const previews = [preview('n1', [pod('a1', 'a'), pod('a2', 'a'), pod('a3', 'a')])]
     expect(describeTrials(previews, answers({ a1: 'Accepted', a2: 'Budget' }))).toBe(
-      '2 of 3 evictions were tried on the API server without carrying them out: 1 would be refused now',
+      '2 of 3 evictions were tried as dry runs: 1 would be refused now',
     )
     expect(describeTrials(previews, answers({ a1: 'Throttled' }))).toContain('1 had no answer, and no more were tried')
   })

@@ -1,6 +1,6 @@
 /**
- * Evictions on trial: the API server is asked to go through an eviction without carrying it out, with budgets and admission
- * webhooks and all. Which pods are worth a question, and what its answers add to what the objects say.
+ * Dry-run evictions pass through budgets and admission webhooks without effect. This picks the pods to try and turns the
+ * responses into findings.
  */
 import { someOf } from './blockers.ts'
 import type { Answer, EvictionAnswer, PodRef } from './model.ts'
@@ -31,7 +31,7 @@ export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS):
   return [...first, ...rest].slice(0, most).map(refOfPod)
 }
 
-/** What an answer says that a look at the objects may not have said. Answers that are missing here say nothing of the pod. */
+/** Responses that say something about the pod itself. */
 const KINDS: Partial<Readonly<Record<Answer, FindingKind>>> = {
   Budget: 'ClosedBudget',
   Denied: 'Denied',
@@ -57,7 +57,7 @@ export function trialFindings(previews: readonly NodePreview[], answers: TrialAn
     })
     return [...Map.groupBy(asked, ({ kind }) => kind)].map(([kind, group]): Finding => {
       const pods = group.map(({ pod }) => pod).toSorted()
-      const message = `${someOf(pods)}: tried without carrying it out: ${group[0]?.message ?? ''}`
+      const message = `${someOf(pods)}: dry run: ${group[0]?.message ?? ''}`
       return { kind, node: preview.node, pods, budgets: [], blocks: kind === 'Forbidden', message }
     })
   })
@@ -69,10 +69,10 @@ const isKnown = ({ findings }: NodePreview, pod: string, kind: FindingKind): boo
 /** How much was tried, in a sentence. */
 export function describeTrials(previews: readonly NodePreview[], answers: TrialAnswers): string {
   const evicts = previews.flatMap((preview) => preview.evicts)
-  const told = evicts.flatMap(({ metadata }) => answers.get(metadata.uid) ?? [])
-  const count = (...of: readonly Answer[]): number => told.filter(({ answer }) => of.includes(answer)).length
+  const responses = evicts.flatMap(({ metadata }) => answers.get(metadata.uid) ?? [])
+  const count = (...of: readonly Answer[]): number => responses.filter(({ answer }) => of.includes(answer)).length
   const refused = count('Budget', 'Denied', 'Forbidden', 'ServerError')
   const silent = count('NoAnswer', 'Throttled')
   const unanswered = silent === 0 ? '' : `, ${silent} had no answer, and no more were tried`
-  return `${told.length} of ${evicts.length} evictions were tried on the API server without carrying them out: ${refused} would be refused now${unanswered}`
+  return `${responses.length} of ${evicts.length} evictions were tried as dry runs: ${refused} would be refused now${unanswered}`
 }

@@ -1,9 +1,6 @@
 /**
- * Everything that the planners of nodes may know: one readonly value, gathered before. What could not be read is `undefined`,
- * and no data is never taken for good news.
- *
- * What survives a crash: `status.operation` of the ManagedCluster (the claim, the batch, boot IDs, former settings; written
- * by compare-and-set before each effect) and two annotations on each Node (the mark with its boot ID; whose cordon it is).
+ * The input of the node planners: one read-only snapshot. Missing data never counts as healthy. Across a crash, only
+ * `status.operation` of the ManagedCluster and the annotations on the Nodes survive.
  */
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -179,9 +176,9 @@ export interface ClusterFacts {
   readonly ungrouped: readonly string[]
   /** Those of them that are machines. Absent: none. */
   readonly ungroupedMachines?: readonly string[]
-  /** False: its API did not answer, so `node` of the members is worth nothing. */
+  /** False if the cluster's API did not answer: a missing `node` then means nothing. */
   readonly nodesKnown: boolean
-  /** False: the provider did not answer, so `machine` of the members is worth nothing. */
+  /** False if the provider did not answer: a missing `machine` then means nothing. */
   readonly machinesKnown: boolean
   /** Why the nodes could not be read. */
   readonly nodesError?: string
@@ -214,10 +211,7 @@ export interface NodesObserved extends ClusterFacts {
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
   readonly capabilities: Capabilities
-  /**
-   * What is wrong with the stored settings, as the provider says. Asked before the run is bound to them; absent afterwards.
-   * `unknown`: it could not be asked.
-   */
+  /** The provider's objections to the stored settings; `unknown` if it did not answer. Absent once the rollout has pinned them. */
   readonly problems?: ProviderProblems | 'unknown'
   /** Why `problems` is unknown. */
   readonly problemsError?: string

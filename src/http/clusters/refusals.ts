@@ -28,7 +28,7 @@ export async function acceptedGroups(
   cluster: ManagedCluster,
   asked: SettingsCheck,
 ): Promise<ManagedCluster['spec']['nodeGroups']> {
-  const { nodeGroups, refusals } = await deps.insight.judgeSettings(cluster, asked)
+  const { nodeGroups, refusals } = await deps.insight.validateSettings(cluster, asked)
   if (refusals.length > 0) throw settingsRefused(refusals)
   return nodeGroups
 }

@@ -1,7 +1,7 @@
 /** Drives a new operation until it runs on its own or is rejected. */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { writeSettings } from '../clusters/store-settings.ts'
 import { ApiError } from '../errors.ts'
@@ -13,7 +13,7 @@ import { cancelOperation, confirmSettings, endedAlready } from './operation-writ
 export async function beginOperation(
   services: Stores,
   created: NodeOperation,
-  settings: AskedSettings | undefined,
+  settings: SettingsChanges | undefined,
 ): Promise<NodeOperation> {
   const decided = await untilDecided(services, created, services.limits.operationStartMs)
   const refused = refusalOf(decided)
@@ -37,7 +37,7 @@ const notStarted = ({ limits }: Stores): ApiError =>
   })
 
 /** Stores only while this operation holds the cluster and its settings are unconfirmed. */
-async function storeFor(services: Stores, operation: NodeOperation, settings: AskedSettings): Promise<void> {
+async function storeFor(services: Stores, operation: NodeOperation, settings: SettingsChanges): Promise<void> {
   const { name, uid } = operation.metadata
   const cluster = services.clusters.peek(operation.spec.clusterRef.name)
   if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'cluster' })

@@ -5,7 +5,7 @@ import type { RestartRequest } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
-import type { AskedSettings } from '../../core/nodes/preview/cluster-insight.ts'
+import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
 import { ApiError } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
 import { amountOf } from './amount.ts'
@@ -16,7 +16,7 @@ export interface OperationRequest {
   readonly cluster: string
   readonly type: CreateOperationBody['type']
   /** To be stored once the operation holds its cluster. */
-  readonly settings?: AskedSettings
+  readonly settings?: SettingsChanges
   readonly maxUnavailable?: number | string
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector

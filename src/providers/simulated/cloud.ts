@@ -35,7 +35,7 @@ export interface SimulatedCloud {
   stop(): Promise<void>
 }
 
-/** How soon a Node that is on its way is looked at again, milliseconds. */
+/** Poll interval for a Node that is powering off. */
 const LOOK_AGAIN_MS = 50
 
 export async function startSimulatedCloud(options: SimulatedCloudOptions): Promise<SimulatedCloud> {
@@ -79,7 +79,7 @@ interface Pass {
 
 type Changes = Map<string, { readonly from: MachineRecord; readonly to: MachineRecord | undefined }>
 
-/** Answers when to look again, milliseconds; undefined when only a change of the ConfigMap can matter. */
+/** Returns the requeue delay; undefined if only a change of the ConfigMap matters. */
 async function pass(on: Pass, configMap: ConfigMap): Promise<number | undefined> {
   const script = scriptOf(configMap)
   const changes: Changes = new Map()

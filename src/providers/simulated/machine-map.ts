@@ -19,7 +19,7 @@ export function dataOf(records: Records): Record<string, string> {
 export type RecordChanges = ReadonlyMap<string, MachineRecord | undefined>
 
 /**
- * Writes what `change` makes of the records that are there now; nothing when it changes nothing. Answers the map afterwards.
+ * Writes what `change` makes of the records that are there now; nothing when it changes nothing. Returns the map afterwards.
  * @throws KubeError NotFound, Conflict when others keep writing
  */
 export async function updateMachineMap(

@@ -6,7 +6,7 @@ import { NODES } from '../../simulated-world/kinds.ts'
 import { renderNode } from '../../simulated-world/node-spec.ts'
 import type { MachineRecord } from '../machine-life.ts'
 
-/** It was told to, and has not done it yet. */
+/** Requested, but not done yet. */
 export const NOT_YET = 'not yet'
 
 export interface NodePower {

@@ -1,6 +1,6 @@
 /**
- * Annotations of the ConfigMap of a simulated cloud, by which a person or a test makes things go wrong:
- * docs/guides/change-node-settings.md. A value that cannot be read counts as absent.
+ * Annotations on the ConfigMap of a simulated cloud that inject faults: see docs/guides/change-node-settings.md. An invalid
+ * value is ignored.
  */
 
 import type { KubeObject } from '../../api/resource.ts'

@@ -1,6 +1,6 @@
 /**
- * Machines that exist in a ConfigMap only, beside the ManagedCluster. The provider writes what is asked for; `cloud.ts` does it
- * in its own time, so a job goes on when the operator that asked for it has died.
+ * Machines that exist only in a ConfigMap. The provider records requests and `cloud.ts` executes them asynchronously, so they
+ * survive an operator restart.
  */
 import type { ConfigMap } from '../../api/core-resources.ts'
 import { CONFIG_MAPS } from '../../api/core-resources.ts'

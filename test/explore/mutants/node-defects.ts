@@ -130,7 +130,7 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'what is left behind is not named',
     breaks: 'N4',
     file: `${NODES}/run/release.ts`,
-    find: "...list('left for a person', leftBehind(facts)),",
+    find: "...list('needs attention', leftBehind(facts)),",
     replace: '',
     worlds: ['nodes-left-behind'],
   },

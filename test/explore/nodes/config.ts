@@ -1,4 +1,4 @@
-/** A small standing cluster, what may happen in it, and how often. */
+/** A small managed cluster, what may happen in it, and how often. */
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../src/api/v1alpha1/node-phases.ts'

@@ -1,4 +1,4 @@
-/** The world of a standing cluster as a model for the explorer. */
+/** The world of a managed cluster as a model for the explorer. */
 import type { Model } from '../engine/model.ts'
 import type { NodesConfig } from './config.ts'
 import { encode } from './encode.ts'

@@ -55,7 +55,7 @@ test('a node that does not exist, and a blank offering, are refused', async () =
     phase: 'Failed',
     message: expect.stringContaining('there is no node worker-9'),
   })
-  const { refusals } = await operator.insight.judgeSettings(await world.cluster(), {
+  const { refusals } = await operator.insight.validateSettings(await world.cluster(), {
     settings: { workers: { offering: ' ' } },
     rollout: false,
   })

@@ -1,5 +1,5 @@
 /**
- * A standing cluster as a value: machines, Nodes, the ManagedCluster and its operations. Every change makes a new one that shares
+ * A managed cluster as a value: machines, Nodes, the ManagedCluster and its operations. Every change makes a new one that shares
  * what did not change, so a world can be explored, replayed and compared. What is true and what is shown are kept apart: a machine
  * has booted so many times, and its Node shows the boot that its kubelet reported last.
  */

@@ -19,7 +19,7 @@ type GroupType = (typeof TYPES)[number]
 
 export const createClusterCommand = defineCommand({
   details: [
-    'Makes the description of a cluster that exists already, so that its nodes are looked after. Nothing is done to it. What the',
+    'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed. Whatever the',
     'options do not say comes from --file: a ManagedCluster, or only its spec, in YAML or JSON; docs/reference/kinds.md has every',
     'field. Without any group there are `control` and `workers`.',
     '',

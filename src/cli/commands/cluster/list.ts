@@ -11,7 +11,7 @@ export const listClustersCommand = defineCommand({
     const answer = await (await context.api()).call('listClusters', {}, { signal })
     if (format === 'json' || format === 'yaml') await output.data(answer, format)
     else if (answer.clusters.length > 0) printClusters(context, answer.clusters)
-    else output.note('No clusters that you may see. `kobe cluster create --help` says how one is described.')
+    else output.note('No clusters that you may see. `kobe cluster create --help` explains how to register one.')
     return 0
   },
 })

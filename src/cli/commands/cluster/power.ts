@@ -16,8 +16,8 @@ function powerCommand({ type, details, options = [] }: Power): CommandDefinition
   return defineCommand({
     details,
     examples: [
-      [`kobe cluster ${verb} prod-1`, 'and follow it until it is through'],
-      [`kobe cluster ${verb} prod-1 ${type === 'Destroy' ? '--yes ' : ''}--no-wait`, 'and go on at once'],
+      [`kobe cluster ${verb} prod-1`, 'wait until it finishes'],
+      [`kobe cluster ${verb} prod-1 ${type === 'Destroy' ? '--yes ' : ''}--no-wait`, 'return without waiting'],
     ],
     args: [CLUSTER_ARGUMENT],
     options: [...options, ...FOLLOW_OPTIONS],

@@ -6,7 +6,7 @@ import { EXIT, UserError } from '../../user-error.ts'
 
 export const setSettingsCommand = defineCommand({
   details: [
-    'Only stores what the nodes should be: a rollout brings them to it, `kobe node rollout <cluster>`. What is not named stays as',
+    'Stores the desired settings; `kobe node rollout <cluster>` applies them. A setting that you do not name stays as',
     'it is. Refused while an operation holds the cluster, and while it is being destroyed.',
   ].join('\n'),
   examples: [

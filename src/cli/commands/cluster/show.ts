@@ -3,7 +3,7 @@ import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { printCluster } from '../../nodes/cluster-table.ts'
 
 export const showClusterCommand = defineCommand({
-  details: 'The nodes are looked at for the answer; what does not answer is shown as `-`.',
+  details: 'Values that cannot be read are shown as `-`.',
   examples: [
     ['kobe cluster show prod-1', 'state, groups, nodes'],
     ['kobe cluster show prod-1 -o wide', 'with its conditions'],

@@ -9,12 +9,12 @@ import { EXIT } from '../../user-error.ts'
 
 export const cancelCommand = defineCommand({
   details: [
-    'The nodes that are being worked on are finished first; what is left is left, and another rollout takes it up. With --wait it',
+    'The nodes that are being worked on are finished first; a later rollout picks up the rest. With --wait it',
     'is followed to that end; the code is 0 then, unless it fails (9).',
   ].join('\n'),
   examples: [
-    ['kobe node cancel prod-1', 'what goes on in this cluster'],
-    ['kobe node cancel prod-1 --wait', 'and stay until it has let go of the cluster'],
+    ['kobe node cancel prod-1', 'the running operation of this cluster'],
+    ['kobe node cancel prod-1 --wait', 'wait until it has released the cluster'],
   ],
   args: [OPERATION_ARGUMENT],
   options: [

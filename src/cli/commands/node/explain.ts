@@ -7,8 +7,8 @@ import { printNotes } from '../../planner-notes.ts'
 export const explainOperationCommand = defineCommand({
   details: 'What it does, waits for or refuses at this moment, in the words of the planner that decides it.',
   examples: [
-    ['kobe node explain prod-1', 'why the operation that holds this cluster does not go on'],
-    ['kobe node explain prod-1 -o wide', 'with the notes that are details'],
+    ['kobe node explain prod-1', 'why the running operation makes no progress'],
+    ['kobe node explain prod-1 -o wide', 'include debug notes'],
   ],
   args: [OPERATION_ARGUMENT],
   async run(context, { args: [asked = ''] }) {

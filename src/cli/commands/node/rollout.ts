@@ -10,7 +10,7 @@ export const rolloutCommand = defineCommand({
   details: [
     'Brings every node that differs to the settings of its group: mark, cordon, drain, stop, change, start, verify, uncordon.',
     'External etcd goes first, then the control nodes one at a time, then the workers. Settings that are given are stored first, in',
-    'the same operation. Says the plan in short, then follows: drawn in place on a terminal; elsewhere a line per change; with',
+    'the same operation. Prints a summary, then the progress: drawn in place on a terminal; elsewhere a line per change; with',
     '-o json one JSON value per line, {"event": "plan" | "operation" | "note" | "end", ...}, all of it on stdout.',
     '',
     'Ctrl-C, SIGTERM and --timeout stop watching and not the rollout. A connection that breaks is opened again.',
@@ -24,7 +24,7 @@ export const rolloutCommand = defineCommand({
     ],
     ['kobe node rollout prod-1 --restart', 'restart every node'],
     ['kobe node rollout prod-1 --restart --if-required', 'restart only the nodes that request it'],
-    ['kobe node rollout prod-1 --no-wait', 'and go on at once'],
+    ['kobe node rollout prod-1 --no-wait', 'return without waiting'],
     ['kobe node rollout prod-1 -o json', 'for a program: events until the end'],
   ],
   args: [CLUSTER_ARGUMENT],
@@ -33,22 +33,22 @@ export const rolloutCommand = defineCommand({
     const following = followingOf(input)
     const cluster = input.args[0] ?? ''
     const request = rolloutRequest(input)
-    const plan = await tellPlan(context, await context.api(), { cluster, request })
+    const plan = await printRolloutPlan(context, await context.api(), { cluster, request })
     const expectedMs = plan === undefined ? undefined : expectedOf(plan)
     return await beginAndFollow(context, { cluster, type: 'Rollout', ...request }, { ...following, expectedMs })
   },
 })
 
-interface Asked {
+interface PlanQuery {
   readonly cluster: string
   readonly request: RolloutRequest
 }
 
-/** What is refused is told by the rollout itself, with the holder: a plan may be older than that by a moment. */
-async function tellPlan(
+/** A refusal is reported by the rollout itself, since the plan may already be out of date. */
+async function printRolloutPlan(
   context: CommandContext,
   api: KobeApi,
-  { cluster, request }: Asked,
+  { cluster, request }: PlanQuery,
 ): Promise<RolloutPlan | undefined> {
   const { output, format, signal } = context
   if (format === 'yaml') return undefined

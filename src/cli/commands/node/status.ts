@@ -9,10 +9,10 @@ import { EXIT, UserError } from '../../user-error.ts'
 export const nodeStatusCommand = defineCommand({
   details: [
     'Of a cluster: the operation that holds it, node by node, or the last one, and those before it. Without one: the operations of',
-    'all clusters, those that go on first. With --follow as `kobe node rollout` does, and with its exit codes.',
+    'all clusters, running ones first. With --follow as `kobe node rollout` does, and with its exit codes.',
   ].join('\n'),
   examples: [
-    ['kobe node status', 'all that goes on'],
+    ['kobe node status', 'operations of all clusters'],
     ['kobe node status prod-1', 'in this cluster, node by node'],
     ['kobe node status prod-1 --follow', 'until it ends'],
   ],
@@ -34,7 +34,8 @@ export const nodeStatusCommand = defineCommand({
     const isFollowed = input.options['follow'] === true
     const api = await context.api()
     if (name === undefined) {
-      if (isFollowed) throw new UserError('follow what?', { fix: 'name a cluster', exitCode: EXIT.usage })
+      if (isFollowed)
+        throw new UserError('--follow needs a cluster or an operation', { fix: 'name a cluster', exitCode: EXIT.usage })
       return await showAll(context, api)
     }
     const operation = await findOperation(name, { api, signal: context.signal, orLast: true })

@@ -5,7 +5,7 @@
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client.ts'
-import type { Sight } from './check.ts'
+import type { CheckInput } from './check.ts'
 
 /** An annotation must stay small; what is left out counts as new. */
 const MOST_WORKLOADS = 500
@@ -14,7 +14,7 @@ type Counts = ReadonlyMap<string, number>
 
 export interface BeforeRuns {
   /** Without a run: what is wrong now. @throws KubeError */
-  of(sight: Sight, now: Counts): Promise<Counts>
+  of(sight: CheckInput, now: Counts): Promise<Counts>
 }
 
 export function createBeforeRuns(client: KubeClient): BeforeRuns {

@@ -67,7 +67,7 @@ describe.each<[Type, [string, (world: HealthWorld) => void, string][]]>([
   [
     'etcdQuorum',
     [
-      ['no data', () => undefined, 'nothing is known of the health of etcd'],
+      ['no data', () => undefined, 'the health of etcd is unknown'],
       [
         'no quorum',
         (world) =>
@@ -111,7 +111,7 @@ describe.each<[Type, [string, (world: HealthWorld) => void, string][]]>([
       ],
       ['too few healthy', budgets({ currentHealthy: 1 }), '1 budgets without their healthy pods: default/web'],
       ['no pods', budgets({ expectedPods: 0, desiredHealthy: 0, disruptionsAllowed: 0 }), 'well'],
-      ['not counted', budgets({ observedGeneration: 1 }), '1 budgets that nobody has counted yet: default/web'],
+      ['not counted', budgets({ observedGeneration: 1 }), '1 budgets without a current status: default/web'],
       ['no data', out, 'the budgets could not be read'],
     ],
   ],

@@ -4,7 +4,7 @@
  */
 import { Script } from 'node:vm'
 import { Environment } from '@marcbachmann/cel-js'
-import type { Look, Sight } from './check.ts'
+import type { CheckInput, SyncCheck } from './check.ts'
 
 const LONGEST_MS = 250
 const VARIABLES = ['nodes', 'pods', 'daemonSets', 'budgets', 'machines', 'groups'] as const
@@ -23,7 +23,7 @@ const environment = VARIABLES.reduce(
 /** The time limit of a script holds for everything that it calls. */
 const callInTime = new Script('evaluate()')
 
-export const cel: Look = ({ cel: block }, sight) => {
+export const cel: SyncCheck = ({ cel: block }, sight) => {
   if (!sight.facts.nodesKnown || sight.session === undefined) return 'the objects of the cluster could not be read'
   try {
     const program = environment.parse(block?.expression ?? '')
@@ -36,7 +36,7 @@ export const cel: Look = ({ cel: block }, sight) => {
   }
 }
 
-function variablesOf({ facts, session }: Sight): Record<(typeof VARIABLES)[number], readonly unknown[]> {
+function variablesOf({ facts, session }: CheckInput): Record<(typeof VARIABLES)[number], readonly unknown[]> {
   return {
     nodes: session?.nodes.list() ?? [],
     pods: session?.pods.list() ?? [],
@@ -47,7 +47,7 @@ function variablesOf({ facts, session }: Sight): Record<(typeof VARIABLES)[numbe
   }
 }
 
-function groupsOf({ members }: Sight['facts']): object[] {
+function groupsOf({ members }: CheckInput['facts']): object[] {
   const groups = new Map<string, { name: string; type: string; nodes: number; ready: number }>()
   for (const { group, type, node } of members) {
     const of = groups.get(group) ?? { name: group, type, nodes: 0, ready: 0 }
@@ -56,7 +56,7 @@ function groupsOf({ members }: Sight['facts']): object[] {
   return [...groups.values()]
 }
 
-/** The time limit is told by an error of the script's own realm, which is no `Error` of ours. */
+/** The timeout error comes from the script's realm, so it is not an instance of our `Error`. */
 function faultOf(error: unknown): string {
   const { code, message = String(error) } = error as { readonly code?: unknown; readonly message?: string }
   if (code === 'ERR_SCRIPT_EXECUTION_TIMEOUT') return `the expression was not evaluated within ${LONGEST_MS} ms`

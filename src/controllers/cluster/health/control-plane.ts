@@ -1,7 +1,7 @@
 /** What the API server says of itself: every one of its own checks has to pass. */
-import type { Try } from './check.ts'
+import type { AsyncCheck } from './check.ts'
 
-export const controlPlane: Try = async (_, { session }) => {
+export const controlPlane: AsyncCheck = async (_, { session }) => {
   if (session === undefined) return 'the API of the cluster cannot be reached'
   await session.client.raw('GET', '/readyz?verbose')
   return undefined

@@ -1,9 +1,9 @@
-/** A try that may take only so long. */
+/** Runs an asynchronous check with a timeout. */
 import type { Clock } from '../../../kube/clock.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
-import { NoAnswer } from './ask.ts'
-import { UnusableSecret, type Wrong } from './check.ts'
+import { type CheckFailure, UnusableSecret } from './check.ts'
+import { NoAnswer } from './http-request.ts'
 
 export interface Limits {
   readonly clock: Clock
@@ -15,17 +15,17 @@ export interface Limits {
 
 export interface InTime {
   /** What was found; a fault, or that the time is over, is a finding too. */
-  readonly result: Promise<Wrong>
+  readonly result: Promise<CheckFailure>
   /** The try has come to its end, which may be after its time: it may have something to take back. */
   readonly ended: Promise<void>
 }
 
 export function inTime(
   { clock, log, timeoutMs, signal }: Limits,
-  run: (signal: AbortSignal) => Promise<Wrong>,
+  run: (signal: AbortSignal) => Promise<CheckFailure>,
 ): InTime {
   const time = new AbortController()
-  const over = Promise.withResolvers<Wrong>()
+  const over = Promise.withResolvers<CheckFailure>()
   const cancelTimer = clock.setTimer(timeoutMs, () => {
     over.resolve(`no result within ${Math.round(timeoutMs / 1000)} s`)
     time.abort()

@@ -7,7 +7,7 @@ import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
-import type { Attempt, Try, Wrong } from './check.ts'
+import type { AsyncCheck, Attempt, CheckFailure } from './check.ts'
 
 const POLL_MS = 1_000
 /** For a Job that nobody deleted. */
@@ -24,7 +24,7 @@ interface Job extends KubeObject {
 
 export const JOBS: ResourceType<Job> = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true }
 
-export const job: Try = async (check, { cluster, session }, attempt) => {
+export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
   const { job: block } = check
   if (block === undefined) return 'it has no block job'
   if (session === undefined) return 'the API of the cluster cannot be reached'
@@ -91,7 +91,7 @@ interface JobRef {
   readonly uid: string
 }
 
-async function endOf(client: KubeClient, ref: JobRef, { clock, signal }: Attempt): Promise<Wrong> {
+async function endOf(client: KubeClient, ref: JobRef, { clock, signal }: Attempt): Promise<CheckFailure> {
   while (!signal.aborted) {
     const ended = verdictOf(await client.get(JOBS, ref))
     if (ended !== undefined) return ended.wrong
@@ -101,7 +101,7 @@ async function endOf(client: KubeClient, ref: JobRef, { clock, signal }: Attempt
 }
 
 /** Undefined while it runs. */
-function verdictOf({ metadata, status }: Job): { readonly wrong: Wrong } | undefined {
+function verdictOf({ metadata, status }: Job): { readonly wrong: CheckFailure } | undefined {
   const met = (status?.conditions ?? []).filter(({ status: is }) => is === 'True')
   const failed = met.find(({ type }) => type === 'Failed')
   if (failed === undefined) return met.some(({ type }) => type === 'Complete') ? { wrong: undefined } : undefined

@@ -110,7 +110,7 @@ describe('a check that asks somebody', () => {
     world.look(http(server.url))
     while (server.requests.length === 0) await world.clock.settle()
     await world.monitor.stop()
-    expect(world.look(http(server.url))).toMatchObject({ passes: 0, message: 'only the operator that leads knows' })
+    expect(world.look(http(server.url))).toMatchObject({ passes: 0, message: 'only the leader runs health checks' })
     await world.clock.advance(60_000)
     expect(world.checked).toEqual([])
     expect(server.requests).toHaveLength(1)

@@ -1,10 +1,10 @@
 /**
  * Carries out the health checks that a ManagedCluster names, and remembers what they found.
  *
- *   look     judges what a pass has gathered; at most once in a second
- *   try      asks somebody, in the background: a pass begins it when it is due, never waits for it, and sees the last result.
+ *   sync     judges what a pass has gathered; at most once in a second
+ *   async    sends a request, in the background: a pass begins it when it is due, never waits for it, and sees the last result.
  *            Its time is limited; whatever it throws is unhealthy
- *   result   counts until it is old; none, or an old one, is unhealthy. Passes in a row begin anew when a run begins, when a
+ *   result   counts until it is old; none, or an old one, is unhealthy. Passes in a row begin again when a run begins, when a
  *            batch is done (what was well before says nothing of what the batch has done), and when the check changes
  *
  * A result wakes the run that waits for it. Jobs are made while an operation changes nodes only.
@@ -19,7 +19,7 @@ import { objectKey } from '../../../kube/object-key.ts'
 import { createBeforeRuns } from './before-run.ts'
 import { etcdQuorum, machinesRunning, nodesReady, pdbHeadroom } from './built-in.ts'
 import { cel } from './cel.ts'
-import type { Attempt, Look, Sight, Try, Wrong } from './check.ts'
+import type { AsyncCheck, Attempt, CheckFailure, CheckInput, SyncCheck } from './check.ts'
 import { controlPlane } from './control-plane.ts'
 import { http } from './http.ts'
 import { inTime } from './in-time.ts'
@@ -31,11 +31,11 @@ import { workloads } from './workloads.ts'
 
 type Type = NodeHealthCheck['type']
 
-const LOOKS: Partial<Record<Type, Look>> = { nodesReady, machinesRunning, etcdQuorum, pdbHeadroom, cel }
-const TRIES: Partial<Record<Type, Try>> = { controlPlane, workloads, http, prometheus, job }
+const SYNC_CHECKS: Partial<Record<Type, SyncCheck>> = { nodesReady, machinesRunning, etcdQuorum, pdbHeadroom, cel }
+const ASYNC_CHECKS: Partial<Record<Type, AsyncCheck>> = { controlPlane, workloads, http, prometheus, job }
 
 const LOOK_MS = 1_000
-/** So long after the next result should have come, the last one is old. */
+/** A result is stale once the next one is overdue by this much. */
 const OLD_MS = 15_000
 const TIMEOUT_MS = 10_000
 const JOB_TIMEOUT_MS = 300_000
@@ -48,9 +48,9 @@ export interface HealthMonitorOptions {
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
-  /** Hears the `namespace/name` of a cluster that an operation holds, with each result. */
+  /** Called after each result with the `namespace/name` of a cluster that has a running operation. */
   readonly tell: (cluster: string) => void
-  /** Hears every result. */
+  /** Called with every result. */
   readonly checked?: (result: CheckResult) => void
 }
 
@@ -67,16 +67,16 @@ export interface HealthMonitor {
   /** From now on checks are carried out: by the operator that leads. */
   start(): void
   /** What is known now, of every check of the cluster; begins what is due, once started. Never waits. */
-  results(sight: Sight): readonly HealthFacts[]
+  results(sight: CheckInput): readonly HealthFacts[]
   /** By `namespace/name`. */
   forget(cluster: string): void
   /** Ends what is under way, and forgets what was found. It may be started again. */
   stop(): Promise<void>
 }
 
-interface Subject {
+interface RunningCheck {
   readonly check: NodeHealthCheck
-  readonly sight: Sight
+  readonly sight: CheckInput
   readonly state: CheckState
 }
 
@@ -103,7 +103,7 @@ class Monitor implements HealthMonitor {
     this.#isStarted = true
   }
 
-  results(sight: Sight): readonly HealthFacts[] {
+  results(sight: CheckInput): readonly HealthFacts[] {
     const { cluster } = sight
     if (!this.#isStarted) return cluster.spec.healthChecks.map(({ name }) => ({ name, ...NOT_HERE }))
     const key = objectKey(cluster)
@@ -130,10 +130,10 @@ class Monitor implements HealthMonitor {
     await Promise.race([Promise.all(this.#running.keys()), this.#options.clock.after(STOP_MS)])
   }
 
-  #result(subject: Subject): HealthFacts {
+  #result(subject: RunningCheck): HealthFacts {
     const { check, state } = subject
-    const look = LOOKS[check.type]
-    const tries = TRIES[check.type]
+    const look = SYNC_CHECKS[check.type]
+    const tries = ASYNC_CHECKS[check.type]
     if (look !== undefined) this.#look(subject, look)
     else if (tries !== undefined && this.#isDue(subject)) this.#begin(subject, tries)
     return { name: check.name, ...this.#known(check, state) }
@@ -146,14 +146,14 @@ class Monitor implements HealthMonitor {
     return { passes: 0, message: `no result for ${Math.round(age / 1000)} s; the last one was: ${message}` }
   }
 
-  #look(subject: Subject, look: Look): void {
+  #look(subject: RunningCheck, look: SyncCheck): void {
     const from = this.#options.clock.monotonic()
     const { check, sight, state } = subject
     if (state.at !== undefined && from - state.at < LOOK_MS) return
     this.#record(subject, look(check, sight), from)
   }
 
-  #isDue({ check, sight, state }: Subject): boolean {
+  #isDue({ check, sight, state }: RunningCheck): boolean {
     if (check.type === 'job' && !changesNodes(sight.cluster)) {
       state.running?.abort()
       return false
@@ -162,7 +162,7 @@ class Monitor implements HealthMonitor {
     return state.begunAt === undefined || this.#options.clock.monotonic() - state.begunAt >= everyMs(check)
   }
 
-  #begin(subject: Subject, tries: Try): void {
+  #begin(subject: RunningCheck, tries: AsyncCheck): void {
     const { clock, log } = this.#options
     const { check, sight, state } = subject
     const stopping = new AbortController()
@@ -174,7 +174,7 @@ class Monitor implements HealthMonitor {
       tries(check, sight, { ...this.#help, signal, timeoutMs: limits.timeoutMs }),
     )
     const recorded = result.then((wrong) => {
-      // It was ended from outside: what it says is worth nothing.
+      // The result of an aborted check is meaningless.
       if (!stopping.signal.aborted) this.#record(subject, wrong, from)
     })
     const done: Promise<void> = Promise.all([recorded, ended]).then(() => {
@@ -185,7 +185,7 @@ class Monitor implements HealthMonitor {
     this.#running.set(done, stopping)
   }
 
-  #record({ check, sight, state }: Subject, wrong: Wrong, from: number): void {
+  #record({ check, sight, state }: RunningCheck, wrong: CheckFailure, from: number): void {
     const now = this.#options.clock.monotonic()
     recordResult(state, wrong, now)
     this.#options.checked?.({
@@ -202,8 +202,8 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
   return new Monitor(options)
 }
 
-/** Whoever is only asked what is going on. */
-const NOT_HERE = { passes: 0, message: 'only the operator that leads knows' }
+/** For replicas that are not the leader. */
+const NOT_HERE = { passes: 0, message: 'only the leader runs health checks' }
 
 const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({ name, passes: 0, message: 'no result yet' })
 

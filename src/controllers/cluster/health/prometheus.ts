@@ -1,7 +1,7 @@
 /** One number out of Prometheus, compared. Everything but one number is unhealthy: a gap in the data is no good news. */
 import type { Comparison } from '../../../api/v1alpha1/health-check.ts'
-import { type Answer, ask, shownUrl } from './ask.ts'
-import type { Try } from './check.ts'
+import type { AsyncCheck } from './check.ts'
+import { type Answer, ask, shownUrl } from './http-request.ts'
 
 const HOLDS: Readonly<Record<Comparison, (number: number, wanted: number) => boolean>> = {
   Below: (number, wanted) => number < wanted,
@@ -10,7 +10,7 @@ const HOLDS: Readonly<Record<Comparison, (number: number, wanted: number) => boo
   Above: (number, wanted) => number > wanted,
 }
 
-export const prometheus: Try = async ({ prometheus: block }, { cluster }, attempt) => {
+export const prometheus: AsyncCheck = async ({ prometheus: block }, { cluster }, attempt) => {
   if (block === undefined) return 'it has no block prometheus'
   const path = `${shownUrl(block.url).replace(/\/+$/, '')}/api/v1/query`
   const answer = await ask(`${path}?query=${encodeURIComponent(block.query)}`, block, cluster, attempt)
@@ -22,9 +22,9 @@ export const prometheus: Try = async ({ prometheus: block }, { cluster }, attemp
     : `the query gives ${number}, it should be ${block.is} ${block.value}`
 }
 
-type Found = { readonly number: number } | { readonly wrong: string }
+type QueryResult = { readonly number: number } | { readonly wrong: string }
 
-function numberIn({ status, text }: Answer): Found {
+function numberIn({ status, text }: Answer): QueryResult {
   const body = parsed(text)
   if (status !== 200) return { wrong: `answers ${status}${saidIn(body)}` }
   if (body === undefined || body.status !== 'success') return { wrong: `no result of a query${saidIn(body)}` }
@@ -49,7 +49,7 @@ function parsed(text: string): Body | undefined {
 const saidIn = (body: Body | undefined): string =>
   typeof body?.error === 'string' ? `: ${body.error.slice(0, 200)}` : ''
 
-function sampleIn(data: Body['data']): Found {
+function sampleIn(data: Body['data']): QueryResult {
   const result = data?.result
   if (!Array.isArray(result)) return { wrong: 'no result of a query' }
   switch (data?.resultType) {
@@ -70,7 +70,7 @@ const INFINITE: Readonly<Record<string, number>> = {
 }
 
 /** A sample is a moment and a text. */
-function numberOf(sample: unknown): Found {
+function numberOf(sample: unknown): QueryResult {
   const text: unknown = Array.isArray(sample) ? sample[1] : undefined
   if (typeof text !== 'string' || text === '') return { wrong: 'no result of a query' }
   const number = INFINITE[text] ?? Number(text)

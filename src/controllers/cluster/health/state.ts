@@ -1,6 +1,6 @@
 /** What is remembered of one health check of one cluster. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Wrong } from './check.ts'
+import type { CheckFailure } from './check.ts'
 
 /** Passes that are counted lie so far apart. */
 export const APART_MS = 5_000
@@ -24,7 +24,7 @@ export interface CheckState {
   running?: AbortController
 }
 
-/** That of before, unless something has come between that makes its results worth nothing. */
+/** The previous state, unless something has invalidated its results. */
 export function currentState(
   before: CheckState | undefined,
   check: NodeHealthCheck,
@@ -44,7 +44,7 @@ function epochOf({ status }: ManagedCluster): string {
   return startedAt === undefined ? '' : `${startedAt} ${lastBatchAt}`
 }
 
-export function recordResult(state: CheckState, wrong: Wrong, now: number): void {
+export function recordResult(state: CheckState, wrong: CheckFailure, now: number): void {
   state.at = now
   state.message = wrong ?? 'well'
   if (wrong !== undefined) {

@@ -5,7 +5,7 @@
  *   StatefulSet   every pod available
  *   DaemonSet     a pod available on every node that serves
  *   pods          CrashLoopBackOff, and Pending, counted by workload and compared with the count when the run began: what was
- *                 broken before, and is made anew under another name because its node is drained, does not stop the run
+ *                 broken before, and is made again under another name because its node is drained, does not stop the run
  *
  * Pods on nodes that do not serve are not judged: the run took those down, or another check tells of them.
  */
@@ -14,11 +14,11 @@ import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isServing } from '../../../core/nodes/run/run-facts.ts'
 import type { StatefulSet, Workload, WorkloadPod } from '../workload-kinds.ts'
-import { listed, type Sight, type Try, type Wrong } from './check.ts'
+import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './check.ts'
 
 type Selection = NonNullable<NodeHealthCheck['workloads']>
 
-export const workloads: Try = async ({ workloads: selection = {} }, sight, attempt) => {
+export const workloads: AsyncCheck = async ({ workloads: selection = {} }, sight, attempt) => {
   const { session } = sight
   if (session === undefined) return 'the workloads could not be read'
   const kinds = session.workloads()
@@ -53,7 +53,7 @@ function isSelected({ namespaces, matchLabels = {} }: Selection, { metadata }: K
   return Object.entries(matchLabels).every(([label, value]) => metadata.labels?.[label] === value)
 }
 
-/** Its controller has not looked at the present spec. */
+/** Its controller has not observed the current spec. */
 const isBehind = ({ metadata, status }: Workload): boolean =>
   (status?.observedGeneration ?? 0) < (metadata.generation ?? 0)
 
@@ -67,7 +67,7 @@ function isStatefulSetAvailable(set: StatefulSet): boolean {
 }
 
 /** Nodes that the cluster has, and that do not serve, have a pod each that is not available. */
-function isDaemonSetAvailable({ facts: { members } }: Sight, set: Workload): boolean {
+function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: Workload): boolean {
   if (isBehind(set)) return false
   const down = members.filter((member) => member.node !== undefined && !isServing(member)).length
   const { desiredNumberScheduled = 0, numberAvailable = 0 } = set.status ?? {}
@@ -75,7 +75,7 @@ function isDaemonSetAvailable({ facts: { members } }: Sight, set: Workload): boo
 }
 
 /** Pods in trouble, counted by workload. */
-export function troubleOf({ facts }: Sight, pods: readonly WorkloadPod[]): ReadonlyMap<string, number> {
+export function troubleOf({ facts }: CheckInput, pods: readonly WorkloadPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
   const counts = new Map<string, number>()
   for (const pod of pods) {
@@ -96,7 +96,7 @@ function isInTrouble({ metadata, spec, status }: WorkloadPod, serving: ReadonlyS
   return containers.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
 }
 
-/** The name that stays when pods are made anew: of the Deployment rather than of its ReplicaSet. */
+/** A name that survives recreating the pods: the Deployment's rather than its ReplicaSet's. */
 function workloadOf({ metadata }: WorkloadPod): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true)
   if (owner === undefined) return `Pod ${metadata.namespace}/${metadata.name}`
@@ -112,7 +112,7 @@ interface Trouble {
   readonly before: ReadonlyMap<string, number>
 }
 
-function worse({ now, before }: Trouble): Wrong {
+function worse({ now, before }: Trouble): CheckFailure {
   const grown = [...now].filter(([workload, pods]) => pods > (before.get(workload) ?? 0))
   return listed(
     grown.map(([workload, pods]) => `${workload} (${pods}, ${before.get(workload) ?? 0} before the run)`),

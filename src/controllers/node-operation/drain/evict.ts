@@ -1,6 +1,6 @@
 /**
- * One request for the end of one pod, over the eviction API or, past all budgets, by deletion. Both carry the UID: a namesake on
- * another node is never meant. Every answer becomes a value; the planner decides what it means.
+ * Evicts or deletes one pod. Both requests carry its UID, so a new pod with the same name is never hit. Every response becomes
+ * a value for the planner.
  */
 
 import { assertNever } from '../../../base/assert-never.ts'
@@ -19,8 +19,8 @@ export async function endPod(client: KubeClient, action: DrainAction): Promise<E
     return { answer: 'Accepted', message: 'accepted' }
   } catch (error) {
     if (!isKubeError(error)) throw error
-    const told = answerOf(error)
-    return isUnsure(told) ? await lookedAt(client, pod, told) : told
+    const response = answerOf(error)
+    return isUnsure(response) ? await confirmWithPod(client, pod, response) : response
   }
 }
 
@@ -52,22 +52,22 @@ async function evict(client: KubeClient, { namespace, name, uid }: PodRef, optio
   })
 }
 
-/** Whether it was carried out, or which of two causes it has, is told by a look at the pod. */
+/** These responses are ambiguous until the pod is read again. */
 const isUnsure = ({ answer }: EvictionAnswer): boolean => answer === 'Conflict' || answer === 'NoAnswer'
 
-async function lookedAt(
+async function confirmWithPod(
   client: KubeClient,
   { namespace, name, uid }: PodRef,
-  told: EvictionAnswer,
+  response: EvictionAnswer,
 ): Promise<EvictionAnswer> {
   try {
     const { metadata } = await client.get(DRAIN_PODS, { namespace, name })
     if (metadata.uid !== uid) return { answer: 'OtherPod', message: `${namespace}/${name} is another pod now` }
     if (metadata.deletionTimestamp !== undefined) return { answer: 'Accepted', message: 'it is ending' }
-    return told
+    return response
   } catch (error) {
     if (isKubeError(error, 'NotFound')) return { answer: 'Gone', message: 'it is gone' }
-    if (isKubeError(error)) return told
+    if (isKubeError(error)) return response
     throw error
   }
 }
@@ -103,7 +103,7 @@ function kindOf(error: KubeError): EvictionAnswer['answer'] {
       return 'NoAnswer'
     case 'ServerError':
       return 'ServerError'
-    // What we send is well-formed: such a refusal is that of an admission webhook, which may move the pod by itself.
+    // Our request is well-formed, so this comes from an admission webhook, which may move the pod itself.
     case 'BadRequest':
     case 'Invalid':
     case 'Unknown':

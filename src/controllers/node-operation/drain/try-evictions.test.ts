@@ -8,7 +8,7 @@ import { createSharedTrials, tryEvictions } from './try-evictions.ts'
 const pods = (count: number): PodRef[] =>
   Array.from({ length: count }, (_none, at) => ({ namespace: 'default', name: `p${at}`, uid: `u${at}` }))
 
-/** Answers each request on the next turn, with what `refusal` says of the pod. */
+/** Returns each request on the next turn, with what `refusal` says of the pod. */
 function server(refusal: (path: string) => KubeError | undefined = () => undefined) {
   const sent: { readonly path: string; readonly body: unknown }[] = []
   const load = { now: 0, most: 0 }

@@ -1,4 +1,4 @@
-/** Asks an API server for evictions on trial: a few at a time, each once, and no more when it has no answer. */
+/** Dry-run evictions: a few at a time, one per pod, and no more once the server stops answering. */
 import type { EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
 import type { TrialAnswers } from '../../../core/drain/trial.ts'
 import type { KubeClient } from '../../../kube/client.ts'
@@ -9,7 +9,7 @@ const PARALLEL = 4
 /** Nobody waits longer for a preview: webhooks may take their time. */
 const LONGEST_MS = 10_000
 
-/** Who looks again so soon is told what was found before: plans are asked for by many, and each would cost the API server dozens. */
+/** Results are reused for this long, since every plan would otherwise cost dozens of requests. */
 const KEPT_MS = 2_000
 
 export type TryEvictions = (client: KubeClient, pods: readonly PodRef[]) => Promise<TrialAnswers>
@@ -26,7 +26,7 @@ export function createSharedTrials(clock: Pick<Clock, 'monotonic'>): TryEviction
   }
 }
 
-/** By UID; pods that are missing were not asked for. */
+/** By pod UID; missing pods were not tried. */
 export async function tryEvictions(
   { client, clock }: { readonly client: KubeClient; readonly clock: Pick<Clock, 'monotonic'> },
   pods: readonly PodRef[],

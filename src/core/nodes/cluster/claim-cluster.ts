@@ -1,4 +1,4 @@
-/** How an operation takes its cluster, or is told why it cannot [C]. */
+/** How an operation claims its cluster, or why it is refused. */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -17,10 +17,7 @@ import { holderOf, setCluster, stateOf } from './held-cluster.ts'
 import { rivalOperation } from './rival-operation.ts'
 import { selectionRefusal } from './selection.ts'
 
-/**
- * Why the run may not be bound to the settings that are stored: all that is wrong with them. Asked before it is, while a
- * requester that still stores them is waited for there is nothing to ask.
- */
+/** Every reason why the stored settings cannot be rolled out. Not checked while the requester is still storing them. */
 export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   const { type, settingsStored } = observed.operation.spec
   const { problems: known = new Map() } = observed
@@ -37,7 +34,7 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
 /** Types that this operator carries out. */
 const CARRIED_OUT: ReadonlySet<OperationType> = new Set(['Rollout', 'Start', 'Stop', 'Destroy'])
 
-export function planEnter(observed: NodesObserved, now: number): Step {
+export function planClaim(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
   const ended = cluster.status?.lastOperation
   // Its own end was written, and lost: the cluster remembers it.
@@ -52,7 +49,7 @@ export function planEnter(observed: NodesObserved, now: number): Step {
   const unchecked = cannotCheckYet(observed)
   if (unchecked !== undefined) return waitOrFail(observed, unchecked, now)
   if (!(operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)) {
-    const message = 'about to take the cluster'
+    const message = 'claiming the cluster'
     return { actions: [{ kind: 'AddFinalizer' }], phase: OperationPhase.Pending, reason: NodeReason.Entered, message }
   }
   return take(observed, now)
@@ -112,11 +109,11 @@ export function refusal(observed: NodesObserved): Problem | undefined {
 
 function unsupported(observed: NodesObserved): string | undefined {
   const { type, strategy = 'Restart' } = observed.operation.spec
-  if (!CARRIED_OUT.has(type)) return `operations of type ${type} are not carried out by this operator`
+  if (!CARRIED_OUT.has(type)) return `operations of type ${type} are not supported by this operator`
   const own = observed.members.find(({ node }) => node?.holdsOperator === true)
   if (own !== undefined && (type === 'Destroy' || type === 'Stop'))
-    return `this operator runs on ${own.name}: it would not come to the end of it`
-  if (strategy !== 'Restart') return `strategy ${strategy} is not carried out by this operator: use Restart`
+    return `this operator runs on ${own.name}: it would shut itself down before finishing`
+  if (strategy !== 'Restart') return `strategy ${strategy} is not supported by this operator: use Restart`
   return beyondProvider(observed) ?? (type === 'Rollout' ? unchangeable(observed) : undefined)
 }
 

@@ -1,5 +1,5 @@
 /**
- * How operations move a ManagedCluster from state to state [C]. Every move is one compare-and-set: an operation enters a state of
+ * How operations move a ManagedCluster from state to state. Every move is one compare-and-set: an operation enters a state of
  * its own before it changes anything, and later moves the cluster only out of the state that it set itself.
  *
  *   Created  --Start-->   Starting             Error    --Start-->   stays Error

@@ -8,7 +8,7 @@ import type {
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { NodeAction } from '../run/action.ts'
 
-/** State of a cluster that nobody has looked at yet. */
+/** A cluster without a status is Created. */
 export const stateOf = ({ status }: ManagedCluster): ClusterState => status?.state ?? ClusterState.Created
 
 export const holderOf = ({ status }: ManagedCluster): OperationHolder | undefined => status?.operation

@@ -100,7 +100,7 @@ describe('P6: operations that will never end', () => {
     const { status, notes } = planManagedCluster(observed({ state: 'Updating', operation: holder }), T0)
     expect(status).toMatchObject({
       state: 'Alert',
-      lastError: 'OperationGone: operation roll is gone without having ended',
+      lastError: 'OperationGone: operation roll was deleted before it finished',
     })
     expect(status.operation).toBeUndefined()
     expect(status.lastOperation).toMatchObject({ uid: 'op-1', phase: 'Failed' })

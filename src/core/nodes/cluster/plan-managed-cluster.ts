@@ -1,9 +1,9 @@
 /**
- * `planManagedCluster`: the scanner. Counts groups and capacity, and moves a cluster that no operation holds [C]:
+ * `planManagedCluster`: the scanner. Counts groups and capacity, and moves a cluster that no operation holds:
  *
  *   an operation's state and nobody holds it -> Alert (left alone while an operation of an older operator may run)
  *   held by an operation that is gone        -> Alert
- *   Created -> Running, Stopped or Alert · Running, not well -> Alert · Alert, well -> Recovering -> Running
+ *   Created -> Running, Stopped or Alert · Running, unhealthy -> Alert · Alert, well -> Recovering -> Running
  *
  * It never touches nodes, and completes only what it started itself: Recovering.
  */
@@ -59,7 +59,7 @@ const registeredTwice = (other: string): Note =>
     'Warning',
   )
 
-interface Move {
+interface StateChange {
   readonly state: ClusterState
   readonly notes: readonly Note[]
   readonly lastError?: string
@@ -68,12 +68,12 @@ interface Move {
 }
 
 /** The cluster is in the state of an operation that will never end. */
-function orphaned({ cluster, operations, members }: ManagedClusterObserved): Move | undefined {
+function orphaned({ cluster, operations, members }: ManagedClusterObserved): StateChange | undefined {
   const state = stateOf(cluster)
   const holder = cluster.status?.operation
   if (holder !== undefined) {
     if (operations.some(({ metadata }) => metadata.uid === holder.uid)) return undefined
-    const lastError = `${NodeReason.OperationGone}: operation ${holder.name} is gone without having ended${leftBehind(members)}`
+    const lastError = `${NodeReason.OperationGone}: operation ${holder.name} was deleted before it finished${leftBehind(members)}`
     // Only out of the state that it set itself; what is half destroyed can only be destroyed further.
     const leaves = holder.entered === state && state !== ClusterState.Destroying
     const next = leaves ? ClusterState.Alert : state
@@ -95,7 +95,7 @@ function leftBehind(members: readonly Member[]): string {
   return held.length === 0 ? '' : `; cordoned or marked by it: ${named(held)}`
 }
 
-function moved(observed: ManagedClusterObserved, problem: Problem | undefined): Move | undefined {
+function moved(observed: ManagedClusterObserved, problem: Problem | undefined): StateChange | undefined {
   const { cluster } = observed
   // No data moves nothing: an API that does not answer for a moment is no reason for an alarm, a machine that is down is.
   if (cluster.status?.operation !== undefined || !observed.machinesKnown || problem?.reason === NodeReason.NoData)
@@ -128,7 +128,7 @@ function nextState({ cluster, members }: ManagedClusterObserved, well: boolean):
 }
 
 interface Findings {
-  readonly move: Move | undefined
+  readonly move: StateChange | undefined
   readonly problem: Problem | undefined
   readonly now: number
 }

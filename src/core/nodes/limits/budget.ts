@@ -13,8 +13,8 @@ export function resolveAmount(amount: number | string, of: number): number {
 }
 
 /**
- * Control and etcd nodes one at a time; workers `min(maxUnavailable, workers - 1)`, at least 1 [C]. A worker always stays: that
- * the only one may be taken down is asked for by `allowLastWorker`, and checked where nodes are left out [ours].
+ * 1 for control and etcd nodes; `min(maxUnavailable, workers - 1)` for workers, at least 1. `left-out.ts` protects a single
+ * worker.
  */
 export function budgetOf(facts: RunFacts, groupName: string): number {
   return groupBudget(facts.groups.get(groupName), {

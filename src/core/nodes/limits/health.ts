@@ -1,16 +1,16 @@
-/** Whether the cluster as a whole is well, and what it has. */
+/** Overall health and capacity of a cluster. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { hasNode, isRunning, isServing } from '../run/run-facts.ts'
 import { missingData, named, type Problem } from './preflight.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
-/** What is wrong; undefined when every machine runs, every node is Ready and etcd is well. No data is wrong. */
+/** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */
 export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   const wrong = (message: string): Problem => ({ reason: NodeReason.Unhealthy, message })
   if (!facts.machinesKnown) return missingData(facts)
   const down = facts.members.filter((member) => !isRunning(member))
-  if (down.length > 0) return wrong(`${down.length} machine(s) do not run: ${named(down)}`)
+  if (down.length > 0) return wrong(`${down.length} machine(s) are not running: ${named(down)}`)
   if (!facts.nodesKnown) return missingData(facts)
   const notReady = facts.members.filter((member) => hasNode(member) && !isServing(member))
   if (notReady.length > 0) return wrong(`${notReady.length} node(s) are not Ready: ${named(notReady)}`)
@@ -23,7 +23,7 @@ export function clusterProblem(facts: ClusterFacts): Problem | undefined {
   return facts.etcd.ready ? undefined : wrong('etcd does not report ready')
 }
 
-/** Cores and memory of the machines of control and worker nodes, as they are now: offerings change under a run [C]. */
+/** Cores and memory of the machines of control and worker nodes, as they are now: offerings change under a run. */
 export function capacityOf(members: readonly Member[]): { cpu: number; memory: string } {
   let cpu = 0
   let memoryMiB = 0

@@ -63,7 +63,7 @@ function rankOf(member: Member): number {
   return member.node?.holdsOperator === true ? 4 : 3
 }
 
-export interface Pick {
+export interface BatchSelection {
   readonly group: NodeGroup
   readonly members: readonly Member[]
   /** Why it is not larger, with the numbers. */
@@ -71,7 +71,7 @@ export interface Pick {
 }
 
 /** The next batch, before preflight; undefined when nothing is left, `members` empty when the budget is spent. */
-export function pickBatch(facts: RunFacts, work: Work): Pick | undefined {
+export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefined {
   const [next] = work.queue
   if (next === undefined) return undefined
   const { group, candidates } = next

@@ -47,12 +47,12 @@ describe('C16: the rest of the cluster', () => {
     [
       'a machine on its way',
       aMember('w2', { machine: { state: 'Starting' } }),
-      'PreflightFailed: 1 other machine(s) do not run: w2',
+      'PreflightFailed: 1 other machine(s) are not running: w2',
     ],
     [
       'a machine that is not shown',
       aMember('w2', { machine: null }),
-      'PreflightFailed: 1 other machine(s) do not run: w2',
+      'PreflightFailed: 1 other machine(s) are not running: w2',
     ],
     [
       'a node that is not Ready',
@@ -80,7 +80,9 @@ describe('C16: the rest of the cluster', () => {
 
   it('a leftover that this run leaves out fails it', () => {
     const kept = aMember('w2', { ...stopped, node: { ready: false, doNotDisrupt: true } })
-    expect(problems(replaced(stacked, kept), ['w1'])).toEqual(['PreflightFailed: 1 other machine(s) do not run: w2'])
+    expect(problems(replaced(stacked, kept), ['w1'])).toEqual([
+      'PreflightFailed: 1 other machine(s) are not running: w2',
+    ])
   })
 
   it('all that is wrong is told', () => {
@@ -115,7 +117,7 @@ describe('C16: etcd', () => {
       etcd(stacked, (facts) => ({ ...facts, ready: false })),
       'etcd does not report ready',
     ],
-    ['nothing is known', 'c1', { etcd: undefined }, 'nothing is known of the health of etcd'],
+    ['nothing is known', 'c1', { etcd: undefined }, 'the health of etcd is unknown'],
     [
       'a member that is none of the machines',
       'c1',

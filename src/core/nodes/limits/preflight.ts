@@ -1,6 +1,6 @@
 /**
- * What has to be true of the rest of the cluster before nodes go down [C]: asked before a batch is claimed, and again before
- * each step that has not yet taken its node down. All that is wrong is collected.
+ * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
+ * to the stop. All failures are collected.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
@@ -13,7 +13,7 @@ export interface Problem {
   readonly message: string
 }
 
-interface Question {
+interface PreflightInput {
   readonly facts: RunFacts
   /** What is to go down. */
   readonly going: readonly Member[]
@@ -43,7 +43,7 @@ export function missingData(facts: ClusterFacts): Problem | undefined {
   return parts.length === 0 ? undefined : { reason: NodeReason.NoData, message: parts.join('; ') }
 }
 
-/** So many names stand in a message. */
+/** Maximum number of names in a message. */
 const NAMED = 5
 
 export function named(members: readonly { readonly name: string }[]): string {
@@ -51,13 +51,16 @@ export function named(members: readonly { readonly name: string }[]): string {
   return members.length > NAMED ? `${names.join(', ')} and ${members.length - NAMED} more` : names.join(', ')
 }
 
-type Check = (question: Question) => Problem | undefined
+type Check = (question: PreflightInput) => Problem | undefined
 
 const CHECKS: readonly Check[] = [
   function everyOtherMachineRuns({ others }) {
     const down = others.filter((member) => !isRunning(member))
     if (down.length === 0) return undefined
-    return { reason: NodeReason.PreflightFailed, message: `${down.length} other machine(s) do not run: ${named(down)}` }
+    return {
+      reason: NodeReason.PreflightFailed,
+      message: `${down.length} other machine(s) are not running: ${named(down)}`,
+    }
   },
   function everyOtherNodeIsReady({ others }) {
     const notReady = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)

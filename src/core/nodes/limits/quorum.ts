@@ -1,4 +1,4 @@
-/** Whether etcd can lose one member. Also what makes a type of node impossible to roll [C]. */
+/** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
 import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 
@@ -34,7 +34,7 @@ export function quorumRisk(facts: RunFacts, member: Member): string | undefined 
 }
 
 export const etcdUnknown = ({ etcdError }: Pick<ClusterFacts, 'etcdError'>): string =>
-  `nothing is known of the health of etcd${etcdError === undefined ? '' : `: ${etcdError}`}`
+  `the health of etcd is unknown${etcdError === undefined ? '' : `: ${etcdError}`}`
 
 /** What the provider says about the first unhealthy member, to append to a message. */
 export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string {

@@ -1,7 +1,4 @@
-/**
- * What is asked about a standing cluster without changing it: its nodes, what a rollout would do now, and whether settings would
- * be accepted. HTTP asks; the controllers' side observes and answers.
- */
+/** Read-only queries about a managed cluster. The HTTP API calls them; the controllers implement them. */
 import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
@@ -10,23 +7,23 @@ import type { Note } from '../../plan.ts'
 import type { Cordon, MachineState } from '../model.ts'
 
 export interface ClusterInsight {
-  /** What a rollout would do now. An unreachable cluster, or one that refuses, is told in `refused`, not thrown. */
+  /** What a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */
   plan(cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan>
   /**
    * What is wrong with settings, all of it, and the groups with them as they would be stored. About the settings alone: neither
    * the state of the cluster nor who holds it counts here. Groups of a cluster from before its groups had settings first get
    * what the cluster and its machines have, so that changing one group does not change another.
    */
-  judgeSettings(cluster: ManagedCluster, asked: SettingsCheck): Promise<JudgedSettings>
+  validateSettings(cluster: ManagedCluster, asked: SettingsCheck): Promise<ValidatedSettings>
   /** Every node and machine of the groups, in the order of the groups, then by name. What cannot be read is absent. */
   nodes(cluster: ManagedCluster): Promise<readonly NodeRow[]>
 }
 
 /** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
-export type AskedSettings = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
+export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
 export interface RolloutRequest {
-  readonly settings?: AskedSettings
+  readonly settings?: SettingsChanges
   /** Instead of what the groups say. */
   readonly maxUnavailable?: number | string
   /** Default false. */
@@ -36,12 +33,12 @@ export interface RolloutRequest {
 }
 
 export interface SettingsCheck {
-  readonly settings: AskedSettings
+  readonly settings: SettingsChanges
   /** Whether the nodes that exist are brought to them as well: then more is refused. */
   readonly rollout: boolean
 }
 
-export interface JudgedSettings {
+export interface ValidatedSettings {
   readonly nodeGroups: ManagedCluster['spec']['nodeGroups']
   /** Why they are not to be stored; empty: they may. */
   readonly refusals: readonly Refusal[]
@@ -52,7 +49,7 @@ export interface Refusal {
   readonly reason: string
   readonly message: string
   readonly group?: string
-  /** The provider could not be asked: the same request may be accepted later. */
+  /** The provider did not answer; the same request may succeed later. */
   readonly temporary?: boolean
 }
 
@@ -62,9 +59,9 @@ export interface NodeRow {
   readonly group: string
   readonly type: NodeType
   readonly zone?: string
-  /** Absent: the provider does not show the machine, or could not be asked. */
+  /** Absent if the provider does not list the machine or did not answer. */
   readonly machine?: MachineState
-  /** Absent: it has no Node, or the API of the cluster could not be asked. */
+  /** Absent if it has no Node or the cluster did not answer. */
   readonly ready?: boolean
   readonly cordon?: Cordon
   /** It carries the mark of a run. */

@@ -1,6 +1,6 @@
 /**
- * How long a batch takes: what the batches of earlier rollouts took, or else what the provider expects of a restart, or else, as
- * the most that it may take, `nodeTimeout`. An estimate is for people; nothing is decided by it.
+ * Estimates the duration of a batch from earlier rollouts, else from the provider's figure, else from `nodeTimeout`. For
+ * display only.
  */
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
@@ -19,7 +19,7 @@ export interface Pace {
   readonly basis: string
 }
 
-/** So many earlier rollouts count, the latest. */
+/** How many recent rollouts count. */
 const REMEMBERED = 5
 /** What a drain is taken for where nothing is known of it, and its `timeout` is not shorter. */
 const USUAL_DRAIN_MS = 30_000

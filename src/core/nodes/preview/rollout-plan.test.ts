@@ -78,7 +78,7 @@ describe('the batches', () => {
     ])
   })
 
-  it('tell what a batch would wait for, and go on as if it were mended', () => {
+  it('tell what a batch would wait for, and go on as if it were recovered', () => {
     const sick = aMember('w9', { machine: { settings: { offering: 'v2' } }, node: { ready: false } })
     const { batches, notes } = plan([...doneControl, ...named(['w1', 'w2']), sick])
     expect(batches.map(({ waitsFor }) => waitsFor)).toEqual([
@@ -359,7 +359,7 @@ describe('what is foreseen is what happens', { timeout: 120_000 }, () => {
       if (order.length > 0) withWork += 1
       const sure = firstWait < 0 ? order : order.slice(0, firstWait)
       expect({ seed, batches: taken.slice(0, sure.length) }).toEqual({ seed, batches: sure })
-      // Where nothing has to be mended, there is no more to the run than was told.
+      // Where nothing has to be recovered, there is no more to the run than was told.
       if (firstWait < 0) expect({ seed, batches: taken }).toEqual({ seed, batches: order })
     }
     expect(withWork).toBeGreaterThan(CLUSTERS / 2)

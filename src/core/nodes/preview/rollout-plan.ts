@@ -1,9 +1,6 @@
 /**
- * `planRollout`: what a rollout would do if it began now. In this order:
- * would it be refused · what an earlier run left behind is put back in use first · what is left out, and which groups are skipped ·
- * the batches, with the reason of each node and what would have to be mended before · how long it would take.
- *
- * The order is that of the run: both ask the same functions. A refusal does not keep the rest from being told.
+ * What a rollout would do if it started now: refusals, leftovers to release, skipped nodes, batches and duration. It uses the
+ * same functions as the real rollout, so the order matches. A refused rollout still gets its batches.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
@@ -28,7 +25,7 @@ import type {
   Settings,
 } from '../model.ts'
 import type { LeftOut } from '../run/left-out.ts'
-import { freezesOf, leftBehindAndWell } from '../run/plan-next.ts'
+import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
 import { differs, isRunning, isStopped, isWork, type RunFacts, runFacts, wantedOf } from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
@@ -43,8 +40,8 @@ import type {
   RolloutRequest,
 } from './cluster-insight.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
-import { type ForeseenBatch, foresee } from './foresight.ts'
-import { givenBack } from './imagined-cluster.ts'
+import { type PredictedBatch, predictBatches } from './predict-batches.ts'
+import { releasedNode } from './projected-cluster.ts'
 
 export interface RolloutObserved extends ManagedClusterObserved {
   readonly capabilities: Capabilities
@@ -59,7 +56,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   const { facts, unknown } = factsOf(observed, request, now)
   const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf(observed)
-  const batches = foresee(facts, work).map((batch) => plannedBatch(facts, pace, batch))
+  const batches = predictBatches(facts, work).map((batch) => plannedBatch(facts, pace, batch))
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return omitUndefined({
     cluster: observed.cluster.metadata.name,
@@ -99,13 +96,13 @@ function factsOf(
   }
   const facts = runFacts(asked, holder, now)
   const back = new Set(
-    leftBehindAndWell(facts)
+    healthyLeftovers(facts)
       .filter((member) => inProgressBy(facts, member) === undefined)
       .map(({ name }) => name),
   )
   if (back.size === 0) return { facts, unknown }
   const members = asked.members.map((member) =>
-    back.has(member.name) && member.node !== undefined ? { ...member, node: givenBack(member.node) } : member,
+    back.has(member.name) && member.node !== undefined ? { ...member, node: releasedNode(member.node) } : member,
   )
   return { facts: runFacts({ ...asked, members }, holder, now), unknown }
 }
@@ -152,7 +149,7 @@ const joined = (problems: readonly Problem[]): { reason: string; message: string
   message: [...new Set(problems.map(({ message }) => message))].join('; '),
 })
 
-function plannedBatch(facts: RunFacts, pace: Pace, { group, members, waitsFor }: ForeseenBatch): PlannedBatch {
+function plannedBatch(facts: RunFacts, pace: Pace, { group, members, waitsFor }: PredictedBatch): PlannedBatch {
   return {
     group,
     nodes: members.map((member) => plannedNode(facts, member)),
@@ -228,7 +225,7 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
   ]
 }
 
-/** Nothing can be asked of it before it has come to an end of its own. */
+/** Its machine accepts no request until its current transition ends. */
 const isBusy = (member: Member): boolean => !isRunning(member) && !isStopped(member)
 
 /** Puts what was found of each node where the node is. */

@@ -39,7 +39,7 @@ export type NodeAction =
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)
   | ({ readonly kind: 'ApplySettings'; readonly settings: Settings } & OfMachine)
   | ({ readonly kind: 'StartMachine' } & OfMachine)
-  /** For good. */
+  /** Irreversible. */
   | ({ readonly kind: 'TerminateMachine' } & OfMachine)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }

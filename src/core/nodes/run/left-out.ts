@@ -1,4 +1,4 @@
-/** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled [C]. */
+/** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'

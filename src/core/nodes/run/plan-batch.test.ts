@@ -274,7 +274,7 @@ describe('a start that fails', () => {
     ])
   })
 
-  it('when that fails too, the node is left for a person', () => {
+  it('when that fails too, the node is needs attention', () => {
     expect(next(down({}, { failure }), restoring)).toEqual(['remember [w1 StartFailed restoring]'])
     expect(next(down({}, { failure }), { ...restoring, failed: { reason: 'StartFailed', message: '' } })).toEqual([
       'remember [w1 StartFailed restoring] Failed StartFailed',

@@ -1,7 +1,7 @@
 /**
- * One pass over the claimed batch. What has to be remembered is written first, alone; then every node takes its next step. The
- * steps before a node goes down are taken only while the rest of the cluster is well and the budget allows it: when anything
- * else fails, the batch pauses there by itself, and nodes that are down already are brought back.
+ * One pass over the claimed batch. Changes to the batch are stored first, in a write of their own; then every node takes its
+ * next step. Steps up to the stop pause while the rest of the cluster is unhealthy or the budget is used up. Nodes that are
+ * already down are always brought back.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -26,15 +26,15 @@ import { truncate } from './step-view.ts'
 export function planBatch(facts: RunFacts, batch: Batch): Step {
   const rival = rivalOperation(facts.observed)
   const views = batch.nodes
-    .map((entry) => judged(facts, stepOf(facts, entry)))
+    .map((entry) => withDeadline(facts, stepOf(facts, entry)))
     .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
-  const settled = failing ? views.map(givesUpWithTheOthers) : views
+  const settled = failing ? views.map(abortWithBatch) : views
   return remember(facts, batch, settled) ?? takeSteps(facts, settled)
 }
 
 /** A node whose time is over is given up where it is. */
-function judged(facts: RunFacts, view: StepView): StepView {
+function withDeadline(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
   if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
   if (change?.failed !== undefined || facts.now < batchDeadline(facts)) return view
@@ -43,9 +43,9 @@ function judged(facts: RunFacts, view: StepView): StepView {
 }
 
 /** The batch has failed: what has not gone down yet does not go down any more. */
-function givesUpWithTheOthers(view: StepView): StepView {
+function abortWithBatch(view: StepView): StepView {
   if (view.beforeStop !== true || view.change !== undefined) return view
-  return failed(view, NodeReason.BatchFailed, 'given back before it went down, as another node of its batch failed')
+  return failed(view, NodeReason.BatchFailed, 'not taken down, because another node of its batch failed')
 }
 
 const failed = ({ entry, member, step }: StepView, reason: NodeReason, message: string): StepView => ({
@@ -55,7 +55,7 @@ const failed = ({ entry, member, step }: StepView, reason: NodeReason, message: 
   change: { failed: { reason, message: message.slice(0, 500) } },
 })
 
-/** Writes down what changed, and lets go of the batch when nothing of it is left to do. Undefined when there is nothing to write. */
+/** Stores changes to the batch, or closes it when it is finished. Undefined if there is nothing to write. */
 function remember(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step | undefined {
   const kept = views.filter(({ done, gone }) => !done && !gone)
   if (kept.every(({ settled }) => settled)) return closeBatch(facts, batch, views, kept)
@@ -234,5 +234,5 @@ function summary(views: readonly StepView[]): string {
   const counts = new Map<string, number>()
   for (const { step } of views) counts.set(step, (counts.get(step) ?? 0) + 1)
   const steps = [...counts].map(([step, number]) => `${number} ${step}`).join(', ')
-  return `${views.length} node(s) are worked on: ${steps}`
+  return `${views.length} node(s) in progress: ${steps}`
 }

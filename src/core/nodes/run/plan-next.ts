@@ -1,10 +1,6 @@
 /**
- * One pass of a rollout that has no batch. Evaluation order:
- * 1. nodes that an earlier run left behind and that are well are put back in use
- * 2. cancelled -> the end
- * 3. nothing left to do -> the end
- * 4. frozen, baking, or the rest of the cluster is not well -> wait (for `nodeTimeout` at most, unless frozen)
- * 5. the next batch is claimed
+ * One pass of a rollout between batches. First match: release healthy leftovers of an earlier run; end if cancelled or
+ * finished; wait while frozen, baking or unhealthy (the last for at most `nodeTimeout`); claim the next batch.
  */
 
 import { parseDuration } from '../../../api/duration.ts'
@@ -17,7 +13,7 @@ import { field } from '../../optional-field.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import type { Work } from '../limits/pick-batch.ts'
-import { bootIdOf, type Pick, pickBatch, workOf } from '../limits/pick-batch.ts'
+import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { restorable } from '../settings/out-of-date.ts'
@@ -36,18 +32,18 @@ import {
 import { aboutNode, foreignCordonNotes, note, POLL_MS, type Step } from './step.ts'
 
 export function planNext(facts: RunFacts): Step {
-  return resume(facts) ?? cancelled(facts) ?? goOn(facts)
+  return resume(facts) ?? cancelled(facts) ?? proceed(facts)
 }
 
-/** A marked node that came back, or that never restarted and is no longer out of date: it is put back in use [C, ours]. */
-export function leftBehindAndWell(facts: RunFacts): readonly Member[] {
+/** A marked node that came back, or that never restarted and is no longer out of date: it is put back in use. */
+export function healthyLeftovers(facts: RunFacts): readonly Member[] {
   const { nodesKnown, machinesKnown, members } = facts.observed
   if (!nodesKnown || !machinesKnown) return []
-  return members.filter((member) => member.node !== undefined && isHeld(member.node) && isWell(facts, member))
+  return members.filter((member) => member.node !== undefined && isHeld(member.node) && isHealthy(facts, member))
 }
 
 function resume(facts: RunFacts): Step | undefined {
-  const nodes = leftBehindAndWell(facts).flatMap(({ node }) => node ?? [])
+  const nodes = healthyLeftovers(facts).flatMap(({ node }) => node ?? [])
   if (nodes.length === 0) return undefined
   return {
     actions: nodes.map(releaseNode),
@@ -60,15 +56,15 @@ function resume(facts: RunFacts): Step | undefined {
   }
 }
 
-function isWell(facts: RunFacts, member: Member): boolean {
+function isHealthy(facts: RunFacts, member: Member): boolean {
   const { node, machine } = member
   if (node === undefined || machine?.state !== 'Running' || !node.ready) return false
   return node.mark !== node.bootId || !differs(facts, member)
 }
 
-/** Its work is done, as far as its machine goes, and it is not well yet: it will be put back in use when it is. */
+/** Its machine needs no more work, but it is not healthy yet. */
 const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
-  isSelected(facts.observed, member) && !isWork(facts, member) && !isWell(facts, member)
+  isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
 export const isCancelled = ({ operation }: NodesObserved): boolean =>
   operation.spec.cancel || operation.metadata.deletionTimestamp !== undefined
@@ -86,7 +82,7 @@ function cancelled(facts: RunFacts): Step | undefined {
   return end(facts, { phase: 'Cancelled', reason: NodeReason.Cancelled, message })
 }
 
-function goOn(facts: RunFacts): Step {
+function proceed(facts: RunFacts): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
   const rival = rivalOperation(facts.observed)
   if (rival !== undefined) return end(facts, { phase: 'Failed', ...rival })
@@ -182,10 +178,10 @@ function baking(facts: RunFacts): Problem[] {
   if (bakeTime === undefined || since === undefined) return []
   const until = momentOf(since, facts.now) + (parseDuration(bakeTime) ?? 0)
   if (facts.now >= until) return []
-  return [{ reason: NodeReason.Baking, message: `${bakeTime} since the last batch are not over` }]
+  return [{ reason: NodeReason.Baking, message: `${bakeTime} of bake time since the last batch has not passed yet` }]
 }
 
-export const spent = ({ members, message }: Pick): Problem[] =>
+export const spent = ({ members, message }: BatchSelection): Problem[] =>
   members.length > 0 ? [] : [{ reason: NodeReason.BudgetSpent, message }]
 
 /** Nothing new starts; when it takes too long the run ends, and the next one picks up what is left. */
@@ -202,11 +198,11 @@ function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   }
   const until = momentOf(since, facts.now) + nodeTimeoutMs(facts)
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
-  const text = `not well for ${facts.spec.nodeTimeout}: ${message}`.slice(0, 4000)
+  const text = `blocked for ${facts.spec.nodeTimeout}: ${message}`.slice(0, 4000)
   return end(facts, { phase: 'Failed', reason, message: text })
 }
 
-function claim(facts: RunFacts, pick: Pick): Step {
+function claim(facts: RunFacts, pick: BatchSelection): Step {
   const { holdSince: _over, ...rest } = facts.holder
   const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
   return {

@@ -70,7 +70,7 @@ describe('P1, P2: taking the cluster', () => {
     [
       'a type that is not carried out',
       { operation: aNodeOperation({ type: 'Upgrade', version: 'v1' }) },
-      'not carried out',
+      'not supported',
     ],
     ['a strategy that is not carried out', { operation: aNodeOperation({ strategy: 'Replace' }) }, 'use Restart'],
     ['a provider that cannot restart', { capabilities: { ...CAN_RESTART, restart: false } }, 'cannot stop and start'],
@@ -221,9 +221,7 @@ describe('between two batches', () => {
       spec: { pace: { bakeTime: '2m', canary: 'Off' as const } },
       holder: { lastBatchAt: '2026-01-05T12:00:00Z' },
     }
-    expect(planNodeOperation(heldNodes(members, options), T0 + MINUTE).status.message).toContain(
-      '2m since the last batch',
-    )
+    expect(planNodeOperation(heldNodes(members, options), T0 + MINUTE).status.message).toContain('2m of bake time')
     expect(planNodeOperation(heldNodes(members, options), T0 + 2 * MINUTE).actions[0]).toHaveProperty(
       'status.operation.batch',
     )

@@ -1,8 +1,7 @@
 /**
- * `planNodeOperation`: what one pass over a NodeOperation does. First match:
- * ended -> let go of what it still holds, then of its finalizer · does not hold its cluster -> take it, or be refused ·
- * its end is written -> release · its requester still stores the settings -> wait · a batch is claimed -> one step of each of its
- * nodes · otherwise the next batch.
+ * One pass over a NodeOperation. First match: ended -> release the cluster, then the finalizer; no claim -> claim or refuse;
+ * outcome stored -> clean up; settings not stored yet -> wait; batch claimed -> one step per node; otherwise pick the next
+ * batch.
  */
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -12,7 +11,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
-import { cannotCheckYet, planEnter, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
+import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'
@@ -32,7 +31,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
   const facts = mine ? runFacts(observed, holder, now) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
-  const step = facts === undefined ? planEnter(observed, now) : withSettingsWarning(facts, planHeld(facts))
+  const step = facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, planHeld(facts))
   return {
     actions: step.actions ?? [],
     notes: step.notes ?? [],
@@ -46,14 +45,14 @@ function requeue(now: number, step: Step): { requeueAfterMs?: number } {
   return after === undefined ? {} : { requeueAfterMs: after }
 }
 
-/** The status is final. The claim is let go, then the finalizer. */
+/** The status is final. Releases the claim, then the finalizer. */
 function afterTheEnd({ operation }: NodesObserved, facts: RunFacts | undefined): NodeOperationPlan {
   const status = operation.status ?? {}
   if (facts !== undefined) {
     const outcome = facts.holder.outcome ?? outcomeOf(status)
     const back = releaseActions(facts)
     const actions = back.length > 0 ? back : [lastAction(facts, outcome)]
-    return { actions, notes: [note(NodeReason.Released, 'lets go of the cluster')], status }
+    return { actions, notes: [note(NodeReason.Released, 'releasing the cluster')], status }
   }
   const held = (operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)
   return { actions: held ? [{ kind: 'RemoveFinalizer' }] : [], notes: [], status }
@@ -74,7 +73,7 @@ function planHeld(facts: RunFacts): Step {
   return batch === undefined ? planNext(facts) : planBatch(facts, batch)
 }
 
-/** The cluster is held while its requester stores the settings; they are fixed once that is done [C]. */
+/** The cluster is held while its requester stores the settings; they are fixed once that is done. */
 function whileStoring(facts: RunFacts): Step | undefined {
   const { observed, holder, now } = facts
   if (holder.wanted !== undefined) return undefined
@@ -93,7 +92,7 @@ function whileStoring(facts: RunFacts): Step | undefined {
     return refused === undefined ? fix(facts, holder) : giveUp('Failed', refused.message, refused.reason)
   }
   if (now >= until) return giveUp('Failed', `the settings were not stored within ${facts.spec.nodeTimeout}`)
-  const message = 'waits for its requester to store the settings'
+  const message = 'waiting for the requester to store the settings'
   return {
     reason: NodeReason.StoringSettings,
     message,

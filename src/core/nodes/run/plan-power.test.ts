@@ -139,7 +139,7 @@ describe('refusals', () => {
     const own = [...members, aMember('w3', { node: { holdsOperator: true } })]
     expect(refused(type, { members: own })).toMatchObject({
       phase: 'Failed',
-      message: 'this operator runs on w3: it would not come to the end of it',
+      message: 'this operator runs on w3: it would shut itself down before finishing',
     })
   })
 

@@ -1,9 +1,6 @@
 /**
- * Start, Stop and Destroy: all machines of the cluster, tier after tier. A start goes etcd, control, workers, each tier once the
- * one before it runs; a stop and a destroy the other way round. Nothing is drained: everything goes.
- *
- * A destroyed cluster has no machine left: then the ManagedCluster goes too, and only the operation tells of it. Until then the
- * cluster stays Destroying, however the operation ends, and another Destroy goes on.
+ * Start, Stop and Destroy act on all machines, tier by tier, without draining. Start goes etcd, control, workers; the others
+ * in reverse. A cluster stays Destroying until no machine is left; then its ManagedCluster is deleted.
  */
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
@@ -22,12 +19,12 @@ import { note, POLL_MS, type Step } from './step.ts'
 const TIERS = ['etcd', 'control', 'worker'] as const
 const LAST_TIER_FIRST = [...TIERS].reverse()
 
-interface Course {
+interface PowerProcedure {
   readonly tiers: readonly Member['type'][]
   /** Its machine is where it should be. */
   readonly isThere: (member: Member) => boolean
   readonly action: 'StartMachine' | 'StopMachine' | 'TerminateMachine'
-  /** In this state the action is asked for; in the others it is under way. */
+  /** The states in which the action is sent; in the others it is in progress. */
   readonly actsOn: (state: MachineState) => boolean
   readonly reason: NodeReason
   /** What is still not as it should be when every machine is there. */
@@ -35,7 +32,7 @@ interface Course {
   readonly done: (machines: number) => string
 }
 
-const START: Course = {
+const START: PowerProcedure = {
   tiers: TIERS,
   isThere: isRunning,
   action: 'StartMachine',
@@ -45,7 +42,7 @@ const START: Course = {
   done: (machines) => `all ${machines} machines run`,
 }
 
-const STOP: Course = {
+const STOP: PowerProcedure = {
   tiers: LAST_TIER_FIRST,
   isThere: isStopped,
   action: 'StopMachine',
@@ -55,7 +52,7 @@ const STOP: Course = {
   done: (machines) => `all ${machines} machines are stopped`,
 }
 
-const DESTROY: Course = {
+const DESTROY: PowerProcedure = {
   tiers: LAST_TIER_FIRST,
   isThere: (member) => !hasMachine(member),
   action: 'TerminateMachine',
@@ -73,13 +70,14 @@ function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefin
   return { reason: NodeReason.MachinesLeft, message }
 }
 
-const courseOf = ({ type }: RunFacts['holder']): Course =>
+const courseOf = ({ type }: RunFacts['holder']): PowerProcedure =>
   type === 'Start' ? START : type === 'Destroy' ? DESTROY : STOP
 
 export function planPower(facts: RunFacts): Step {
   const { observed, holder, now } = facts
   const course = courseOf(holder)
-  if (isCancelled(observed)) return end(facts, 'Cancelled', NodeReason.Cancelled, 'cancelled on the way')
+  if (isCancelled(observed))
+    return end(facts, 'Cancelled', NodeReason.Cancelled, 'cancelled before all machines were done')
   const rival = rivalOperation(observed)
   if (rival !== undefined) return end(facts, 'Failed', rival.reason, rival.message)
   const open = openTier(facts, course)
@@ -90,10 +88,10 @@ export function planPower(facts: RunFacts): Step {
   const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
   if (now >= until)
     return end(facts, 'Failed', NodeReason.NodeTimeout, `not done within ${facts.spec.nodeTimeout}: ${message}`)
-  return goOn(facts, open, message, until)
+  return proceed(facts, open, message, until)
 }
 
-function goOn(facts: RunFacts, open: readonly Member[], message: string, until: number): Step {
+function proceed(facts: RunFacts, open: readonly Member[], message: string, until: number): Step {
   const { observed, holder, now } = facts
   const wakeAt = [now + POLL_MS, until]
   const freezes = freezesOf(facts).map(({ reason }) => reason)
@@ -107,7 +105,7 @@ function goOn(facts: RunFacts, open: readonly Member[], message: string, until: 
 }
 
 /** What is not as it should be at the end; undefined when nothing is. */
-function missing({ observed }: RunFacts, { left }: Course, open: readonly Member[]): string | undefined {
+function missing({ observed }: RunFacts, { left }: PowerProcedure, open: readonly Member[]): string | undefined {
   if (!observed.machinesKnown) return missingData(observed)?.message
   if (open.length === 0) return left(observed)?.message
   const answer = providerAnswer(open)
@@ -126,7 +124,7 @@ const end = (facts: RunFacts, phase: Outcome['phase'], reason: NodeReason, messa
 })
 
 /** The first tier that is not where it should be; empty when all are. */
-function openTier({ observed }: RunFacts, { tiers, isThere }: Course): Member[] {
+function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): Member[] {
   for (const tier of tiers) {
     const open = observed.members.filter((member) => member.type === tier && !isThere(member))
     if (open.length > 0) return open

@@ -1,8 +1,8 @@
 /**
- * The end of a run, however it came about [C]. Every part is decided from what is observed, so doing it twice is doing it once:
+ * The end of a run, however it came about. Every part is decided from what is observed, so doing it twice is doing it once:
  *
  *   nodes that are back (Ready, with a new boot ID), or never went down -> mark and our cordon are taken off
- *   everything else stays cordoned for a person, and is named in lastError
+ *   everything else stays cordoned for manual repair, and is named in lastError
  *   the operation's own status -> its end
  *   the cluster -> capacity counted from its machines, Running or Alert, lastError written or cleared, claim gone
  */
@@ -26,16 +26,16 @@ import { restartIdOf } from './restart.ts'
 import { isProviderLost, isStopped, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
 
-/** Gives nodes back, one write each; empty when there is nothing left that may be given back. */
+/** One action for each node that can be released. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
   return facts.observed.members.flatMap((member) => {
     const { node } = member
-    if (node === undefined || !isHeld(node) || !mayBeGivenBack(facts, member, node)) return []
+    if (node === undefined || !isHeld(node) || !canRelease(facts, member, node)) return []
     return [releaseNode(node)]
   })
 }
 
-function mayBeGivenBack(facts: RunFacts, member: Member, node: NodeFacts): boolean {
+function canRelease(facts: RunFacts, member: Member, node: NodeFacts): boolean {
   if (isProviderLost(facts)) return node.ready
   const entry = facts.entries.get(member.name)
   if (entry !== undefined) {
@@ -72,7 +72,14 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   if (actions.length > 0) {
     const notes = actions.flatMap((action) =>
       action.kind === 'ReleaseNode'
-        ? [note(NodeReason.Uncordoning, `${action.node} is given back`, 'Info', aboutNode(action.node, action.uid))]
+        ? [
+            note(
+              NodeReason.Uncordoning,
+              `${action.node} is back in service`,
+              'Info',
+              aboutNode(action.node, action.uid),
+            ),
+          ]
         : [],
     )
     return { actions, notes, reason: reason as NodeReason, message }
@@ -117,15 +124,15 @@ function unfinishedNodes({ holder, batch, byName }: RunFacts): NonNullable<Step[
   ]
 }
 
-/** The last write of a run: the cluster is let go. One that was destroyed goes itself. */
+/** The last write of an operation: releases the cluster, or deletes a destroyed one. */
 export function lastAction(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster } = facts.observed
   const isDestroyed = facts.holder.type === 'Destroy' && outcome.phase === 'Succeeded'
-  if (!isDestroyed || cluster.metadata.deletionTimestamp !== undefined) return letGo(facts, outcome)
+  if (!isDestroyed || cluster.metadata.deletionTimestamp !== undefined) return releaseCluster(facts, outcome)
   return { kind: 'DeleteCluster', resourceVersion: cluster.metadata.resourceVersion ?? '' }
 }
 
-function letGo(facts: RunFacts, outcome: Outcome): NodeAction {
+function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster, members } = facts.observed
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
   const giveBack = isGivenBack(outcome)
@@ -159,18 +166,18 @@ function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): Retu
   })
 }
 
-/** Nothing was begun: the settings were not stored, or were refused. The cluster has what it had, its last error too [C]. */
+/** Nothing was begun: the settings were not stored, or were refused. The cluster has what it had, its last error too. */
 const isGivenBack = ({ reason }: Outcome): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
 
 const MAX_ERROR = 8_000
 
-/** The failure, what was left out, and what is left for a person, in one text; undefined when all went well. */
+/** The failure, the skipped nodes and those that need attention; undefined if there are none. */
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
     ...list('left out', leftOut(facts, outcome)),
-    ...list('left for a person', leftBehind(facts)),
+    ...list('needs attention', leftBehind(facts)),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
 }

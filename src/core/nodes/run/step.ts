@@ -20,7 +20,7 @@ export interface Step {
   readonly wakeAt?: readonly (number | undefined)[]
 }
 
-/** How soon to look again at what nobody reports: machines, boot IDs, health. */
+/** Requeue interval while waiting for something that sends no event. */
 export const POLL_MS = 5_000
 
 export const note = (

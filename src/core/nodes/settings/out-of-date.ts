@@ -1,4 +1,4 @@
-/** Whether a machine differs from what its group wants [C]. */
+/** Whether a machine differs from what its group wants. */
 
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, Settings } from '../model.ts'

@@ -9,10 +9,10 @@ import {
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { Member, ProviderProblem } from '../model.ts'
-import type { AskedSettings } from '../preview/cluster-insight.ts'
+import type { SettingsChanges } from '../preview/cluster-insight.ts'
 import { groupsToStore, refuseStoring, settingsProblems } from './store-settings.ts'
 
-interface Asked {
+interface RequestOptions {
   readonly rollout?: boolean
   readonly group?: string
   readonly settings?: NodeSettings
@@ -22,7 +22,13 @@ interface Asked {
 
 const stacked = ['c1', 'c2', 'c3', 'w1', 'w2'].map((name) => aMember(name, upToDate))
 
-function refusals({ rollout = true, group = 'worker', settings = {}, members = stacked, ...rest }: Asked): string[] {
+function refusals({
+  rollout = true,
+  group = 'worker',
+  settings = {},
+  members = stacked,
+  ...rest
+}: RequestOptions): string[] {
   const cluster = aManagedCluster()
   const { nodeGroups, problems } = groupsToStore(cluster.spec.nodeGroups, { [group]: settings }, { members })
   const observed = { ...observedNodes(members), cluster }
@@ -47,7 +53,8 @@ describe('C4, C11: when settings may be stored', () => {
     const operation = { name: 'roll', uid: 'op-1', type: 'Rollout' as const, ...since }
     expect(refuseStoring(aManagedCluster({}, { state: 'Updating', operation }))).toEqual({
       reason: 'ClusterBusy',
-      message: 'operation roll (Rollout) holds the cluster since 2026-01-05T12:00:00Z: wait for its end, or cancel it',
+      message:
+        'operation roll (Rollout) holds the cluster since 2026-01-05T12:00:00Z: wait for it to finish, or cancel it',
     })
   })
 
@@ -99,7 +106,7 @@ describe('C10: types that can lose none', () => {
   const one = [aMember('c1', upToDate), aMember('w1', upToDate), aMember('w2', upToDate)]
   const change = { offering: 'v3' }
 
-  it.each<[string, Asked, number]>([
+  it.each<[string, RequestOptions, number]>([
     [
       'a rollout that would restart the only control node is refused',
       { members: one, group: 'control', settings: change },
@@ -151,7 +158,7 @@ describe('C6: a cluster from before groups had settings', () => {
       { name: 'worker', type: 'worker' },
     ],
   }).spec.nodeGroups
-  const stored = (asked: AskedSettings, from: Parameters<typeof groupsToStore>[2], of = groups) =>
+  const stored = (asked: SettingsChanges, from: Parameters<typeof groupsToStore>[2], of = groups) =>
     groupsToStore(of, asked, from).nodeGroups.map(({ settings }) => settings)
   const grouped = (name: string, affinityGroups: string[]) =>
     aMember(name, { ...stopped, machine: { settings: { offering: 'v1', affinityGroups } } })

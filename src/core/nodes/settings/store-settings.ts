@@ -1,4 +1,4 @@
-/** Whether wanted settings may be stored, and what is stored with them the first time [C]. For the imperative APIs. */
+/** Whether wanted settings may be stored, and what is stored with them the first time. For the imperative APIs. */
 import type { ManagedCluster, NodeGroup, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -6,7 +6,7 @@ import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterFacts, ManagedClusterObserved, Member, ProviderProblems, Settings } from '../model.ts'
-import type { AskedSettings } from '../preview/cluster-insight.ts'
+import type { SettingsChanges } from '../preview/cluster-insight.ts'
 import { isStopped } from '../run/run-facts.ts'
 import { outOfDate, sameSet } from './out-of-date.ts'
 
@@ -26,7 +26,7 @@ export interface SettingsProblem extends Problem {
 /** `problems`: what names neither a group nor a type. */
 export function withSettings(
   groups: readonly NodeGroup[],
-  asked: AskedSettings,
+  asked: SettingsChanges,
 ): { readonly nodeGroups: NodeGroup[]; readonly problems: readonly Problem[] } {
   const names = new Set(groups.map(({ name }) => name))
   const types = new Set<string>(groups.map(({ type }) => type))
@@ -42,7 +42,7 @@ export function withSettings(
   }
 }
 
-const withoutNulls = (settings: AskedSettings[string]): NodeSettings =>
+const withoutNulls = (settings: SettingsChanges[string]): NodeSettings =>
   Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== null))
 
 const refused = (message: string): Problem => ({ reason: NodeReason.SettingsRefused, message })
@@ -70,13 +70,10 @@ export interface BeforeGroups {
   readonly members: readonly Member[]
 }
 
-/**
- * The groups with what is asked for, as they are to be stored. Groups of a cluster none of which has settings of its own yet first
- * get what they have already.
- */
+/** The groups with the changes applied. If no group has settings yet, their current values are recorded first. */
 export function groupsToStore(
   groups: readonly NodeGroup[],
-  asked: AskedSettings,
+  asked: SettingsChanges,
   { clusterWide = {}, members }: BeforeGroups,
 ): ReturnType<typeof withSettings> {
   const isBefore = groups.every(({ settings }) => Object.keys(settings).length === 0)
@@ -93,14 +90,14 @@ export const refuseStored = (
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {
   const holder = holderOf(cluster)
   if (holder !== undefined) {
-    const message = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for its end, or cancel it`
+    const message = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for it to finish, or cancel it`
     return { reason: NodeReason.ClusterBusy, message }
   }
   const isGoing = stateOf(cluster) === ClusterState.Destroying || cluster.metadata.deletionTimestamp !== undefined
   return isGoing ? { reason: NodeReason.StateRefused, message: 'the cluster is being destroyed' } : undefined
 }
 
-interface Question {
+interface RuleInput {
   readonly observed: ClusterFacts
   readonly request: SettingsRequest
   /** As it would be stored. */
@@ -110,7 +107,7 @@ interface Question {
 }
 
 /** What is wrong with the settings of one group, in words. */
-const RULES: readonly ((question: Question) => string[])[] = [
+const RULES: readonly ((question: RuleInput) => string[])[] = [
   function namesAreNotBlank({ group: { settings } }) {
     return (['offering', 'image', 'affinityGroups'] as const).flatMap((field) =>
       [settings[field] ?? []]

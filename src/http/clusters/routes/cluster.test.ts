@@ -39,9 +39,9 @@ beforeEach(async () => {
   const insight: ClusterInsight = {
     ...QUIET_INSIGHT,
     nodes: async () => ROWS,
-    judgeSettings: async (cluster, check) => {
+    validateSettings: async (cluster, check) => {
       checked.push(check)
-      const judged = await QUIET_INSIGHT.judgeSettings(cluster, check)
+      const judged = await QUIET_INSIGHT.validateSettings(cluster, check)
       return { ...judged, refusals: [...refusals, ...judged.refusals] }
     },
     plan: async ({ metadata: { name = '' } }, request) => {

@@ -26,9 +26,9 @@ let checked: { cluster: ManagedCluster; check: SettingsCheck }[]
 
 const insight: ClusterInsight = {
   ...QUIET_INSIGHT,
-  judgeSettings: async (cluster, check) => {
+  validateSettings: async (cluster, check) => {
     checked.push({ cluster, check })
-    const judged = await QUIET_INSIGHT.judgeSettings(cluster, check)
+    const judged = await QUIET_INSIGHT.validateSettings(cluster, check)
     const scripted = refusals[cluster.status?.operation === undefined ? 'free' : 'held']
     return { ...judged, refusals: [...scripted, ...judged.refusals] }
   },

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest'
-import { T0 } from '../../../test/support/objects/builders.ts'
+import { T0 } from '../../../../test/support/objects/builders.ts'
 import {
   aMember,
   type HeldOptions,
   heldNodes,
   type MemberOptions,
   upToDate,
-} from '../../../test/support/objects/node-builders.ts'
-import { planNodeOperation } from './run/plan-node-operation.ts'
+} from '../../../../test/support/objects/node-builders.ts'
+import { planNodeOperation } from './plan-node-operation.ts'
 
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const marked = { mark: 'boot-1', cordon: 'ours' as const }

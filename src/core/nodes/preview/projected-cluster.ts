@@ -1,4 +1,4 @@
-/** The cluster as it will be after nodes were renewed, for a look ahead. It has lists of its own, changed in place. */
+/** The projected state of a cluster as a rollout proceeds. It mutates its own copies of the lists. */
 
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
@@ -8,16 +8,16 @@ import { restartIdOf } from '../run/restart.ts'
 import { hasNode, isServing, type RunFacts, wantedOf } from '../run/run-facts.ts'
 import { changesOf } from '../settings/out-of-date.ts'
 
-export interface Imagined {
+export interface ProjectedCluster {
   /** As it is imagined now. */
   readonly facts: RunFacts
   /** These came through a restart: up to date, Ready, not cordoned by us, without a mark. */
   renew(members: readonly Member[]): void
-  /** Everything but these has become well by itself; health checks pass. */
-  mend(except: ReadonlySet<string>): void
+  /** Assumes that all other members have recovered and that health checks pass. */
+  assumeRecovered(except: ReadonlySet<string>): void
 }
 
-export function createImagined(start: RunFacts): Imagined {
+export function createProjection(start: RunFacts): ProjectedCluster {
   const members = [...start.observed.members]
   const byName = new Map(start.byName)
   const byGroup = new Map([...start.byGroup].map(([group, own]) => [group, [...own]]))
@@ -42,18 +42,18 @@ export function createImagined(start: RunFacts): Imagined {
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })
     },
-    mend(except) {
+    assumeRecovered(except) {
       const sick = members.filter((member) => !except.has(member.name) && !isServing(member))
-      for (const member of sick) replace(mended(member))
+      for (const member of sick) replace(recovered(member))
       const well = members.filter(({ name }) => !except.has(name))
       const health = facts.spec.healthChecks.map(({ name }) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: '' }))
-      observe({ etcd: wellEtcd(facts), serving: servingWith(facts, well), health })
+      observe({ etcd: healthyEtcd(facts), serving: servingWith(facts, well), health })
     },
   }
 }
 
 function renewedMember(facts: RunFacts, member: Member): Member {
-  const { drain: _over, ...rest } = mended(member)
+  const { drain: _over, ...rest } = recovered(member)
   const { machine, node } = rest
   if (machine === undefined) return rest
   const wanted = changesOf(machine, wantedOf(facts, member))
@@ -62,18 +62,18 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   return {
     ...rest,
     machine: { ...machine, settings },
-    ...(node === undefined ? {} : { node: givenBack(node, restartIdOf(facts)) }),
+    ...(node === undefined ? {} : { node: releasedNode(node, restartIdOf(facts)) }),
   }
 }
 
 /** The node as `ReleaseNode` leaves it. */
-export function givenBack(marked: NodeFacts, restartId = releaseNode(marked).restartId): NodeFacts {
+export function releasedNode(marked: NodeFacts, restartId = releaseNode(marked).restartId): NodeFacts {
   const { mark: _removed, ...node } = marked
   const released = { ...node, cordon: node.cordon === 'ours' ? 'none' : node.cordon } as const
   return restartId === undefined ? released : { ...released, annotations: { [Annotation.restartId]: restartId } }
 }
 
-function mended(member: Member): Member {
+function recovered(member: Member): Member {
   const { name, type } = member
   const machine: MachineFacts = { id: name, name, type, settings: {}, ...member.machine, state: 'Running' }
   if (!hasNode(member)) return { ...member, machine }
@@ -93,7 +93,7 @@ function etcdWith({ observed }: RunFacts, back: readonly Member[]): EtcdFacts | 
 }
 
 /** The members are the machines that there are, and all of them are healthy. */
-function wellEtcd(facts: RunFacts): EtcdFacts {
+function healthyEtcd(facts: RunFacts): EtcdFacts {
   const holders = facts.observed.members.filter((member) => holdsEtcd(facts, member))
   const members = holders.map(({ name, machine }) => ({
     name,
