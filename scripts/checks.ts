@@ -1,7 +1,7 @@
 /**
- * The project's checks in order. `node scripts/checks.ts check` runs the fast ones, `node scripts/checks.ts test` all of
- * them; both end with a line `N passed, N failed` and exit 1 when anything failed. Further words choose test files by a part of
- * their path: `npm test -- rules` runs only those, and lists every test by name.
+ * The project's checks in order. `check` runs the fast ones and `test` all of them. `long` runs the named e2e suites in full and
+ * adds their counts to those of the run before it. Each ends with a line `N passed, N failed` and exits 1 when anything failed.
+ * Further words choose test files by a part of their path: `npm test -- rules` runs only those, and lists every test by name.
  */
 import { spawnSync } from 'node:child_process'
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -18,6 +18,7 @@ interface Step {
   readonly vitest?: boolean
   /** How vitest tells of it. Default: files, and the tests that fail. */
   readonly reporter?: 'verbose'
+  readonly env?: Readonly<Record<string, string>>
 }
 
 interface Counts {
@@ -66,7 +67,15 @@ const chosen = (filters: readonly string[]): Step[] => [
   },
 ]
 
+const longSuite = (name: string): Step => ({
+  name: `e2e ${name}`,
+  command: ['vitest', 'run', '--project', 'e2e', `test/e2e/${name}`],
+  vitest: true,
+  env: { KOBE_E2E_LONG: '1' },
+})
+
 function stepsOf(mode: string | undefined, filters: readonly string[]): readonly Step[] {
+  if (mode === 'long') return filters.map(longSuite)
   if (filters.length > 0) return chosen(filters)
   return mode === 'test' ? [...CHECKS, ...TESTS] : CHECKS
 }
@@ -74,7 +83,11 @@ function stepsOf(mode: string | undefined, filters: readonly string[]): readonly
 function main(mode: string | undefined, filters: readonly string[]): number {
   mkdirSync(cache, { recursive: true })
   if (mode === 'test') prepareTools()
-  const total: Counts = { passed: 0, failed: 0, skipped: 0, failures: [] }
+  const countsFile = join(cache, 'test-counts.json')
+  const total: Counts =
+    mode === 'long' && existsSync(countsFile)
+      ? JSON.parse(readFileSync(countsFile, 'utf8'))
+      : { passed: 0, failed: 0, skipped: 0, failures: [] }
   for (const step of stepsOf(mode, filters)) {
     const counts = run(step)
     total.passed += counts.passed
@@ -85,6 +98,7 @@ function main(mode: string | undefined, filters: readonly string[]): number {
   const skipped = total.skipped > 0 ? `, ${total.skipped} skipped` : ''
   const line = `${total.passed} passed, ${total.failed} failed${skipped}`
   writeFileSync(join(cache, 'test-summary.txt'), `${line}\n`)
+  writeFileSync(countsFile, JSON.stringify(total))
   for (const failure of total.failures) console.log(`\nFAILED ${failure}`)
   console.log(`\n${line}`)
   return total.failed === 0 ? 0 : 1
@@ -110,7 +124,11 @@ function run(step: Step): Counts {
   const extra = step.vitest
     ? [`--reporter=${step.reporter ?? 'default'}`, '--reporter=json', `--outputFile.json=${report}`]
     : []
-  const result = spawnSync(program, [...args, ...extra], { cwd: root, stdio: 'inherit' })
+  const result = spawnSync(program, [...args, ...extra], {
+    cwd: root,
+    stdio: 'inherit',
+    env: { ...process.env, ...step.env },
+  })
   const ok = result.status === 0
   if (result.error) console.error(`${step.name}: ${result.error.message}`)
   if (step.vitest) return countsOf(step.name, report, ok)
