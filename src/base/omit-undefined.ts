@@ -1,5 +1,5 @@
 /** `T`, whose optional fields may also be given as undefined. */
-type WithUndefined<T> = { [K in keyof T]: T[K] | (object extends Pick<T, K> ? undefined : never) }
+type WithUndefined<T> = { [K in keyof T]: T[K] | (Record<never, never> extends Pick<T, K> ? undefined : never) }
 
 /**
  * Builds a `T` without its undefined fields: in a status or a patch, an absent key and an undefined one differ.

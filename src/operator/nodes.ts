@@ -4,6 +4,7 @@ import { SECRETS } from '../api/core-resources.ts'
 import { KUBECONFIG_KEY, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { NodeCaches } from '../controllers/cluster/caches.ts'
 import { BY_CLUSTER } from '../controllers/cluster/caches.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
@@ -79,7 +80,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
   })
   const meter = createNodeMeter({ registry: options.registry ?? new Registry(), clock, log })
   const providers = options.providers ?? createProviders({ client, clock, log })
-  return {
+  return omitUndefined({
     client,
     caches,
     clock,
@@ -100,8 +101,8 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
     }),
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
     random: Math.random,
-    ...(ownNode === undefined ? {} : { ownNode }),
-  }
+    ownNode,
+  })
 }
 
 const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [createClusterController, createOperationController]
@@ -135,7 +136,7 @@ async function connect(
   const kubeconfig = Buffer.from(text, 'base64').toString('utf8')
   const userAgent = `kobe/${KOBE_VERSION}`
   const clients = [undefined, ...endpoints].map((server) =>
-    createKubeClient({ kubeconfig, userAgent, ...(server === undefined ? {} : { server }) }),
+    createKubeClient(omitUndefined({ kubeconfig, userAgent, server })),
   )
   return createFallbackClient(clients, probing)
 }

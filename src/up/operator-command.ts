@@ -1,5 +1,6 @@
 /** `kobe operator`: the operator on an existing host cluster, until SIGTERM. */
 import { hostname } from 'node:os'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { type LogLevel, processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
@@ -37,23 +38,25 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   try {
     backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log })
     const tls = await loadListenerTls(options, dir.tls, systemClock.now())
-    const operator = await startOperator({
-      client,
-      tls,
-      signal,
-      log,
-      clock: systemClock,
-      backends: backends.all,
-      namespace: options.namespace,
-      identity: `${hostname()}-${process.pid}-${systemClock.now()}`,
-      listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
-      installCrds: options.installCrds,
-      ...readServing(processEnv(), dir.path),
-      onLeading: backends.destroyOrphans,
-      ...(options.publicUrl === undefined ? {} : { publicUrl: options.publicUrl }),
-      ...(options.syncImage === undefined ? {} : { syncImage: options.syncImage }),
-      ...(options.nodeName === undefined ? {} : { ownNode: options.nodeName }),
-    })
+    const operator = await startOperator(
+      omitUndefined({
+        client,
+        tls,
+        signal,
+        log,
+        clock: systemClock,
+        backends: backends.all,
+        namespace: options.namespace,
+        identity: `${hostname()}-${process.pid}-${systemClock.now()}`,
+        listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
+        installCrds: options.installCrds,
+        ...readServing(processEnv(), dir.path),
+        onLeading: backends.destroyOrphans,
+        publicUrl: options.publicUrl,
+        syncImage: options.syncImage,
+        ownNode: options.nodeName,
+      }),
+    )
     log.info({ http: operator.httpUrl, https: operator.httpsUrl, caFile: tls.caFile }, 'serving')
     const interrupted = Promise.withResolvers<void>()
     if (signal.aborted) interrupted.resolve()

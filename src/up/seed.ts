@@ -5,7 +5,7 @@ import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
-import { field } from '../core/optional-field.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedPatch } from '../kube/fenced-patch.ts'
@@ -54,7 +54,7 @@ async function grantClusters(client: KubeClient, namespace: string): Promise<voi
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules
   if (first === undefined || first.clusters !== undefined) return
-  const rules = [{ ...first, ...field('clusters', ADMIN_RULE.clusters) }, ...others]
+  const rules: AccessRule[] = [omitUndefined({ ...first, clusters: ADMIN_RULE.clusters }), ...others]
   const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }

@@ -3,6 +3,7 @@
  * separate processes, which the next start adopts after a crash.
  */
 import type { HostHandle } from '../backends/embedded/host-process.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import type { CommandContext } from '../cli/define-command.ts'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import { processEnv } from '../config.ts'
@@ -143,24 +144,26 @@ async function startOperatorFor(
     httpPort: options.httpPort || on.settings.httpPort || (options.httpPort ?? DEFAULT_HTTP_PORT),
   }
   try {
-    return await startOperator({
-      client,
-      backends: backends.all,
-      namespace: options.namespace,
-      // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
-      identity: `kobe-up-${on.host.url}`,
-      listen: { host: options.listen, ...ports },
-      tls,
-      installCrds: true,
-      signal: up.context.signal,
-      cacheTimeoutMs: 60_000,
-      ...readServing(processEnv(), dir.path),
-      onLeading: backends.destroyOrphans,
-      clock: systemClock,
-      log: on.operatorLog.log,
-      ...(options.publicUrl === undefined ? {} : { publicUrl: options.publicUrl }),
-      ...(options.syncImage === undefined ? {} : { syncImage: options.syncImage }),
-    })
+    return await startOperator(
+      omitUndefined({
+        client,
+        backends: backends.all,
+        namespace: options.namespace,
+        // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
+        identity: `kobe-up-${on.host.url}`,
+        listen: { host: options.listen, ...ports },
+        tls,
+        installCrds: true,
+        signal: up.context.signal,
+        cacheTimeoutMs: 60_000,
+        ...readServing(processEnv(), dir.path),
+        onLeading: backends.destroyOrphans,
+        clock: systemClock,
+        log: on.operatorLog.log,
+        publicUrl: options.publicUrl,
+        syncImage: options.syncImage,
+      }),
+    )
   } catch (error) {
     throw listenError(error, ports)
   }

@@ -2,7 +2,6 @@
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { BY_CLUSTER } from './caches.ts'
@@ -43,7 +42,7 @@ const endedOf = (operations: readonly NodeOperation[]): readonly NodeOperation[]
 async function remove({ client }: Pick<NodeDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
   for (const operation of operations) {
     try {
-      await client.delete(NODE_OPERATIONS, refOf(operation), field('uid', operation.metadata.uid))
+      await client.delete(NODE_OPERATIONS, refOf(operation), { uid: operation.metadata.uid })
     } catch (error) {
       if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
     }

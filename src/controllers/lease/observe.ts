@@ -12,7 +12,6 @@ import { leaseUidOf, takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree } from '../../core/lease/candidates.ts'
 import { idleDeadline } from '../../core/lease/idle.ts'
 import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
-import { field } from '../../core/optional-field.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
@@ -55,14 +54,16 @@ export async function observeLease(
     },
     lastServed,
     pending: queue?.pending ?? [],
-    ...field('queue', queue?.view),
+    ...omitUndefined<Pick<LeaseObserved, 'queue' | 'heardAt' | 'diagnostics'>>({
+      queue: queue?.view,
+      heardAt: deps.signs.heardAt(lease),
+      diagnostics: captures?.seen(lease),
+    }),
     bound,
     crdProblem: deps.crdGuard.problem(),
     probes: deps.probes,
     supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
     connectTokenExists: tokenExists(deps, lease),
-    ...field('heardAt', deps.signs.heardAt(lease)),
-    ...field('diagnostics', captures?.seen(lease)),
     bindingId: deps.random.uuid(),
     ...policyOf(deps, holders, lease),
   }

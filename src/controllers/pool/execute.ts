@@ -7,8 +7,8 @@ import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createdStatus, type InstanceStamp, recyclingStatus } from '../../core/instance/instance-status.ts'
-import { field } from '../../core/optional-field.ts'
 import type { Plan } from '../../core/plan.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
@@ -126,12 +126,12 @@ async function stampInstance(pass: PoolPass, action: Stamp): Promise<void> {
 
 async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create | Stamp): Promise<void> {
   const { deps, observed, now } = pass
-  const facts: InstanceStamp = {
+  const facts: InstanceStamp = omitUndefined({
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
-    ...field('specHashSources', observed.specHash.state === 'known' ? observed.specHash.sources : undefined),
+    specHashSources: observed.specHash.state === 'known' ? observed.specHash.sources : undefined,
     createdWith: createdWith(observed.pool, deps.operator, sha256Hex),
-  }
+  })
   await writeInstance(pass, instance, createdStatus(instance, facts, now))
 }
 

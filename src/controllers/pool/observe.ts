@@ -43,12 +43,12 @@ export function observePool(
 
 /** A pool of the same name that was deleted and made again does not own the members of the old one. */
 function membersOf(deps: ControllerDeps, pool: ClusterPool): readonly ClusterInstance[] {
-  const named = deps.caches.instances.byIndex(BY_POOL, pool.metadata.name ?? '')
+  const named = deps.caches.instances.byIndex(BY_POOL, pool.metadata.name)
   return named.filter(({ spec }) => spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid)
 }
 
 /** A missing BootstrapConfig is skipped: it already blocks the pool. */
 function jobsOf({ caches }: ControllerDeps, { metadata, spec }: ClusterPool): ReadonlySet<string> {
   const configs = spec.bootstraps.map(({ name }) => caches.bootstraps.get(metadata.namespace, name))
-  return new Set(configs.flatMap((config) => (config?.spec.job === undefined ? [] : [config.metadata.name ?? ''])))
+  return new Set(configs.flatMap((config) => (config?.spec.job === undefined ? [] : [config.metadata.name])))
 }

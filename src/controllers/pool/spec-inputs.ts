@@ -8,7 +8,7 @@ import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { BackendRenderer } from '../../backends/backend.ts'
-import { field } from '../../core/optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { SpecHashState } from '../../core/pool/observed.ts'
 import {
   explainDrift,
@@ -81,13 +81,13 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
   })
   const hash = specHash(inputs, sha256Hex)
   const changes = compare(pool, hash, inputs)
-  return {
+  return omitUndefined({
     state: 'known',
     hash,
     version: SPEC_HASH_VERSION,
     sources: specHashSources(inputs, sha256Hex),
-    ...field('changes', changes),
-  }
+    changes,
+  })
 }
 
 export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex')

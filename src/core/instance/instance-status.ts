@@ -6,8 +6,8 @@ import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../findings.ts'
-import { field } from '../optional-field.ts'
 import { sameStatus } from '../status-equality.ts'
 
 /** What is true of a new instance before anything was written. */
@@ -35,7 +35,9 @@ export const instanceStatusChanged = (instance: ClusterInstance, planned: Instan
 
 /** Brings `observedGeneration`, `message` and the conditions in line with the rest of the status. */
 export function settle(instance: ClusterInstance, status: InstanceStatus, cause: Cause, now: number): InstanceStatus {
-  const generation = field('observedGeneration', instance.metadata.generation)
+  const generation: Pick<InstanceStatus, 'observedGeneration'> = omitUndefined({
+    observedGeneration: instance.metadata.generation,
+  })
   const message = cause.message.slice(0, 4096)
   // These phases never lead to Ready, so tools that wait should stop.
   const stalled = status.phase === InstancePhase.Failed || status.phase === InstancePhase.Quarantined
@@ -72,14 +74,14 @@ const conditionsOf = (status: InstanceStatus, message: string) => {
 export function createdStatus(instance: ClusterInstance, stamp: InstanceStamp, now: number): InstanceStatus {
   const { specHash, specHashVersion, specHashSources, createdWith } = stamp
   const before = statusOf(instance)
-  const status: InstanceStatus = {
+  const status: InstanceStatus = omitUndefined({
     ...before,
     specHash,
     specHashVersion,
-    ...field('specHashSources', specHashSources),
+    specHashSources: specHashSources ?? before.specHashSources,
     createdWith: { ...createdWith, ...before.createdWith },
     stateSince: before.stateSince ?? formatTimestamp(now),
-  }
+  })
   // Only a member that is still new gets new conditions; stamping one in use changes nothing but the stamp.
   if (before.phase !== InstancePhase.Creating) return status
   return settle(

@@ -47,7 +47,7 @@ function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, 
   const cause = failed
     ? { reason: Reason.DestroyFailed, message: `destroy failed and will be retried: ${destroy.error}` }
     : { reason: Reason.DestroyPending, message: `waiting for the deletion of ${destroy.remaining.join(', ')}` }
-  const isSlow = now - (parseTimestamp(instance.status?.stateSince ?? '') ?? now) > SLOW_DESTROY_MS
+  const isSlow = now - (parseTimestamp(instance.status?.stateSince) ?? now) > SLOW_DESTROY_MS
   return {
     status: withNotice(instance, failed || isSlow ? cause : undefined, now),
     actions: now >= due ? [{ kind: 'DestroyMember' }] : [],

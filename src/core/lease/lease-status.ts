@@ -6,9 +6,9 @@ import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { effectiveTtlMs } from '../access/ttl.ts'
 import { type Finding, withFindings } from '../findings.ts'
-import { field } from '../optional-field.ts'
 import { sameStatus } from '../status-equality.ts'
 import type { LeaseObserved } from './observed.ts'
 
@@ -40,7 +40,9 @@ interface LeaseConditions {
 
 function withConditions(lease: ClusterLease, status: LeaseStatus, standing: LeaseConditions, now: number): LeaseStatus {
   const { bound, satisfiable, cause } = standing
-  const generation = field('observedGeneration', lease.metadata.generation)
+  const generation: Pick<LeaseStatus, 'observedGeneration'> = omitUndefined({
+    observedGeneration: lease.metadata.generation,
+  })
   const of = (holds: boolean): Finding => ({
     status: holds ? 'True' : 'False',
     reason: cause.reason,

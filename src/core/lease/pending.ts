@@ -5,7 +5,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { field } from '../optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import type { LeaseAction } from './action.ts'
@@ -115,7 +115,7 @@ const mayHave = ({ refusal, quota }: LeaseObserved): boolean =>
 function queueOf(observed: LeaseObserved, now: number): QueueView {
   if (observed.queue !== undefined && observed.lease.status?.binding === undefined) return observed.queue
   const { pool, instances, probes, lastServed, taken } = observed
-  return viewQueue({ pool, instances, probes, lastServed, ...field('taken', taken), pending: asQueued(observed) }, now)
+  return viewQueue(omitUndefined({ pool, instances, probes, lastServed, taken, pending: asQueued(observed) }), now)
 }
 
 function isFresh({ probes }: LeaseObserved, { metadata }: ClusterInstance, now: number): boolean {

@@ -14,7 +14,7 @@ export function repairedStatus(observed: LeaseObserved, now: number): LeaseStatu
   const binding = bound.state === 'found' ? bound.instance.status?.binding : undefined
   if ((!status.binding || !status.clusterName) && binding?.lease.uid === lease.metadata.uid)
     return { ...status, binding, clusterName: binding.instance.name }
-  if (parseTimestamp(status.expiresAt ?? '') === undefined && expiryOf(observed) > 0)
+  if (parseTimestamp(status.expiresAt) === undefined && expiryOf(observed) > 0)
     return { ...status, expiresAt: formatTimestamp(expiryOf(observed)) }
   if (lease.spec.idleTimeout !== undefined && !status.lastHeartbeat)
     return { ...status, lastHeartbeat: formatTimestamp(now) }

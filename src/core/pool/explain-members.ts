@@ -1,7 +1,7 @@
 /** Why members of a pool are outdated: read off the objects alone, so every replica and every tool finds the same. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
-import { field } from '../optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Member, toMember } from './member.ts'
 import type { SpecHashState } from './observed.ts'
 import { changedSources, withoutSecrets } from './spec-change.ts'
@@ -24,13 +24,16 @@ export function explainMembers(pool: ClusterPool, instances: readonly ClusterIns
   return instances
     .map((instance) => ({ instance, member: toMember(instance, current) }))
     .sort((left, right) => left.member.index - right.member.index)
-    .map(({ instance, member }) => ({
-      name: member.name,
-      phase: instance.status?.phase ?? 'Creating',
-      ...field('specHash', member.specHash),
-      state: stateOf(member, current),
-      ...(member.drifted ? causes(pool, instance) : { sources: [], changes: [] }),
-    }))
+    .map(
+      ({ instance, member }): MemberExplanation =>
+        omitUndefined({
+          name: member.name,
+          phase: instance.status?.phase ?? 'Creating',
+          specHash: member.specHash,
+          state: stateOf(member, current),
+          ...(member.drifted ? causes(pool, instance) : { sources: [], changes: [] }),
+        }),
+    )
 }
 
 function stateOf({ drifted, needsStamp, specHash }: Member, current: SpecHashState): MemberExplanation['state'] {
@@ -56,7 +59,7 @@ function templateChanges(pool: ClusterPool, { status }: ClusterInstance): InputC
   const { backend, cluster, resources } = status?.createdWith ?? {}
   if (backend === undefined || cluster === undefined) return []
   const { resources: _resources, ...rest } = pool.spec
-  const before = { ...pool, spec: { ...rest, backend, cluster, ...field('resources', resources) } }
+  const before: ClusterPool = { ...pool, spec: omitUndefined({ ...rest, backend, cluster, resources }) }
   return explainDrift(inputs(before), inputs(pool))
 }
 

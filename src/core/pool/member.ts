@@ -8,7 +8,6 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { driftOf } from '../fleet/drift.ts'
 import { wasUsed } from '../instance/holder.ts'
-import { field } from '../optional-field.ts'
 import { sameStatus } from '../status-equality.ts'
 import type { SpecHashState } from './observed.ts'
 
@@ -124,7 +123,7 @@ type Stamp = Pick<Member, 'drifted' | 'needsStamp' | 'specHash'>
 
 function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
   const { specHash, specHashVersion } = status ?? {}
-  const stamp = field('specHash', specHash)
+  const stamp: Pick<Stamp, 'specHash'> = omitUndefined({ specHash })
   if (current.state !== 'known') return { drifted: false, needsStamp: false, ...stamp }
   // The hash was lost, but the digests that it is made of show the current template.
   if (specHash === undefined && current.sources !== undefined && sameStatus(status?.specHashSources, current.sources))

@@ -6,14 +6,14 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { withClusterInstanceDefaults } from '../../api/v1alpha1/defaults.ts'
 import { Finalizer, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { API_VERSION } from '../../api/v1alpha1/resources.ts'
-import { field } from '../optional-field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 
 export function renderInstance(pool: ClusterPool, name: string): Draft<ClusterInstance> {
   const { name: poolName, uid, namespace } = pool.metadata
   return withClusterInstanceDefaults({
-    metadata: {
+    metadata: omitUndefined({
       name,
-      ...field('namespace', namespace),
+      namespace,
       labels: { [Label.managedBy]: OPERATOR_NAME, [Label.pool]: poolName },
       finalizers: [Finalizer.instanceCleanup],
       ownerReferences: [
@@ -26,7 +26,7 @@ export function renderInstance(pool: ClusterPool, name: string): Draft<ClusterIn
           blockOwnerDeletion: true,
         },
       ],
-    },
+    }),
     spec: { poolRef: { name: poolName, uid } },
   })
 }

@@ -141,7 +141,7 @@ async function createCredentialsSecret(
 
 /** Makes the cluster the Secret's owner, so that both are deleted together. */
 async function setSecretOwner({ deps }: Stores, secret: Secret, { metadata }: ManagedCluster): Promise<void> {
-  const { name = '', uid = '' } = metadata
+  const { name, uid } = metadata
   const owner = { apiVersion: API_VERSION, kind: MANAGED_CLUSTERS.kind, name, uid }
   const patch = fencedPatch(secret, { metadata: { ownerReferences: [owner] } })
   if (patch !== undefined) await deps.client.patch(SECRETS, refOf(secret), patch)

@@ -4,6 +4,7 @@
  */
 import { Agent, type RequestOptions } from 'node:https'
 import { parse } from 'yaml'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 
 export interface Guest {
@@ -107,20 +108,20 @@ export function parseGuest(text: string): Guest {
   const key = base64(user, 'client-key-data')
   const servername = field(cluster, 'tls-server-name')
   const token = field(user, 'token')
-  const tls: GuestTls = {
+  const tls: GuestTls = omitUndefined({
     ca,
     ...(cert === undefined || key === undefined ? {} : { cert, key }),
-    ...(servername === undefined ? {} : { servername }),
-  }
-  return {
+    servername,
+  })
+  return omitUndefined({
     hostname: server.hostname.replace(/^\[|\]$/g, ''),
     port: server.port === '' ? 443 : Number(server.port),
     basePath: server.pathname.replace(/\/+$/, ''),
     tls,
-    ...(token === undefined ? {} : { token }),
+    token,
     agent: new Agent({ ...tls, keepAlive: true, maxFreeSockets: 16 }),
     tokenAgent: new Agent({ ...withoutCertificate(tls), keepAlive: true, maxFreeSockets: 16 }),
-  }
+  })
 }
 
 function currentContext(text: string): {

@@ -3,7 +3,6 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
-import { field } from '../../core/optional-field.ts'
 import type { HttpDeps } from '../deps.ts'
 import type { LeaseDetail, LeaseSummary } from './lease-schema.ts'
 
@@ -50,7 +49,7 @@ export interface WaitingView {
 /** The last reported reason why a Pending lease is waiting. */
 export function waitingOf(lease: ClusterLease): WaitingView {
   const { status } = lease
-  if (phaseOf(lease) !== 'Pending') return field('message', status?.message)
+  if (phaseOf(lease) !== 'Pending') return omitUndefined({ message: status?.message })
   const bound = findCondition(status?.conditions, 'Bound')
   const satisfiable = findCondition(status?.conditions, 'Satisfiable')
   const condition = satisfiable?.status === 'False' ? satisfiable : bound

@@ -14,7 +14,6 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { entryOf } from '../../core/nodes/cluster/cluster-state.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
-import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { acceptedGroups, requireFree } from '../clusters/refusals.ts'
@@ -85,10 +84,10 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       name,
       namespace: deps.namespace,
       labels: { [Label.managedBy]: OPERATOR_NAME },
-      annotations: {
+      annotations: omitUndefined({
         [Annotation.requestedBy]: principal.identity,
-        ...field(Annotation.idempotency, markOf(idempotency)),
-      },
+        [Annotation.idempotency]: markOf(idempotency),
+      }),
     },
     spec: omitUndefined({
       type,

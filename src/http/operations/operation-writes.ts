@@ -4,7 +4,6 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { field } from '../../core/optional-field.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'
 import { refOf } from '../../kube/request-path.ts'
@@ -69,7 +68,7 @@ async function tryWrite(
   { spec, annotations }: { readonly spec: object; readonly annotations?: object },
 ): Promise<NodeOperation | undefined> {
   try {
-    const body = { metadata: { ...fenceOf(current), ...field('annotations', annotations) }, spec }
+    const body = { metadata: { ...fenceOf(current), annotations }, spec }
     const written = await deps.client.patch(NODE_OPERATIONS, refOf(current), { type: 'merge', body })
     operations.wrote(written)
     return written

@@ -7,7 +7,6 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { requesterOf } from '../../access/principal.ts'
 import { maxTtlMs } from '../../access/rule.ts'
 import { effectiveTtlMs } from '../../access/ttl.ts'
-import { field } from '../../optional-field.ts'
 import type { LeaseRequest } from './request.ts'
 import { requesterHash } from './requester-hash.ts'
 
@@ -34,12 +33,12 @@ export function newLease({ request, pool, name, namespace, admissionId }: NewLea
       namespace,
       finalizers: request.cleanupMode === 'VerifiedDestroy' ? [Finalizer.leaseCleanup] : undefined,
       annotations: { [Annotation.admission]: admissionId },
-      labels: {
+      labels: omitUndefined({
         [Label.profile]: request.pool,
         [Label.requesterHash]: requesterHash(principal.identity),
-        ...field(Label.alias, alias),
-        ...field(Label.idempotencyKey, idempotency?.keyHash.slice(0, 32)),
-      },
+        [Label.alias]: alias,
+        [Label.idempotencyKey]: idempotency?.keyHash.slice(0, 32),
+      }),
     }),
     spec: omitUndefined({
       poolRef: request.pool,

@@ -1,8 +1,9 @@
 /** `/v1/clusters/{name}`: one cluster, its nodes, its stored settings and rollout previews. */
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
-import { field } from '../../../core/optional-field.ts'
+import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
 import { requireVerbs } from '../../auth/cluster-access.ts'
 import { amountOf } from '../../operations/amount.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
@@ -123,10 +124,10 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     { schema: PLAN_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
       const { maxUnavailable, allowLastWorker } = request.query
-      const asked = {
-        ...field('maxUnavailable', amountOf(maxUnavailable)),
+      const asked: RolloutRequest = omitUndefined({
+        maxUnavailable: amountOf(maxUnavailable),
         allowLastWorker: allowLastWorker === 'true',
-      }
+      })
       return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
     },
   )
@@ -134,7 +135,10 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     '/v1/clusters/:name/plan',
     { schema: PLAN_SETTINGS_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
-      const asked = { ...request.body, ...field('maxUnavailable', amountOf(request.body.maxUnavailable)) }
+      const asked: RolloutRequest = omitUndefined({
+        ...request.body,
+        maxUnavailable: amountOf(request.body.maxUnavailable),
+      })
       return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
     },
   )

@@ -4,7 +4,6 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { phaseOf } from '../../../core/lease/lease-state.ts'
-import { field } from '../../../core/optional-field.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
@@ -115,14 +114,15 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
   app.post<{ Params: Params }>(
     '/v1/leases/:id/heartbeat',
     { ...options, schema: HEARTBEAT_SCHEMA },
-    async (request) => {
-      const { metadata, status, ...rest } = await writes.heartbeat(await own(request))
-      return {
+    async (request): Promise<Partial<Static<typeof HeartbeatTaken>>> => {
+      const lease = await writes.heartbeat(await own(request))
+      const { metadata, status } = lease
+      return omitUndefined({
         id: metadata.name,
-        phase: phaseOf(omitUndefined({ metadata, ...rest, status })),
-        ...field('expires_at', status?.expiresAt),
+        phase: phaseOf(lease),
+        expires_at: status?.expiresAt,
         last_heartbeat: status?.lastHeartbeat,
-      }
+      })
     },
   )
 }
