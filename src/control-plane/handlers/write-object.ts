@@ -6,11 +6,14 @@ import { isCreatedByUpdate, storageName } from '../registry/kind-traits.ts'
 import { type UpdateRequest, updateObject } from '../registry/update-object.ts'
 import type { Written } from '../registry/write-request.ts'
 import { Entry, keyOf } from '../store/entry.ts'
+import { nextTurn } from '../turns.ts'
 import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
 import { answerObject } from './encode.ts'
 import { ownersOf } from './field-manager.ts'
 import { readObject } from './read-body.ts'
 import { type RunWrite, writeInTurns } from './write-in-turns.ts'
+
+const LARGE_LENGTH = 1024 * 1024
 
 export const handleCreate = writeInTurns(create)
 export const handleUpdate = writeInTurns(update)
@@ -49,9 +52,11 @@ export function targetOf({ definition, subresource = '' }: ApiRequest): UpdateRe
 }
 
 /** An object that was not stored (dry run) is written out like one that was. */
-export function answerWritten(request: ApiRequest, status: number, written: Written): Promise<Answer> {
+export async function answerWritten(request: ApiRequest, status: number, written: Written): Promise<Answer> {
   const { object, entry } = written
-  return answerObject(
+  // Storing a large object is the longest step of its write; sending it back should not add to that turn.
+  if (entry !== undefined && entry.text.length > LARGE_LENGTH) await nextTurn()
+  return await answerObject(
     request,
     status,
     entry ?? new Entry(keyOf(object.metadata.namespace, object.metadata.name), 0, dryRunText(object), undefined),
