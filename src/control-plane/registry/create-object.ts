@@ -8,6 +8,7 @@ import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
 import { validateUpdate } from '../schema/validate-update.ts'
 import { keyOf } from '../store/entry.ts'
+import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import { formatTime, type WriteCore } from './core.ts'
@@ -45,6 +46,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
+  yield* prepareText(object)
   return storeNew(core, request, object)
 }
 

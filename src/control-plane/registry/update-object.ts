@@ -4,6 +4,7 @@ import { ApiError, badRequest, conflict, invalid, MODIFIED, tooLarge } from '../
 import { invalidError } from '../schema/field-error.ts'
 import { canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
+import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import type { WriteCore } from './core.ts'
@@ -40,7 +41,7 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   const errors = yield* validateChange(definition, { target: request.target, draft, object, old })
   yield
   if (errors.length > 0) throw invalid(definition, old.metadata.name, errors)
-  return storeChanged(core, request, object, old)
+  return yield* storeChanged(core, request, object, old)
 }
 
 function* decode({ definition, findings, isPatch, printPatch }: UpdateRequest, body: unknown): Steps<Draft> {
@@ -214,7 +215,12 @@ function countedFields(definition: ResourceDefinition, object: StoredObject): Re
   return uncounted ? withField(fields, 'status', undefined) : fields
 }
 
-function storeChanged(core: WriteCore, request: UpdateRequest, object: StoredObject, old: StoredObject): Written {
+function* storeChanged(
+  core: WriteCore,
+  request: UpdateRequest,
+  object: StoredObject,
+  old: StoredObject,
+): Steps<Written> {
   const { definition, current } = request
   const storage = storageName(definition)
   requireStorable(definition)
@@ -229,6 +235,7 @@ function storeChanged(core: WriteCore, request: UpdateRequest, object: StoredObj
   if (equalJson(object, old)) return { object: old, entry: current, changed: false }
   refuseGrowth(current, object)
   if (request.dryRun) return { object, changed: true }
+  yield* prepareText(object)
   markWritten(definition, object)
   const entry = core.store.put(storage, current.key, toStorageVersion(definition, object), current)
   return { object: viewOf(definition, entry).object, entry, changed: true }

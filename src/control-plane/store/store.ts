@@ -4,10 +4,12 @@
  * A write is: persist, change the index, then tell the listeners. Everything is synchronous, so a caller that reads,
  * decides and writes without awaiting cannot be interleaved; `expected` guards the callers that do await.
  */
+
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { Collection } from './collection.ts'
 import { DamagedObjects } from './damaged-objects.ts'
 import { Entry, type StoreEvent } from './entry.ts'
+import { objectText } from './object-text.ts'
 import type { Persistence } from './persistence.ts'
 
 export type StoreListener = (event: StoreEvent) => void
@@ -162,6 +164,5 @@ export class Store {
 
 function renderEntry(key: string, revision: number, object: StoredObject): Entry {
   object.metadata.resourceVersion = String(revision)
-  const { apiVersion, kind, metadata, ...rest } = object
-  return new Entry(key, revision, JSON.stringify({ apiVersion, kind, metadata, ...rest }), object)
+  return new Entry(key, revision, objectText(object), object)
 }
