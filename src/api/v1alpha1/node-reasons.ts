@@ -1,13 +1,13 @@
 /** Stable, public reason codes of node operations; see also `reasons.ts`. */
 export const NodeReason = {
   // Taking and giving back the cluster
-  /** The operation acquired the cluster. */
+  /** The operation claimed the cluster. */
   Entered: 'Entered',
   /** Another operation holds the cluster. */
   ClusterBusy: 'ClusterBusy',
   /** The ManagedCluster that the operation names does not exist. */
   ClusterMissing: 'ClusterMissing',
-  /** The cluster's state does not allow the operation. */
+  /** The operation cannot start from the cluster's current state. */
   StateRefused: 'StateRefused',
   /** The settings break a rule: a disk would shrink or cannot be resized, or a group dedicates hosts. */
   SettingsRefused: 'SettingsRefused',
@@ -31,7 +31,7 @@ export const NodeReason = {
   // What is done next
   /** A batch was claimed. */
   BatchClaimed: 'BatchClaimed',
-  /** A node is updated and back in service. */
+  /** A node is verified and back in service. */
   NodeDone: 'NodeDone',
   /** A node of the batch was deleted with its machine; the rollout continues without it. */
   NodeGone: 'NodeGone',
@@ -39,23 +39,23 @@ export const NodeReason = {
   BatchDone: 'BatchDone',
   /** Nothing is left to do. */
   UpToDate: 'UpToDate',
-  /** A node left over from an earlier operation is back in service. */
+  /** A node left cordoned by an earlier operation is back in service. */
   LeftoverReleased: 'LeftoverReleased',
 
   // One node
-  /** The node is being marked for this operation. */
+  /** The node is being annotated with its boot ID and the operation. */
   Marking: 'Marking',
   /** The node is being cordoned. */
   Cordoning: 'Cordoning',
-  /** Expected drain obstacles, reported before any node is touched. */
+  /** A problem that a drain is expected to run into, reported before the first batch. */
   DrainPreview: 'DrainPreview',
-  /** The node is being drained. */
+  /** The node's pods are being evicted. */
   Draining: 'Draining',
-  /** The machine is stopping. */
+  /** The machine is being stopped. */
   Stopping: 'Stopping',
-  /** The new settings are being applied to the machine. */
+  /** The desired settings are being applied to the machine. */
   Changing: 'Changing',
-  /** The machine is starting. */
+  /** The machine is being started. */
   Starting: 'Starting',
   /** The machine is being restarted in place. */
   Restarting: 'Restarting',
@@ -65,9 +65,9 @@ export const NodeReason = {
   Terminating: 'Terminating',
   /** Waiting for the node to be Ready with a new boot ID. */
   Verifying: 'Verifying',
-  /** The node is being uncordoned. */
+  /** The node is being returned to service. */
   Uncordoning: 'Uncordoning',
-  /** The previous settings are being restored. */
+  /** The machine's previous settings are being restored. */
   Restoring: 'Restoring',
   /** Someone else cordoned the node, so it stays cordoned. */
   ForeignCordon: 'ForeignCordon',
@@ -75,11 +75,11 @@ export const NodeReason = {
   // Why nothing new starts
   /** A freeze object exists, or `policy.freeze` is set. */
   Frozen: 'Frozen',
-  /** Another part of the cluster is unhealthy. */
+  /** A node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
-  /** The limit of unavailable nodes is reached. */
+  /** The group has reached `maxUnavailable`. */
   BudgetSpent: 'BudgetSpent',
-  /** The remaining etcd members might not have quorum. */
+  /** etcd might lose its quorum without this node. */
   QuorumAtRisk: 'QuorumAtRisk',
   /** A health check does not pass, or has no data. */
   HealthCheckFailing: 'HealthCheckFailing',
@@ -93,27 +93,27 @@ export const NodeReason = {
   CannotLoseNode: 'CannotLoseNode',
   /** It is the only worker, and `allowLastWorker` is not set. */
   LastWorker: 'LastWorker',
-  /** The node has opted out of disruption. */
+  /** The node is annotated `do-not-disrupt`. */
   DoNotDisrupt: 'DoNotDisrupt',
-  /** The drain timed out, and `onTimeout` is `Skip`. */
+  /** The drain did not finish, and `onTimeout` is `Skip`. */
   DrainSkipped: 'DrainSkipped',
   /** The provider cannot tell whether the node needs a restart. */
   RestartUnknown: 'RestartUnknown',
 
   // Failures
-  /** The node could not be drained. */
+  /** The node's pods could not be evicted. */
   DrainFailed: 'DrainFailed',
   /** The batch took longer than `nodeTimeout`. */
   NodeTimeout: 'NodeTimeout',
-  /** There was no capacity for the new settings; the node runs with its previous ones. */
+  /** The provider could not apply or start the new settings; the machine runs with its previous ones. */
   Restored: 'Restored',
-  /** The machine did not start, even with its previous settings. */
+  /** The machine could not be started, even with its previous settings. */
   StartFailed: 'StartFailed',
   /** The provider refused a request, or reported that a restart failed. */
   ProviderRefused: 'ProviderRefused',
   /** The node restarted but is still outdated. */
   SettingsNotTaken: 'SettingsNotTaken',
-  /** Another node in the batch failed, so this one was returned to service. */
+  /** The node was not taken down, because another node of its batch failed. */
   BatchFailed: 'BatchFailed',
   /** Machines that match no group remain and are not terminated. */
   MachinesLeft: 'MachinesLeft',
@@ -121,7 +121,7 @@ export const NodeReason = {
   TooManySkipped: 'TooManySkipped',
 
   // Ends
-  /** Every node is done or is listed as skipped. */
+  /** Every selected node is done, or was skipped and is named. */
   Succeeded: 'Succeeded',
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
