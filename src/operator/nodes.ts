@@ -5,6 +5,7 @@ import { KUBECONFIG_KEY, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { processEnv } from '../config.ts'
 import type { NodeCaches } from '../controllers/cluster/caches.ts'
 import { BY_CLUSTER } from '../controllers/cluster/caches.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
@@ -136,7 +137,7 @@ async function connect(
   const kubeconfig = Buffer.from(text, 'base64').toString('utf8')
   const userAgent = `kobe/${KOBE_VERSION}`
   const clients = [undefined, ...endpoints].map((server) =>
-    createKubeClient(omitUndefined({ kubeconfig, userAgent, server })),
+    createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),
   )
   return createFallbackClient(clients, probing)
 }
