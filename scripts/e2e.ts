@@ -1,6 +1,7 @@
 /**
  * `npm run e2e [-- [--host real] [name ...]]`: the end-to-end tests, telling what they do.
  * Names pick test files (`first-lease`, `upgrade`, `restart`, ...). `--host real`: a real kube-apiserver and etcd are the host.
+ * `-t PATTERN` runs only the tests whose names match.
  */
 
 import { spawnSync } from 'node:child_process'
@@ -13,10 +14,11 @@ import { ensureShells } from './assets/shells.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const { values, positionals } = parseArgs({
-  options: { host: { type: 'string', default: 'embedded' } },
+  options: { host: { type: 'string', default: 'embedded' }, test: { type: 'string', short: 't', default: '' } },
   allowPositionals: true,
 })
 
+const only = values.test === '' ? [] : ['-t', values.test]
 process.exitCode = main(values.host, positionals)
 
 function main(host: string, names: readonly string[]): number {
@@ -36,7 +38,7 @@ function main(host: string, names: readonly string[]): number {
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
   if (names.includes('judges') && buildJudges() !== 0) return 1
   const files = names.map((name) => `test/e2e/${name}`)
-  const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...files], {
+  const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...only, ...files], {
     cwd: ROOT,
     stdio: 'inherit',
     // A file that is named is run in full.

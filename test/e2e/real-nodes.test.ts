@@ -133,7 +133,7 @@ describe.skipIf(skipped)(`real workers${skipped ? ` (${skipped})` : ''}`, { time
       await world.cluster.kubectl(['uncordon', 'node1'])
       await world.register(provider, { nodeTimeout: '20s' })
       world.machines.flag('node1', 'dead')
-      const restart = 'node rollout lab --restart --max-unavailable 1'
+      const restart = `node rollout lab --restart --restart-id dead-${provider} --max-unavailable 1`
       expect(await world.cli(restart)).toEqual({
         code: FAILED,
         output: expect.stringMatching(/Failed.*node1|node1.*Failed/),
@@ -141,8 +141,7 @@ describe.skipIf(skipped)(`real workers${skipped ? ` (${skipped})` : ''}`, { time
       expect(world.machines.runs('node1')).toBe(false)
       expect(world.cordoned()).toEqual(['node1'])
       await repair('node1')
-      await world.untilRunning()
-      expect((await world.cli('node rollout lab --restart --if-required')).code).toBe(0)
+      expect((await world.cli(`${restart} --node node1`)).code).toBe(0)
       expect(boots()).toEqual([1, 0, 0, 0])
     },
   )

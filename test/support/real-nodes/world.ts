@@ -151,7 +151,6 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
       await untilRunning()
     },
     patchSpec,
-    untilRunning,
     unregister: () =>
       onHost(async (host) => {
         for (const one of (await host.list(NODE_OPERATIONS)).items) await host.delete(NODE_OPERATIONS, refOf(one))
