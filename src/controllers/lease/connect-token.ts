@@ -1,17 +1,13 @@
 /** The Secret with the token of one lease: created once, deleted when the lease ends, collected with the lease at the latest. */
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
-import type { Draft } from '../../api/resource.ts'
-import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import type { ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'
 import type { ControllerDeps } from '../deps.ts'
-
-const TOKEN_BYTES = 32
 
 export async function createConnectToken(deps: ControllerDeps, lease: ClusterLease): Promise<void> {
   const { client, own, random } = deps
@@ -42,25 +38,6 @@ export async function deleteConnectToken({ client, own }: ControllerDeps, lease:
   own.tokens.deleted(lease.metadata.uid)
 }
 
-const isTokenOf = (secret: Secret, { metadata }: ClusterLease): boolean =>
-  secret.metadata.ownerReferences?.some(({ uid }) => uid === metadata.uid) ?? false
-
 function tokenRef({ metadata: { namespace, name } }: ClusterLease): ObjectRef {
   return omitUndefined({ name: connectTokenSecretName(name), namespace })
-}
-
-function renderToken({ metadata }: ClusterLease, token: string): Draft<Secret> {
-  const { namespace, name, uid } = metadata
-  return {
-    metadata: omitUndefined({
-      name: connectTokenSecretName(name),
-      namespace,
-      labels: { [Label.managedBy]: OPERATOR_NAME },
-      ownerReferences: [
-        { apiVersion: apiVersionOf(CLUSTER_LEASES), kind: CLUSTER_LEASES.kind, name, uid, controller: false },
-      ],
-    }),
-    type: 'Opaque',
-    data: { [CONNECT_TOKEN_KEY]: Buffer.from(token).toString('base64') },
-  }
 }

@@ -4,10 +4,9 @@
  */
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
-import type { Draft } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { API_VERSION } from '../../api/v1alpha1/resources.ts'
+import { CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
+import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { HttpDeps } from '../deps.ts'
 
@@ -35,14 +34,14 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
   const known = (lease: ClusterLease): Secret | undefined => {
     const name = connectTokenSecretName(lease.metadata.name)
     const secret = cache.get(namespace, name) ?? own.get(name)
-    return secret !== undefined && belongsTo(secret, lease) ? secret : undefined
+    return secret !== undefined && isTokenOf(secret, lease) ? secret : undefined
   }
   const read = async (lease: ClusterLease): Promise<Secret | undefined> => {
     const name = connectTokenSecretName(lease.metadata.name)
     try {
       const secret = await client.get(SECRETS, { name, namespace })
       own.set(name, secret)
-      return belongsTo(secret, lease) ? secret : undefined
+      return isTokenOf(secret, lease) ? secret : undefined
     } catch (error) {
       if (isKubeError(error, 'NotFound')) return undefined
       throw error
@@ -50,7 +49,7 @@ export function createConnectTokens({ client, cache, namespace, random }: Deps):
   }
   const create = async (lease: ClusterLease): Promise<Secret | undefined> => {
     try {
-      const secret = await client.create(SECRETS, newSecret(lease, namespace, random.hex(32)))
+      const secret = await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)))
       own.set(secret.metadata.name, secret)
       index.update(secret, true)
       return secret
@@ -92,27 +91,8 @@ function createTokenIndex() {
   }
 }
 
-/** The Secret of an earlier lease of the same name grants nothing on this one. */
-function belongsTo(secret: Secret, lease: ClusterLease): boolean {
-  return secret.metadata.ownerReferences?.some((owner) => owner.uid === lease.metadata.uid) === true
-}
-
 function tokenIn(secret: Secret | undefined): string | undefined {
   const encoded = secret?.data?.[CONNECT_TOKEN_KEY]
   const token = encoded === undefined ? '' : Buffer.from(encoded, 'base64').toString('utf8')
   return token === '' ? undefined : token
-}
-
-function newSecret(lease: ClusterLease, namespace: string, token: string): Draft<Secret> {
-  const { name, uid } = lease.metadata
-  return {
-    metadata: {
-      name: connectTokenSecretName(name),
-      namespace,
-      labels: { [Label.managedBy]: OPERATOR_NAME },
-      ownerReferences: [{ apiVersion: API_VERSION, kind: 'ClusterLease', name, uid }],
-    },
-    type: 'Opaque',
-    data: { [CONNECT_TOKEN_KEY]: Buffer.from(token).toString('base64') },
-  }
 }
