@@ -14,7 +14,6 @@ import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import { engineMetrics } from '../controllers/engine-metrics.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
-import { field } from '../core/optional-field.ts'
 import { createApp } from '../http/app.ts'
 import type { HttpDeps, HttpLimits } from '../http/deps.ts'
 import { type RunningHttp, startHttp } from '../http/listen.ts'
@@ -82,25 +81,29 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   const nodeCaches = createNodeCaches(options)
   const { diagnosticsDir } = options
   const diagnostics = diagnosticsDir === undefined ? undefined : openDiagnostics({ dir: diagnosticsDir, clock, log })
-  const deps = createControllerDeps({
-    ...options,
-    ...field('diagnostics', diagnostics),
-    renderers: RENDERERS,
-    caches,
-    registry,
-    random,
-  })
-  const nodes = createNodeDeps({
-    client,
-    caches: nodeCaches,
-    recorder: deps.recorder,
-    metrics: (controller) => engineMetrics(deps.metrics, controller),
-    registry,
-    identity: options.identity,
-    ...field('ownNode', options.ownNode),
-    clock,
-    log,
-  })
+  const deps = createControllerDeps(
+    omitUndefined({
+      ...options,
+      diagnostics,
+      renderers: RENDERERS,
+      caches,
+      registry,
+      random,
+    }),
+  )
+  const nodes = createNodeDeps(
+    omitUndefined({
+      client,
+      caches: nodeCaches,
+      recorder: deps.recorder,
+      metrics: (controller) => engineMetrics(deps.metrics, controller),
+      registry,
+      identity: options.identity,
+      ownNode: options.ownNode,
+      clock,
+      log,
+    }),
+  )
   if (options.installCrds) await installCrds(deps, nodes)
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
@@ -193,33 +196,35 @@ async function serve(
   const { client, clock, log, namespace, listen, tls } = options
   const { caches, backends } = deps
   let publicUrl = options.publicUrl?.replace(/\/+$/, '')
-  const app = createApp({
-    client,
-    clock,
-    log,
-    namespace,
-    registry,
-    random,
-    caches: { ...caches, ...nodes.caches },
-    insight: createClusterInsight(nodes),
-    providerTypes: [...nodes.providers.keys()],
-    version: KOBE_VERSION,
-    ...omitUndefined<Pick<HttpDeps, 'caPem'>>({ caPem: tls.ca }),
-    publicUrl: () => publicUrl ?? '',
-    guestKubeconfig: async (instance) => {
-      const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]
-      return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
-    },
-    supportsVerifiedDestroy: ({ spec }) =>
-      backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
-    crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),
-    onStatusPruned: (error) => deps.crdGuard.report(error),
-    notReady: () => unsyncedCaches({ ...caches, ...nodes.caches }),
-    ...field('diagnostics', diagnostics),
-    ...field('limits', options.limits),
-    observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
-    observeLease: (name) => inspectLease(deps, { namespace, name }),
-  })
+  const app = createApp(
+    omitUndefined({
+      client,
+      clock,
+      log,
+      namespace,
+      registry,
+      random,
+      caches: { ...caches, ...nodes.caches },
+      insight: createClusterInsight(nodes),
+      providerTypes: [...nodes.providers.keys()],
+      version: KOBE_VERSION,
+      ...omitUndefined<Pick<HttpDeps, 'caPem'>>({ caPem: tls.ca }),
+      publicUrl: () => publicUrl ?? '',
+      guestKubeconfig: async (instance) => {
+        const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]
+        return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
+      },
+      supportsVerifiedDestroy: ({ spec }) =>
+        backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
+      crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),
+      onStatusPruned: (error) => deps.crdGuard.report(error),
+      notReady: () => unsyncedCaches({ ...caches, ...nodes.caches }),
+      diagnostics,
+      limits: options.limits,
+      observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
+      observeLease: (name) => inspectLease(deps, { namespace, name }),
+    }),
+  )
   const running = await startHttp(app, {
     https: { host: listen.host, port: listen.httpsPort, cert: tls.cert, key: tls.key },
     // Plain HTTP carries bearer tokens in the clear: loopback only, whatever `listen` says.

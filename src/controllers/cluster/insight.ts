@@ -1,6 +1,7 @@
 /** Read-only queries about managed clusters. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { missingData } from '../../core/nodes/limits/preflight.ts'
 import type { Member, ProviderProblems, Settings } from '../../core/nodes/model.ts'
 import type {
@@ -12,9 +13,9 @@ import type {
   SettingsCheck,
   ValidatedSettings,
 } from '../../core/nodes/preview/cluster-insight.ts'
+import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
 import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
-import { field } from '../../core/optional-field.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
@@ -103,15 +104,15 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     timeoutMs: PROVIDER_TIMEOUT_MS,
   })
   const verdict = await askProvider(seen, cluster, request.settings)
-  const observed = {
+  const observed: RolloutObserved = omitUndefined({
     ...seen.facts,
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),
     freezes: [],
     problems: verdict.problems,
-    ...field('clusterWide', verdict.clusterWide),
-  }
+    clusterWide: verdict.clusterWide,
+  })
   const found = planRollout(observed, request, deps.clock.now())
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
   return await withDrains(planner, { cluster, seen }, withProvider)
@@ -182,10 +183,10 @@ async function askProvider(
   const { provider } = link
   const validate = async (): Promise<ProviderVerdict> => {
     const clusterWide = asked === undefined ? undefined : await provider?.clusterSettings?.(target)
-    const from = { members: facts.members, ...field('clusterWide', clusterWide) }
+    const from: Parameters<typeof groupsToStore>[2] = omitUndefined({ members: facts.members, clusterWide })
     const stored = asked === undefined ? { nodeGroups, problems: [] } : groupsToStore(nodeGroups, asked, from)
     const problems = await settingsProblems(provider, target, stored.nodeGroups)
-    return { nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, ...field('clusterWide', clusterWide) }
+    return omitUndefined({ nodeGroups: stored.nodeGroups, problems, unknown: stored.problems, clusterWide })
   }
   const { value, error } = await link.calls.run('validateSettings', validate, PROVIDER_TIMEOUT_MS)
   return error === undefined ? value : unsure(`the provider could not validate the settings: ${error.message}`)

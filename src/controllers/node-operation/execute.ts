@@ -15,7 +15,6 @@ import { isMachineAction, takesNodeDown } from '../../core/nodes/run/action.ts'
 import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
-import { field } from '../../core/optional-field.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
@@ -192,7 +191,7 @@ async function deleteCluster(deps: NodeDeps, { observed }: OperationView, action
   const { cluster, operation } = observed
   await forgetHistory(deps, operation)
   const { uid } = cluster.metadata
-  const preconditions = { ...field('uid', uid), resourceVersion: action.resourceVersion }
+  const preconditions = { uid, resourceVersion: action.resourceVersion }
   await deps.client.delete(MANAGED_CLUSTERS, refOf(cluster), preconditions)
 }
 

@@ -1,4 +1,6 @@
 /** Writes an operation's two mutable fields. Each only changes to true, so the writes are idempotent. */
+
+import type { ObjectMeta } from '../../api/resource.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -65,10 +67,10 @@ export function endedAlready({ metadata, status }: NodeOperation): ApiError {
 async function tryWrite(
   { deps, operations }: Stores,
   current: NodeOperation,
-  { spec, annotations }: { readonly spec: object; readonly annotations?: object },
+  { spec, annotations }: { readonly spec: object; readonly annotations?: Record<string, string> },
 ): Promise<NodeOperation | undefined> {
   try {
-    const body = { metadata: { ...fenceOf(current), annotations }, spec }
+    const body = { metadata: omitUndefined<ObjectMeta>({ ...fenceOf(current), annotations }), spec }
     const written = await deps.client.patch(NODE_OPERATIONS, refOf(current), { type: 'merge', body })
     operations.wrote(written)
     return written

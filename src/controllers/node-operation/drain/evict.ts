@@ -6,7 +6,6 @@
 import { assertNever } from '../../../base/assert-never.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
-import { field } from '../../../core/optional-field.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
 import { DRAIN_PODS } from './kinds.ts'
@@ -14,7 +13,8 @@ import { DRAIN_PODS } from './kinds.ts'
 export async function endPod(client: KubeClient, action: DrainAction): Promise<EvictionAnswer> {
   const { pod } = action
   try {
-    if (action.kind === 'Evict') await evict(client, pod, field('gracePeriodSeconds', action.gracePeriodSeconds))
+    if (action.kind === 'Evict')
+      await evict(client, pod, omitUndefined({ gracePeriodSeconds: action.gracePeriodSeconds }))
     else await client.delete(DRAIN_PODS, pod, { uid: pod.uid, gracePeriodSeconds: action.gracePeriodSeconds })
     return { answer: 'Accepted', message: 'accepted' }
   } catch (error) {

@@ -15,7 +15,6 @@ import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
-import { field } from '../../optional-field.ts'
 import type { Note, Plan } from '../../plan.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
@@ -139,19 +138,19 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
 
   const operation = move?.drops ? undefined : holder
   const state = move?.state ?? stateOf(cluster)
-  return {
+  return omitUndefined({
     ...before,
     ...counted(observed),
-    ...field('sameClusterAs', observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs),
-    ...field('operation', operation),
-    ...field('observedGeneration', cluster.metadata.generation),
+    sameClusterAs: observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs,
+    operation,
+    observedGeneration: cluster.metadata.generation ?? before.observedGeneration,
     state,
     rotation: operation?.type === 'Rollout' ? 'Rotate' : 'Freeze',
-    ...field('lastError', move?.lastError ?? before.lastError),
-    ...field('ungrouped', firstFew(ungrouped)),
+    lastError: move?.lastError ?? before.lastError,
+    ungrouped: firstFew(ungrouped),
     ...(move?.drops && holder !== undefined ? { lastOperation: goneOperation(holder, now) } : {}),
     conditions: conditionsOf(observed, { state, problem, now }),
-  }
+  })
 }
 
 const goneOperation = ({ name, uid }: OperationHolder, now: number) => ({

@@ -2,13 +2,14 @@
  * What a rollout would do if it started now: refusals, leftovers to release, skipped nodes, batches and duration. It uses the
  * same functions as the real rollout, so the order matches. A refused rollout still gets its batches.
  */
+
+import type { StoredMeta } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
 import type { NodeGroup, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Finding } from '../../drain/preview.ts'
-import { field } from '../../optional-field.ts'
 import type { Note } from '../../plan.ts'
 import { refusal, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
@@ -120,7 +121,7 @@ function operationFor(
   { maxUnavailable, allowLastWorker, selector, restart }: RolloutRequest,
 ): NodesObserved['operation'] {
   return withNodeOperationDefaults({
-    metadata: { name: '', uid: '', ...field('namespace', namespace) },
+    metadata: omitUndefined<StoredMeta>({ name: '', uid: '', namespace }),
     spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, maxUnavailable, allowLastWorker, selector, restart }),
   })
 }

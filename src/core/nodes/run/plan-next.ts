@@ -9,7 +9,6 @@ import type { BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.t
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { field } from '../../optional-field.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import type { Work } from '../limits/pick-batch.ts'
@@ -219,13 +218,13 @@ function claim(facts: RunFacts, pick: BatchSelection): Step {
 function entryOf(member: Member): BatchNode {
   const before = restorable(member.machine?.settings ?? {})
   const groups = before.affinityGroups
-  return {
+  return omitUndefined({
     name: member.name,
     ...bootIdOf(member),
-    ...field('machineId', member.machine?.id),
+    machineId: member.machine?.id,
     before: {
       ...(before.offering === undefined ? {} : { offering: before.offering }),
       ...(groups === undefined ? {} : { affinityGroups: [...groups] }),
     },
-  }
+  })
 }
