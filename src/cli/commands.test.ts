@@ -156,7 +156,7 @@ describe('lease', () => {
     })
     const { code, stderr } = await kobe('lease', 'ci', '--verified')
     expect(code).toBe(1)
-    expect(stderr).toContain('fix: leave --verified out')
+    expect(stderr).toContain('fix: remove --verified')
   })
 
   test('--ensure takes the lease of that name, extended if asked, and makes none', async () => {
@@ -278,7 +278,7 @@ describe('diagnostics', () => {
     })
     expect(readFileSync(join(folder, 'logs', '____web_c.log'), 'utf8')).toBe('hello\n')
     const again = await kobe('diagnostics', ID, '--output-dir', 'out')
-    expect([again.code, again.stderr]).toEqual([1, expect.stringContaining('bundle.json exists already')])
+    expect([again.code, again.stderr]).toEqual([1, expect.stringContaining('bundle.json already exists')])
     expect((await kobe('diagnostics', ID, '--output-dir', 'out', '--force')).code).toBe(0)
   })
 
@@ -287,7 +287,7 @@ describe('diagnostics', () => {
     expect(bodyOf('POST /v1/leases').diagnostics).toBe(true)
     answers[`GET /v1/leases/${ID}/diagnostics`] = json(404, { error: 'none', reason: 'diagnostics_not_found' })
     const { code, stderr } = await kobe('diagnostics', ID)
-    expect([code, stderr]).toEqual([4, expect.stringContaining('fix: they are made when the lease ends')])
+    expect([code, stderr]).toEqual([4, expect.stringContaining('fix: diagnostics are captured when a lease ends')])
   })
 })
 

@@ -61,7 +61,7 @@ describe('writing them', () => {
 
   test('writes nothing at all over what is there, and replaces it with --force', () => {
     writeBundle(dir, files.slice(1, 2), false)
-    expect(() => writeBundle(dir, files, false)).toThrow(/events\.json exists already/)
+    expect(() => writeBundle(dir, files, false)).toThrow(/events\.json already exists/)
     expect(existsSync(join(dir, 'bundle.json'))).toBe(false)
     writeBundle(dir, files, true)
     expect(existsSync(join(dir, 'bundle.json'))).toBe(true)
@@ -76,7 +76,7 @@ describe('writing them', () => {
     rmSync(join(dir, 'out', 'logs'))
     symlinkSync(join(outside, 'file'), join(dir, 'out', 'bundle.json'))
     if (force) writeBundle(join(dir, 'out'), files, true)
-    else expect(() => writeBundle(join(dir, 'out'), files, false)).toThrow(/exists already/)
+    else expect(() => writeBundle(join(dir, 'out'), files, false)).toThrow(/already exists/)
     expect(readdirSync(outside)).toEqual([])
   })
 })

@@ -106,7 +106,7 @@ function writeNew(path: string, content: string): void {
 const lstatOf = (path: string) => lstatSync(path, { throwIfNoEntry: false })
 
 const alreadyThere = (path: string): UserError =>
-  new UserError(`${path} exists already`, {
+  new UserError(`${path} already exists`, {
     fix: 'choose another --output-dir, or overwrite it with --force',
     exitCode: EXIT.failure,
   })

@@ -51,7 +51,7 @@ class ExpressionEstimator implements Estimator {
     return { ...found, node, type, size }
   }
 
-  #visit(node: Node, locals: Locals): Found {
+  #visit(node: Node, locals: Locals): NodeEstimate {
     switch (node.op) {
       case 'value':
         return { cost: 0, path: [], size: fixedSize(lengthOf(node.args)) }
@@ -79,7 +79,7 @@ class ExpressionEstimator implements Estimator {
     return sizeAt(this.#schema, path)
   }
 
-  #select(node: Node & { op: '.' }, locals: Locals): Found {
+  #select(node: Node & { op: '.' }, locals: Locals): NodeEstimate {
     const name = dottedName(node)
     // A name with dots, such as that of a type.
     if (name !== undefined && this.typeOf(node).kind === 'type') return { cost: 1, path: [name] }
@@ -88,7 +88,7 @@ class ExpressionEstimator implements Estimator {
     return { cost: plus(operand.cost, isSelected ? 1 : 0), path: [...operand.path, String(node.args[1])] }
   }
 
-  #index(node: Node & { op: '[]' }, locals: Locals): Found {
+  #index(node: Node & { op: '[]' }, locals: Locals): NodeEstimate {
     const [operand, index] = [this.estimate(node.args[0], locals), this.estimate(node.args[1], locals)]
     const cost = plus(operand.cost, index.cost, 1)
     if (operand.type.kind === 'optional') return { cost, path: [] }
@@ -96,20 +96,20 @@ class ExpressionEstimator implements Estimator {
     return { cost, path: [...operand.path, part], size: operand.entry?.value }
   }
 
-  #list(nodes: readonly Node[], locals: Locals): Found {
+  #list(nodes: readonly Node[], locals: Locals): NodeEstimate {
     const items = nodes.map((item) => this.estimate(item, locals))
     const entry: EntrySize = { container: 'list', key: fixedSize(1), value: sizeOfAll(items) }
     return { cost: plus(LIST_COST, ...costs(items)), path: [], size: fixedSize(items.length), entry }
   }
 
-  #map(nodes: ReadonlyArray<readonly [Node, Node]>, locals: Locals): Found {
+  #map(nodes: ReadonlyArray<readonly [Node, Node]>, locals: Locals): NodeEstimate {
     const keys = nodes.map(([key]) => this.estimate(key, locals))
     const values = nodes.map(([, value]) => this.estimate(value, locals))
     const entry: EntrySize = { container: 'map', key: sizeOfAll(keys), value: sizeOfAll(values) }
     return { cost: plus(MAP_COST, ...costs(keys), ...costs(values)), path: [], size: fixedSize(keys.length), entry }
   }
 
-  #conditional(node: Node & { op: '?:' }, locals: Locals): Found {
+  #conditional(node: Node & { op: '?:' }, locals: Locals): NodeEstimate {
     const [condition, yes, no] = [node.args[0], node.args[1], node.args[2]].map((part) => this.estimate(part, locals))
     if (condition === undefined || yes === undefined || no === undefined) return { cost: 0, path: [] }
     return {
@@ -120,7 +120,7 @@ class ExpressionEstimator implements Estimator {
     }
   }
 
-  #call(node: Node & { op: 'call' | 'rcall' }, locals: Locals): Found {
+  #call(node: Node & { op: 'call' | 'rcall' }, locals: Locals): NodeEstimate {
     if (node.op === 'rcall') return estimateMacro(this, node, locals) ?? this.#method(node, locals)
     const [name, parts] = node.args
     const [first] = parts
@@ -132,7 +132,7 @@ class ExpressionEstimator implements Estimator {
     return { cost: plus(1, ...costs(args)), path: [], size: value?.size, entry: value?.entry }
   }
 
-  #method(node: Node & { op: 'rcall' }, locals: Locals): Found {
+  #method(node: Node & { op: 'rcall' }, locals: Locals): NodeEstimate {
     const [name, receiver, parts] = node.args
     const args = parts.map((part) => this.estimate(part, locals))
     const qualified = receiver.op === 'id' && !locals.has(receiver.args) ? `${receiver.args}.${name}` : undefined
@@ -142,7 +142,7 @@ class ExpressionEstimator implements Estimator {
     return this.#function(name, this.estimate(receiver, locals), args)
   }
 
-  #operator(node: Node, locals: Locals): Found {
+  #operator(node: Node, locals: Locals): NodeEstimate {
     const nodes = Array.isArray(node.args) ? (node.args as unknown[]) : [node.args]
     // The field of an optional selection is a text.
     const operands = nodes.filter((part) => typeof part === 'object').map((part) => this.estimate(part as Node, locals))
@@ -153,7 +153,7 @@ class ExpressionEstimator implements Estimator {
     return this.#function(node.op === 'in' ? '@in' : `_${node.op}_`, undefined, operands)
   }
 
-  #function(name: string, target: Estimate | undefined, args: readonly Estimate[]): Found {
+  #function(name: string, target: Estimate | undefined, args: readonly Estimate[]): NodeEstimate {
     const call: Call = { target, args, sizeAt: (path) => this.#sizeAt(path) }
     const own = estimateCall(name, call)
     const cost = plus(own.cost, target?.cost ?? 0, ...costs(args))
@@ -161,14 +161,14 @@ class ExpressionEstimator implements Estimator {
   }
 }
 
-type Found = Pick<Estimate, 'cost' | 'path' | 'size' | 'entry'>
+type NodeEstimate = Pick<Estimate, 'cost' | 'path' | 'size' | 'entry'>
 
 const costs = (parts: readonly Estimate[]): number[] => parts.map(({ cost }) => cost)
 
 const sizeOfAll = (parts: readonly Estimate[]): Size =>
   parts.length === 0 ? fixedSize(0) : parts.map(sizeOf).reduce(uniteSizes)
 
-function identifier(name: string, locals: Locals): Found {
+function identifier(name: string, locals: Locals): NodeEstimate {
   const local = locals.get(name)
   return local === undefined ? { cost: 1, path: [name] } : { cost: 1, path: local.path, entry: local.entry }
 }

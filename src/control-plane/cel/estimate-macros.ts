@@ -8,10 +8,10 @@ import { fixedSize, plus, product } from './size.ts'
 import type { Node } from './syntax.ts'
 
 type MethodCall = Node & { op: 'rcall' }
-type Found = CallEstimate & { readonly path: readonly string[] }
+type MacroEstimate = CallEstimate & { readonly path: readonly string[] }
 
 /** Undefined: the call is none of these. */
-export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Locals): Found | undefined {
+export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate | undefined {
   const [name, , args] = node.args
   const key = `${name}/${args.length}`
   const loop = LOOPS[key]
@@ -61,7 +61,7 @@ const LOOPS: Readonly<Record<string, Loop>> = {
   'transformMapEntry/4': entries(2),
 }
 
-function estimateLoop(estimator: Estimator, node: MethodCall, locals: Locals, loop: Loop): Found {
+function estimateLoop(estimator: Estimator, node: MethodCall, locals: Locals, loop: Loop): MacroEstimate {
   const [, receiver, args] = node.args
   const range = estimator.estimate(receiver, locals)
   const inner = new Map(locals)
@@ -98,7 +98,7 @@ function variablesOf({ path, type, entry }: Estimate, count: 1 | 2): Local[] {
 }
 
 /** Is there a value? Then a list of none to go through, the value again, what is made of it, and `optMap` wraps that. */
-function estimateOptional(estimator: Estimator, node: MethodCall, locals: Locals): Found {
+function estimateOptional(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate {
   const [name, receiver, [variable, body]] = node.args
   const operand = estimator.estimate(receiver, locals)
   const inner = new Map(locals).set(String(variable?.args), { path: [] })

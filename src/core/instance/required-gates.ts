@@ -2,10 +2,10 @@
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import type { InstanceObserved } from './observed.ts'
 
-type Asked = Pick<InstanceObserved, 'instance' | 'pool' | 'defaultGates'>
+type GateSources = Pick<InstanceObserved, 'instance' | 'pool' | 'defaultGates'>
 
 /** A list that names any replaces the defaults of the backend. */
-export function requiredGates({ instance, pool, defaultGates = [] }: Asked): readonly ReadinessGate[] {
+export function requiredGates({ instance, pool, defaultGates = [] }: GateSources): readonly ReadinessGate[] {
   const { readinessGates } = pool.state === 'found' ? pool.pool.spec : instance.spec
   return readinessGates.length > 0 ? readinessGates : defaultGates
 }

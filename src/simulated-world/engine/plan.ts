@@ -43,7 +43,7 @@ export interface ReplaceObject {
   readonly object: KubeObject
 }
 
-/** Gives the pod to the node, for good. */
+/** Binds the pod to the node. */
 export interface BindPod {
   readonly kind: 'Bind'
   readonly pod: Pod
