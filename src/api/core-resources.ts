@@ -17,7 +17,7 @@ export interface ConfigMap extends KubeObject {
   binaryData?: Record<string, string>
 }
 
-export interface InvolvedObject {
+interface InvolvedObject {
   apiVersion?: string
   kind?: string
   namespace?: string
@@ -160,7 +160,7 @@ export interface CustomResourceDefinition extends KubeObject {
   status?: { conditions?: CoreCondition[]; storedVersions?: string[] }
 }
 
-export interface CustomResourceVersion {
+interface CustomResourceVersion {
   name: string
   served: boolean
   storage: boolean

@@ -14,11 +14,11 @@ export interface ParseError {
   readonly message: string
 }
 
-export type ParseResult<T> =
+type ParseResult<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly errors: readonly ParseError[] }
 
-export interface ParseOptions {
+interface ParseOptions {
   /** What happens to fields that the schema does not know; default `keep`. */
   readonly unknownFields?: 'keep' | 'reject'
 }

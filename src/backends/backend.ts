@@ -95,7 +95,7 @@ export interface Backend extends BackendRenderer {
   close(): Promise<void>
 }
 
-export type BackendErrorCode = 'NotFound' | 'NotReady' | 'CreateFailed' | 'InsufficientCapacity' | 'Unsupported'
+type BackendErrorCode = 'NotFound' | 'NotReady' | 'CreateFailed' | 'InsufficientCapacity' | 'Unsupported'
 
 export class BackendError extends Error {
   override readonly name = 'BackendError'

@@ -11,7 +11,7 @@ import {
 import { writePrivate } from '../client/kubeconfig-file.ts'
 import type { CommandContext } from './define-command.ts'
 
-export type ConfigLocation = Pick<CommandContext, 'env' | 'cwd'>
+type ConfigLocation = Pick<CommandContext, 'env' | 'cwd'>
 
 export interface StoredConfig {
   readonly currentTarget?: string | undefined

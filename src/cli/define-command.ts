@@ -35,7 +35,7 @@ export type Example = readonly [command: string, does: string]
  * What to complete a value with. `any-lease` includes ended leases, `operation` includes clusters, and `group` uses the
  * cluster named earlier.
  */
-export const VALUE_KINDS = ['pool', 'lease', 'any-lease', 'target', 'cluster', 'operation', 'group', 'file'] as const
+const VALUE_KINDS = ['pool', 'lease', 'any-lease', 'target', 'cluster', 'operation', 'group', 'file'] as const
 export type ValueKind = (typeof VALUE_KINDS)[number]
 
 export interface ArgumentDefinition {
@@ -59,7 +59,7 @@ export interface OptionDefinition {
   readonly complete?: ValueKind
 }
 
-export type OptionValue = string | boolean | readonly string[] | undefined
+type OptionValue = string | boolean | readonly string[] | undefined
 
 export interface CommandInput {
   readonly args: readonly (string | undefined)[]

@@ -20,7 +20,7 @@ async function allLeases({ api, signal }: CommandContext): Promise<readonly Leas
 }
 
 /** Which leases to search, and in which order. */
-export type LeaseScope = 'active' | 'active first' | 'ended first'
+type LeaseScope = 'active' | 'active first' | 'ended first'
 
 export async function findLease(
   context: CommandContext,

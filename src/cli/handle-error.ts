@@ -5,7 +5,7 @@ import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
-export interface ErrorOutput {
+interface ErrorOutput {
   readonly format: OutputFormat
   readonly stderr: Sink
   readonly signal: AbortSignal

@@ -11,12 +11,12 @@ interface StateFile {
   lease_artifacts?: Record<string, { kubeconfig_path?: string }>
 }
 
-export interface LeaseFile {
+interface LeaseFile {
   readonly leaseId: string
   readonly path: string
 }
 
-export interface LeaseFiles {
+interface LeaseFiles {
   /** Writes the kubeconfig with its context renamed to `kobe-<pool>-<short id>`, and returns the path. */
   write(lease: { id: string; pool: string; kubeconfig: string }, path?: string): Promise<string>
   /** Removes the lease's file, if any, and returns its path. */

@@ -34,7 +34,7 @@ export interface Output {
   dim(text: string): string
 }
 
-export interface OutputStyle {
+interface OutputStyle {
   readonly color: boolean
   readonly format?: OutputFormat
   readonly quiet?: boolean

@@ -4,7 +4,7 @@ import { shortDuration } from '../base/short-duration.ts'
 import type { Answer } from '../client/api.ts'
 import type { Output } from './output.ts'
 
-export type PlannerNote = Answer<'planPool'>['notes'][number]
+type PlannerNote = Answer<'planPool'>['notes'][number]
 
 /** Without `details` the notes of level Debug are left out. */
 export function printNotes(output: Output, notes: readonly PlannerNote[], details: boolean): void {

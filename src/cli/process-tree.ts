@@ -5,7 +5,7 @@
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 
-export interface ProcessTree {
+interface ProcessTree {
   /** The live processes. Once seen, a process stays in the tree even after its parent exits. */
   refresh(): readonly number[]
   kill(signal: NodeJS.Signals): void

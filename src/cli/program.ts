@@ -38,7 +38,7 @@ function helpLast(argv: readonly string[]): string[] {
 }
 
 /** Tests and generators can pass their own command table. */
-export function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
+function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry[] = COMMANDS): Command {
   const program = new Command(io.program ?? 'kobe')
   program
     .description('Warm, leasable Kubernetes clusters, kept fresh.')

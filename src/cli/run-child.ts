@@ -16,7 +16,7 @@ const POLL_MS = 100
 /** Node fires longer timers immediately. */
 const MAX_TIMER_MS = 2 ** 31 - 1
 
-export interface ChildOptions {
+interface ChildOptions {
   readonly variables: Readonly<Record<string, string>>
   readonly gracePeriodMs: number
 }

@@ -9,7 +9,7 @@ import { writePrivate } from '../client/kubeconfig-file.ts'
 import { makeFolder } from '../client/make-folder.ts'
 import { EXIT, UserError } from './user-error.ts'
 
-export interface BundleFile {
+interface BundleFile {
   /** Relative, with `/`. */
   readonly path: string
   readonly content: string

@@ -44,7 +44,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   143: 'terminated (SIGTERM)',
 }
 
-export interface UserErrorOptions {
+interface UserErrorOptions {
   /** The cause, if the message does not make it obvious. */
   readonly why?: string | undefined
   /** What to do about it. */

@@ -9,7 +9,7 @@ import type { ShownLease } from './show-lease.ts'
 
 const POLL_INTERVAL_MS = 1_000
 
-export interface EndWait {
+interface EndWait {
   readonly id: string
   readonly timeoutMs: number | undefined
   /** Also stop waiting once it is bound. */

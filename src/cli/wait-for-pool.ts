@@ -10,7 +10,7 @@ import { EXIT, UserError } from './user-error.ts'
 
 const POLL_INTERVAL_MS = 1_000
 
-export interface PoolGoal {
+interface PoolGoal {
   readonly name: string
   holds(pool: PoolView): boolean
 }
@@ -32,7 +32,7 @@ export function parsePoolGoal(text: string): PoolGoal {
   })
 }
 
-export interface PoolWait {
+interface PoolWait {
   readonly name: string
   /** One of them is enough. */
   readonly goals: readonly PoolGoal[]

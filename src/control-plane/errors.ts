@@ -1,13 +1,13 @@
 /** Failures of the API, each carrying the `Status` object that kubectl and client libraries read. */
 import type { FieldError } from './schema/schema.ts'
 
-export interface StatusCause {
+interface StatusCause {
   readonly reason?: string
   readonly message?: string
   readonly field?: string
 }
 
-export interface StatusDetails {
+interface StatusDetails {
   readonly name?: string
   readonly group?: string
   readonly kind?: string
@@ -17,7 +17,7 @@ export interface StatusDetails {
 }
 
 /** What an error message calls a resource (`deployments` in `apps`), or a kind. */
-export interface Qualified {
+interface Qualified {
   readonly group: string
   readonly plural: string
 }
@@ -55,14 +55,14 @@ export class ApiError extends Error {
   }
 }
 
-export interface ApiErrorExtra {
+interface ApiErrorExtra {
   readonly details?: StatusDetails
   readonly continueToken?: string
   readonly cause?: unknown
 }
 
 /** `pods`, `deployments.apps`. */
-export function qualifiedResource(resource: Qualified): string {
+function qualifiedResource(resource: Qualified): string {
   return resource.group === '' ? resource.plural : `${resource.plural}.${resource.group}`
 }
 
@@ -141,7 +141,7 @@ export function forbidden(resource: Qualified, name: string, why: string, causes
   })
 }
 
-export interface QualifiedKind {
+interface QualifiedKind {
   readonly group: string
   readonly kind: string
 }

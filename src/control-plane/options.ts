@@ -31,7 +31,7 @@ export interface ControlPlaneOptions {
   readonly onError?: (error: unknown, context: string) => void
 }
 
-export interface SqliteStorage {
+interface SqliteStorage {
   readonly type: 'sqlite'
   readonly path: string
   /** Objects were stored there before: a missing or empty file is then an error, not a beginning. Default false. */

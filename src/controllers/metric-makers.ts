@@ -18,7 +18,7 @@ export function metricMakers(registry: Registry): MetricMakers {
   }
 }
 
-export interface LabelledMetric {
+interface LabelledMetric {
   get(): Promise<{ values: { labels: Partial<Record<string, string | number>> }[] }>
   remove(labels: Partial<Record<string, string | number>>): void
 }

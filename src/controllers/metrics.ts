@@ -5,18 +5,6 @@
 import type { Counter, Gauge, Histogram, Registry } from 'prom-client'
 import { type MetricMakers, metricMakers, removeSeries } from './metric-makers.ts'
 
-export const POOL_DIMENSIONS = [
-  'desired',
-  'min',
-  'max',
-  'creating',
-  'ready',
-  'leased',
-  'unhealthy',
-  'recycling',
-  'quarantined',
-] as const
-
 export interface OperatorMetrics {
   readonly poolSize: Gauge<'profile' | 'dimension'>
   readonly instanceRecycles: Counter<'profile' | 'reason'>

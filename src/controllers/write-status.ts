@@ -10,7 +10,7 @@ import { refOf } from '../kube/request-path.ts'
 /** `gone`: the object was deleted, which ends whatever was planned for it. */
 export type WriteResult = 'written' | 'unchanged' | 'gone'
 
-export interface StatusWrite<T extends KubeObject> {
+interface StatusWrite<T extends KubeObject> {
   readonly client: KubeClient
   readonly type: ResourceType<T>
   /** Receives the server's response. */

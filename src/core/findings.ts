@@ -11,7 +11,7 @@ export interface Finding {
 /** By type of condition, in the order of the status. Without a finding the condition goes: for those present only while true. */
 export type Findings = readonly (readonly [type: string, finding: Finding | undefined])[]
 
-export interface FindingContext {
+interface FindingContext {
   /** `metadata.generation` of the object they are true of. */
   readonly generation: number | undefined
   /** Epoch milliseconds. */

@@ -15,7 +15,7 @@ export const API_ERRORS = { ...SERVER_ERRORS, ...LEASE_ERRORS, ...POOL_ERRORS, .
 
 export type ApiErrorReason = keyof typeof API_ERRORS
 
-export interface ApiErrorDetails {
+interface ApiErrorDetails {
   /** Replaces the table's `error`. */
   readonly error?: string
   readonly detail?: string

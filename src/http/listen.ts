@@ -10,7 +10,7 @@ import type { FastifyInstance } from 'fastify'
 import { readThroughStream } from '../base/read-through-stream.ts'
 import { answerClientErrors } from './server/client-error.ts'
 
-export interface HttpsListener {
+interface HttpsListener {
   readonly host: string
   /** 0: any free port. */
   readonly port: number
@@ -19,7 +19,7 @@ export interface HttpsListener {
   readonly key: string
 }
 
-export interface HttpListener {
+interface HttpListener {
   readonly host: string
   readonly port: number
 }

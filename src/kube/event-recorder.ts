@@ -16,7 +16,7 @@ import { createEventBudget } from './event-budget.ts'
 import { createEventPace, type EventPace } from './event-pace.ts'
 import { type Log, silentLog } from './log.ts'
 
-export interface EventContent {
+interface EventContent {
   readonly type: 'Normal' | 'Warning'
   /** A stable CamelCase code that users filter by. */
   readonly reason: string

@@ -20,7 +20,7 @@ export interface ExpectationCache {
   lastResourceVersion(): string
 }
 
-export interface ExpectedObject {
+interface ExpectedObject {
   /** Selects the cache to check. */
   readonly kind: string
   readonly namespace?: string | undefined
@@ -50,7 +50,7 @@ export interface Expectations {
   forget(owner: string): void
 }
 
-export interface ExpectationsOptions {
+interface ExpectationsOptions {
   readonly caches: Readonly<Record<string, ExpectationCache>>
   readonly clock: Clock
   /** After this, the cache is trusted again. Default 60000. */

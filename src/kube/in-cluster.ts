@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import type { Clock } from './clock.ts'
 import { type Connection, createTokenFile, KubeconfigError } from './connection.ts'
 
-export const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
+const SERVICE_ACCOUNT_DIR = '/var/run/secrets/kubernetes.io/serviceaccount'
 
 /** Every cluster serves its API under this name, and its certificate carries it. */
 export const IN_CLUSTER_SERVER = 'https://kubernetes.default.svc'
@@ -16,7 +16,7 @@ export function inClusterServer(env: Readonly<Record<string, string | undefined>
   return `https://${host.includes(':') ? `[${host}]` : host}:${env['KUBERNETES_SERVICE_PORT'] || 443}`
 }
 
-export interface InClusterOptions {
+interface InClusterOptions {
   /** Default `https://kubernetes.default.svc`. */
   readonly server?: string
   /** Folder with `token`, `ca.crt` and `namespace`. Default the kubelet's. */

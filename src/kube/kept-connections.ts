@@ -13,14 +13,14 @@ const IDLE_CONNECTION_MS = 30_000
 const KEEP_ALIVE_PROBE_MS = 30_000
 const MAX_CONNECTIONS = 32
 
-export interface KeptConnections {
+interface KeptConnections {
   /** Returns the full response. @throws ConnectionFailure if there was none. */
   send(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<HttpAnswer>
   /** Closes all connections, failing requests in flight; the next request reconnects. */
   disconnect(): void
 }
 
-export interface KeptConnectionsOptions {
+interface KeptConnectionsOptions {
   readonly connection: Connection
   readonly userAgent: string
   /** For opening a connection. Milliseconds. */

@@ -12,7 +12,7 @@ import { pluginCredentials } from './plugin-credentials.ts'
 
 type Fields = Record<string, unknown>
 
-export interface KubeconfigSource {
+interface KubeconfigSource {
   /** The YAML or JSON text. */
   readonly text: string
   /** Folder that relative file names start from. Default: the working directory. */

@@ -14,7 +14,7 @@ import { isKubeError } from './errors.ts'
 import { LeaseLock } from './lease-lock.ts'
 import { type Log, silentLog } from './log.ts'
 
-export type StopReason = 'lost' | 'shutdown'
+type StopReason = 'lost' | 'shutdown'
 
 export interface LeaderElectionOptions {
   readonly client: KubeClient

@@ -11,7 +11,7 @@ import type { KubeClient } from './client.ts'
 import type { Clock } from './clock.ts'
 import { isKubeError } from './errors.ts'
 
-export interface LeaseLockOptions {
+interface LeaseLockOptions {
   readonly client: KubeClient
   readonly namespace: string
   readonly name: string

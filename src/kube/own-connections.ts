@@ -6,7 +6,7 @@ import type { Connection, Credentials } from './connection.ts'
 import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
 import { createProxyAgent } from './proxy-agent.ts'
 
-export interface OwnConnections {
+interface OwnConnections {
   /** Resolves at the response headers, with a streaming body. @throws ConnectionFailure if there was no response. */
   open(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<IncomingMessage>
   disconnect(): void

@@ -17,7 +17,7 @@ import { isKubeError } from './errors.ts'
 import { isNewer } from './resource-version.ts'
 import { WatchEventError } from './response-error.ts'
 
-export interface ReflectorOptions<T extends KubeObject> {
+interface ReflectorOptions<T extends KubeObject> {
   readonly client: KubeClient
   readonly type: ResourceType<T>
   readonly namespace?: string | undefined
@@ -31,16 +31,16 @@ export interface ReflectorOptions<T extends KubeObject> {
   readonly random: Random
 }
 
-export interface ReflectorSink<T> {
+interface ReflectorSink<T> {
   replaceAll(objects: readonly T[], resourceVersion: string): void
   event(event: Exclude<WatchEvent<T>, { type: 'BOOKMARK' }>): void
   hooks: ReflectorHooks
 }
 
 /** Why a reflector lists. */
-export type RelistReason = 'start' | 'gone' | 'error-event' | 'refused'
+type RelistReason = 'start' | 'gone' | 'error-event' | 'refused'
 /** Why a reflector opens a watch again. */
-export type ReconnectReason = 'ended' | 'idle' | 'failed'
+type ReconnectReason = 'ended' | 'idle' | 'failed'
 
 /** Called as things happen; for counters and logs. */
 export interface ReflectorHooks {

@@ -77,7 +77,7 @@ function detailsOf(status: Status, httpStatus: number | undefined, retryAfterSec
   })
 }
 
-export interface ErrorAnswer {
+interface ErrorAnswer {
   readonly status: number
   /** Parsed JSON, or the text. */
   readonly body: unknown

@@ -17,7 +17,7 @@ export interface Transport {
   close(): void
 }
 
-export interface TransportOptions {
+interface TransportOptions {
   readonly connection: Connection
   readonly userAgent: string
   /** For a whole exchange, milliseconds. */

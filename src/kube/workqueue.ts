@@ -45,7 +45,7 @@ export interface WorkQueueOptions {
   readonly hooks?: WorkQueueHooks
 }
 
-export interface WorkQueueHooks {
+interface WorkQueueHooks {
   /** The number of ready keys changed. */
   depth?(ready: number): void
   /** A key became ready. */

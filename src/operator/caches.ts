@@ -18,7 +18,7 @@ import { createInformer, type Informer } from '../kube/informer.ts'
 import type { Log } from '../kube/log.ts'
 import { createOwnWrites, type OwnWrites } from '../kube/own-writes.ts'
 
-export interface CacheOptions {
+interface CacheOptions {
   readonly client: KubeClient
   readonly namespace: string
   readonly clock: Clock

@@ -17,7 +17,7 @@ import { createRebootProvider } from '../providers/reboot/reboot-provider.ts'
 import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
 import { createWebhookProvider } from '../providers/webhook/webhook-provider.ts'
 
-export interface ProviderContext {
+interface ProviderContext {
   /** Client of the host cluster. */
   readonly client: KubeClient
   readonly clock: Clock

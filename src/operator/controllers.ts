@@ -20,7 +20,7 @@ import type { Log } from '../kube/log.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createOwnObjects } from './caches.ts'
 
-export interface ControllerDepsOptions {
+interface ControllerDepsOptions {
   readonly client: KubeClient
   /** The reporting instance in Events. */
   readonly identity: string

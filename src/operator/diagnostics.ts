@@ -23,7 +23,7 @@ export interface DiagnosticsDirectory extends DiagnosticsStore, DiagnosticsReade
   close(): void
 }
 
-export interface DiagnosticsDirectoryOptions {
+interface DiagnosticsDirectoryOptions {
   readonly dir: string
   readonly clock: Clock
   readonly log: Log

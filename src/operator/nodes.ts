@@ -47,7 +47,7 @@ export interface NodeDepsOptions extends Pick<NodeDeps, 'recorder' | 'metrics'> 
   readonly log: Log
 }
 
-export interface NodeCacheOptions {
+interface NodeCacheOptions {
   readonly client: KubeClient
   readonly namespace: string
   readonly clock: Clock

@@ -52,8 +52,6 @@ export interface LifeTroubles {
   hasNoRoom(name: string, record: MachineRecord): boolean
 }
 
-export const NO_TROUBLES: LifeTroubles = { isStuck: () => false, hasNoRoom: () => false }
-
 export function machineFrom(name: string, record: MachineRecord): Machine {
   const { id, type, group, node, zone, state, settings, cpu, memoryMiB, version, failure } = record
   return omitUndefined({

@@ -7,9 +7,9 @@ export { LEASES } from '../api/core-resources.ts'
 export type * from './pod-kinds.ts'
 
 /** A whole number or a percentage such as `25%`. */
-export type IntOrPercent = number | string
+type IntOrPercent = number | string
 
-export interface WorkloadStatus {
+interface WorkloadStatus {
   readonly observedGeneration?: number
   readonly replicas?: number
   readonly readyReplicas?: number
@@ -42,7 +42,7 @@ export interface Deployment extends KubeObject {
   status?: DeploymentStatus
 }
 
-export interface ReplicaSetStatus extends WorkloadStatus {
+interface ReplicaSetStatus extends WorkloadStatus {
   readonly fullyLabeledReplicas?: number
 }
 
@@ -56,7 +56,7 @@ export interface ReplicaSet extends KubeObject {
   status?: ReplicaSetStatus
 }
 
-export interface StatefulSetStatus extends WorkloadStatus {
+interface StatefulSetStatus extends WorkloadStatus {
   readonly currentReplicas?: number
   readonly updatedReplicas?: number
   readonly currentRevision?: string
@@ -83,7 +83,7 @@ export interface StatefulSet extends KubeObject {
   status?: StatefulSetStatus
 }
 
-export interface DaemonSetStatus {
+interface DaemonSetStatus {
   readonly observedGeneration?: number
   readonly currentNumberScheduled?: number
   readonly desiredNumberScheduled?: number
@@ -111,7 +111,7 @@ export interface ControllerRevision extends KubeObject {
   revision: number
 }
 
-export interface JobStatus {
+interface JobStatus {
   readonly active?: number
   readonly ready?: number
   readonly succeeded?: number
@@ -151,7 +151,7 @@ export interface CronJob extends KubeObject {
   status?: { readonly lastScheduleTime?: string; readonly lastSuccessfulTime?: string }
 }
 
-export interface DisruptionBudgetStatus {
+interface DisruptionBudgetStatus {
   readonly observedGeneration?: number
   readonly currentHealthy?: number
   readonly desiredHealthy?: number

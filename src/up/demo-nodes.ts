@@ -88,7 +88,7 @@ export function demoCluster(namespace: string, { etcd }: DemoSize): ManagedClust
 }
 
 /** Deployments, a StatefulSet and a DaemonSet, with budgets that a careful drain has to wait for. */
-export function demoWorkloads(): readonly DraftObject[] {
+function demoWorkloads(): readonly DraftObject[] {
   return [
     workload('Deployment', 'web', { replicas: 6 }),
     workload('Deployment', 'api', { replicas: 3 }),

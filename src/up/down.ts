@@ -10,7 +10,7 @@ import { openStateDir, removeStateDir } from './state-dir.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 
-export interface DownOptions {
+interface DownOptions {
   readonly stateDir: string
   readonly purge: boolean
 }

@@ -16,7 +16,7 @@ import { createOperatorLog } from './operator-log.ts'
 import { readServing } from './serving-config.ts'
 import { openStateDir } from './state-dir.ts'
 
-export interface OperatorCommandOptions extends ListenerOptions {
+interface OperatorCommandOptions extends ListenerOptions {
   readonly kubeconfig?: readonly string[]
   readonly inCluster: boolean
   readonly namespace: string

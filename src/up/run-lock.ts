@@ -3,7 +3,7 @@ import { closeSync, openSync, readFileSync, rmSync, writeSync } from 'node:fs'
 import { identify, isAlive, type ProcessIdentity } from '../backends/embedded/processes/process-identity.ts'
 import { ConfigError } from '../config.ts'
 
-export interface RunLock {
+interface RunLock {
   release(): void
 }
 

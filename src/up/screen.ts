@@ -4,7 +4,7 @@ import type { Output } from '../cli/output.ts'
 import type { Demo } from './up-options.ts'
 import { isSettled, type PoolSummary } from './wait-warm.ts'
 
-export interface ScreenFacts {
+interface ScreenFacts {
   readonly cwd: string
   readonly startedInMs: number
   readonly hostUrl: string

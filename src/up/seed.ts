@@ -13,7 +13,7 @@ import { fencedPatch } from '../kube/fenced-patch.ts'
 const ADMIN = 'local-admin'
 const ADMIN_SECRET = 'kobe-local-admin'
 /** The default pool. */
-export const FIRST_POOL = 'ci-small'
+const FIRST_POOL = 'ci-small'
 
 export async function ensureNamespace(client: KubeClient, name: string): Promise<void> {
   await createIfMissing(client, NAMESPACES, { metadata: { name } })
@@ -59,7 +59,7 @@ async function grantClusters(client: KubeClient, namespace: string): Promise<voi
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }
 
-export interface FirstPoolOptions {
+interface FirstPoolOptions {
   readonly namespace: string
   readonly storage: 'sqlite' | 'memory'
   readonly version: string

@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 
-export interface ServingCertificate {
+interface ServingCertificate {
   /** PEM of the CA; goes into every kubeconfig. */
   readonly ca: string
   readonly cert: string

@@ -5,7 +5,7 @@ import type { Log } from '../kube/log.ts'
 import type { NodeSpec } from '../simulated-world/node-spec.ts'
 import type { UpOptions } from './up-options.ts'
 
-export interface Simulation {
+interface Simulation {
   stop(): Promise<void>
 }
 

@@ -23,7 +23,7 @@ export interface UpOptions extends ListenerOptions {
   readonly syncImage?: string
 }
 
-export const DEMOS = ['nodes'] as const
+const DEMOS = ['nodes'] as const
 export type Demo = (typeof DEMOS)[number]
 
 export const DEFAULT_HTTPS_PORT = 7443

@@ -4,7 +4,7 @@ import { choice, count, defaulted, duration, type Input, list, name, object, opt
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
 
-export const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'PS384', 'PS512', 'EdDSA'] as const
+const JWT_ALGORITHMS = ['RS256', 'RS384', 'RS512', 'ES256', 'ES384', 'PS256', 'PS384', 'PS512', 'EdDSA'] as const
 
 const OidcSchema = object('JSON Web Tokens of an OpenID Connect issuer. Needs `audience` or `authorizedParties`.', {
   issuer: name('Issuer URL; must equal the `iss` claim.'),
@@ -46,7 +46,7 @@ const AuthSchema = object(
   { minProperties: 1 },
 )
 
-export const SANDBOX_VERBS = ['lease', 'exec', 'logs', 'port-forward', 'release'] as const
+const SANDBOX_VERBS = ['lease', 'exec', 'logs', 'port-forward', 'release'] as const
 
 const SandboxSchema = object('Permissions on sandbox pools.', {
   pools: list('Patterns of pool names.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
@@ -86,7 +86,7 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   clusters: optional(list('Permissions on managed clusters; entries add up. Default: none.', ClusterGrantSchema)),
 })
 
-export const AccessPolicySpecSchema = object('The policy.', {
+const AccessPolicySpecSchema = object('The policy.', {
   auth: AuthSchema,
   identity: defaulted(
     name(
@@ -104,7 +104,6 @@ export const AccessPolicySchema = kindSchema(
 
 export type AccessPolicySpec = Static<typeof AccessPolicySpecSchema>
 export type AccessRule = Static<typeof RuleSchema>
-export type OidcAuth = Static<typeof OidcSchema>
 export type ServiceAccountAuth = Static<typeof ServiceAccountSchema>
 export interface AccessPolicy extends ObjectWithoutStatus<typeof AccessPolicySpecSchema> {}
 

@@ -56,10 +56,10 @@ const VclusterSchema = object('vcluster: a virtual cluster installed by its Helm
   values: optional(text('Helm values as YAML text, merged over the values of the operator.')),
 })
 
-export const EMBEDDED_ISOLATIONS = ['process', 'shared'] as const
-export const EMBEDDED_STORAGES = ['sqlite', 'memory'] as const
+const EMBEDDED_ISOLATIONS = ['process', 'shared'] as const
+const EMBEDDED_STORAGES = ['sqlite', 'memory'] as const
 
-export const EmbeddedSchema = object(
+const EmbeddedSchema = object(
   'Embedded: each member is an API server of its own beside the operator, without containers.',
   {
     isolation: defaulted(

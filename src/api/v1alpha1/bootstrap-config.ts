@@ -12,25 +12,21 @@ const BootstrapJobSchema = object('A Job that runs against the new member with i
   env: defaulted(stringMap('Environment variables of the container.'), {}),
 })
 
-export const BootstrapSpecSchema = object(
-  'The files and job. `{{name}}` is replaced with the parameter of that name.',
-  {
-    files: defaulted(
-      stringMap(
-        'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.',
-      ),
-      {},
+const BootstrapSpecSchema = object('The files and job. `{{name}}` is replaced with the parameter of that name.', {
+  files: defaulted(
+    stringMap(
+      'File bodies by name. Those ending in `.yaml` or `.yml` are applied to the member in order of their names.',
     ),
-    job: optional(BootstrapJobSchema),
-  },
-)
+    {},
+  ),
+  job: optional(BootstrapJobSchema),
+})
 
 export const BootstrapConfigSchema = kindSchema(
   'Files and a job that prepare a new member of a pool.',
   BootstrapSpecSchema,
 )
 
-export type BootstrapSpec = Static<typeof BootstrapSpecSchema>
 export type BootstrapJob = Static<typeof BootstrapJobSchema>
 export interface BootstrapConfig extends ObjectWithoutStatus<typeof BootstrapSpecSchema> {}
 

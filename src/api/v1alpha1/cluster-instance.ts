@@ -26,7 +26,7 @@ import { HealthCheckSchema, ReadinessGatesSchema, SnapshotSchema } from './pool-
 import { SPEC_HASH, SpecHashSourcesSchema } from './pool-status.ts'
 import { objectRef } from './references.ts'
 
-export const TEARDOWN_SUBJECTS = [
+const TEARDOWN_SUBJECTS = [
   'agentDeployment',
   'serverStatefulSet',
   'serverPods',
@@ -47,7 +47,7 @@ export const TEARDOWN_SUBJECTS = [
   'port',
 ] as const
 
-export const InstanceSpecSchema = withRules(
+const InstanceSpecSchema = withRules(
   object('Desired state. A pool member sets `poolRef` and inherits the rest from its pool.', {
     poolRef: optional(objectRef('The pool that owns this instance.')),
     backend: optional(BackendSchema),
@@ -108,7 +108,7 @@ const QuarantineSchema = object('Why the instance is quarantined.', {
   subjects: defaulted(list('What could not be proven gone.', text('One subject.')), []),
 })
 
-export const InstanceStatusSchema = object('Observed state of the cluster.', {
+const InstanceStatusSchema = object('Observed state of the cluster.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(INSTANCE_PHASES, 'Lifecycle phase of the cluster.'), 'Creating'),
   provisioned: defaulted(flag('Whether the backend has created the cluster.'), false),
@@ -141,12 +141,9 @@ export const ClusterInstanceSchema = kindSchema(
   InstanceStatusSchema,
 )
 
-export type InstanceSpec = Static<typeof InstanceSpecSchema>
 export type InstanceStatus = Static<typeof InstanceStatusSchema>
 export type CreatedWith = Static<typeof CreatedWithSchema>
 export type ManifestEntry = Static<typeof ManifestEntrySchema>
-export type Quarantine = Static<typeof QuarantineSchema>
-export type TeardownSubject = (typeof TEARDOWN_SUBJECTS)[number]
 export type { InstancePhase } from './phases.ts'
 export interface ClusterInstance extends ObjectWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema> {}
 

@@ -74,7 +74,7 @@ const writeOnce = (field: string, why: string): Rule => ({
 
 const NEW_LEASE = 'release this lease and request another'
 
-export const LeaseSpecSchema = withRules(
+const LeaseSpecSchema = withRules(
   object('The request.', {
     poolRef: text('Name of the pool in the same namespace.', { minLength: 1, maxLength: 63, pattern: DNS_LABEL }),
     ttl: duration('How long the cluster is kept once it is bound. Extensions move `status.expiresAt`, never this.'),
@@ -115,7 +115,7 @@ export const LeaseSpecSchema = withRules(
   ],
 )
 
-export const LeaseStatusSchema = object('The answer.', {
+const LeaseStatusSchema = object('The answer.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: defaulted(choice(LEASE_PHASES, 'Lifecycle phase of the lease.'), 'Pending'),
   clusterName: optional(text('Name of the ClusterInstance.')),
@@ -143,7 +143,6 @@ export const ClusterLeaseSchema = kindSchema(
   LeaseStatusSchema,
 )
 
-export type LeaseSpec = Static<typeof LeaseSpecSchema>
 export type LeaseStatus = Static<typeof LeaseStatusSchema>
 export type RequesterClaim = Static<typeof RequesterClaimSchema>
 export type Requester = Static<typeof RequesterSchema>

@@ -30,7 +30,7 @@ export type {
 } from './pool-policy.ts'
 export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
-export const PoolSpecSchema = object('Desired state of the pool.', {
+const PoolSpecSchema = object('Desired state of the pool.', {
   size: defaulted(count('Members kept Ready. Ignored when `scaling` is set.'), 3),
   maxClusters: optional(
     count(
@@ -57,7 +57,7 @@ export const PoolSpecSchema = object('Desired state of the pool.', {
 })
 
 /** `pool-<name>-<n>` has to stay a DNS label of at most 63 characters, with n up to seven digits. */
-export const POOL_NAME_MAX_LENGTH = 50
+const POOL_NAME_MAX_LENGTH = 50
 
 export const ClusterPoolSchema = withRules(
   kindSchema('Identical warm clusters, ready to be leased.', PoolSpecSchema, PoolStatusSchema),

@@ -17,7 +17,7 @@ import {
   text,
 } from '../field.ts'
 
-export const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const
+const TAINT_EFFECTS = ['NoSchedule', 'PreferNoSchedule', 'NoExecute'] as const
 
 const PersistenceSchema = object('Keeps the data of the control plane on a volume claim.', {
   storageType: optional(text('Kind of storage, such as `emptyDir` or `dynamic`.')),
@@ -128,7 +128,7 @@ export const ResourcesSchema = object('Compute resources of each server and agen
   requests: optional(quantityMap('Requests, by resource name.')),
 })
 
-export const AddonSchema = object('Manifests applied to each member before it is Ready.', {
+const AddonSchema = object('Manifests applied to each member before it is Ready.', {
   name: name('Name of the addon, unique in the list.'),
   manifest: optional(text('Kubernetes manifests as YAML text; wins over `url`.')),
   url: optional(
@@ -138,7 +138,7 @@ export const AddonSchema = object('Manifests applied to each member before it is
 
 export const AddonsSchema = keyedList('Installed into each member, in this order.', AddonSchema, ['name'])
 
-export const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
+const BootstrapRefSchema = object('One BootstrapConfig and its parameters.', {
   name: name('Name of a BootstrapConfig in the same namespace.'),
   params: defaulted(stringMap('Values for the `{{name}}` placeholders of the BootstrapConfig.'), {}),
 })

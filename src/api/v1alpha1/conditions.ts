@@ -3,7 +3,7 @@ import type { Static } from '@sinclair/typebox'
 import { choice, keyedList, longCount, object, optional, text, timestamp } from '../field.ts'
 import { formatTimestamp } from '../timestamp.ts'
 
-export const CONDITION_STATUSES = ['True', 'False', 'Unknown'] as const
+const CONDITION_STATUSES = ['True', 'False', 'Unknown'] as const
 export type ConditionStatus = (typeof CONDITION_STATUSES)[number]
 
 const ConditionSchema = object('One aspect of the state of the object.', {
@@ -53,7 +53,7 @@ export const ConditionType = {
 export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]
 
 /** A condition without its time: what a planner knows. */
-export type ConditionInput = Omit<Condition, 'lastTransitionTime'>
+type ConditionInput = Omit<Condition, 'lastTransitionTime'>
 
 export function findCondition(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
   return conditions?.find((condition) => condition.type === type)

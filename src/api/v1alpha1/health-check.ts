@@ -16,7 +16,7 @@ import {
   withRules,
 } from '../field.ts'
 
-export const HEALTH_CHECK_TYPES = [
+const HEALTH_CHECK_TYPES = [
   'nodesReady',
   'machinesRunning',
   'controlPlane',
@@ -28,7 +28,6 @@ export const HEALTH_CHECK_TYPES = [
   'job',
   'cel',
 ] as const
-export type HealthCheckType = (typeof HEALTH_CHECK_TYPES)[number]
 
 /** These need a block of their own name. */
 const PLUG_INS = ['http', 'prometheus', 'job', 'cel'] as const

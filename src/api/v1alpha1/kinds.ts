@@ -43,7 +43,7 @@ export interface Kind<T extends KubeObject = KubeObject> {
   readonly scale?: { readonly specReplicasPath: string; readonly statusReplicasPath: string }
 }
 
-export interface Column {
+interface Column {
   readonly name: string
   readonly type: 'string' | 'integer' | 'date'
   readonly jsonPath: string

@@ -32,7 +32,7 @@ export const LeaseBindingSchema = object('The pairing of one lease with one inst
   instanceSpecDigest: text('Spec hash of the instance when it was bound.', SPEC_DIGEST),
 })
 
-export const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
+const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
 
 const TeardownCheckSchema = object('Verification result for one subject.', {
   subject: name('The kind of thing that must be gone, such as `serverStatefulSet` or `process`.'),

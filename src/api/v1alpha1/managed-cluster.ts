@@ -93,7 +93,7 @@ const ProviderSchema = withRules(
   ],
 )
 
-export const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
+const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
   timeout: defaulted(duration('Drain timeout, capped by the batch deadline.'), '300s'),
@@ -118,7 +118,7 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   ),
 })
 
-export const CANARIES = ['One', 'OnePerZone', 'Off'] as const
+const CANARIES = ['One', 'OnePerZone', 'Off'] as const
 
 const PaceSchema = object('Pacing between batches.', {
   canary: defaulted(
@@ -140,7 +140,7 @@ const PolicySchema = object('When operations may proceed.', {
   ),
 })
 
-export const ManagedClusterSpecSchema = withRules(
+const ManagedClusterSpecSchema = withRules(
   object('Desired state of the cluster.', {
     connection: ConnectionSchema,
     provider: ProviderSchema,

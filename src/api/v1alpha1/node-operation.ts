@@ -88,7 +88,7 @@ export const RestartSchema = object('Rollout: also restart nodes whose settings 
 })
 export type RestartRequest = Static<typeof RestartSchema>
 
-export const NodeOperationSpecSchema = withRules(
+const NodeOperationSpecSchema = withRules(
   object('The requested operation. Only `cancel` and `settingsStored` can be changed, and only to true.', {
     type: choice(OPERATION_TYPES, 'Operation type.'),
     clusterRef: object('The ManagedCluster, in the same namespace.', {
@@ -200,7 +200,7 @@ const CountsSchema = object('Node counts by progress.', {
   batches: optional(count('Completed batches.')),
 })
 
-export const NodeOperationStatusSchema = object('Progress of the operation.', {
+const NodeOperationStatusSchema = object('Progress of the operation.', {
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   phase: optional(choice(OPERATION_PHASES, 'Summary, for display.')),
   state: optional(choice(CLUSTER_STATES, "The cluster's state during the operation.")),

@@ -35,7 +35,7 @@ export function gatesFor(runtime: MemberRuntime): ReadonlySet<GateType> {
   return new Set(GATE_TYPES.filter((type) => offered.includes(GATE_DEFINITIONS[type].needs)))
 }
 
-export const ReadinessGateSchema = object(
+const ReadinessGateSchema = object(
   'One condition that a new member must meet before it is Ready.',
   {
     type: choice(GATE_TYPES, 'What is checked; decides which of the other fields are required.'),

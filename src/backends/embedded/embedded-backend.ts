@@ -28,7 +28,7 @@ import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
 import { memberNodeFlags } from './node-flags.ts'
 import type { Isolation, Storage } from './records/member-record.ts'
 
-export interface EmbeddedBackendOptions {
+interface EmbeddedBackendOptions {
   /** Members are in `<stateDir>/members/<instance>/`, the process of the shared ones in `<stateDir>/shared/`. */
   readonly stateDir: string
   /** Address that members listen on. Default `127.0.0.1`. */

@@ -13,7 +13,7 @@ import { provision } from './provision.ts'
 import { teardown } from './teardown.ts'
 import { ignoredSettings, unsupportedSettings } from './unsupported.ts'
 
-export interface K3sBackendOptions extends HostDeps {
+interface K3sBackendOptions extends HostDeps {
   /** The operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
 }

@@ -1,7 +1,7 @@
 /** Completion scripts. Each asks `kobe __complete`, so what is offered is always that of the installed version. */
 
 export const SHELLS = ['bash', 'zsh', 'fish'] as const
-export type Shell = (typeof SHELLS)[number]
+type Shell = (typeof SHELLS)[number]
 
 const BASH = `# bash completion of kobe. Load it in this shell:  source <(kobe completion bash)
 _kobe() {

@@ -10,7 +10,7 @@ interface ChangeLine {
   readonly at: number
 }
 
-export interface ChangeLog {
+interface ChangeLog {
   /** The operation after a change; `now` in milliseconds. Answers the lines to say. */
   push(operation: OperationView, now: number): readonly string[]
 }

@@ -7,7 +7,7 @@ import type { OperationNodeView, OperationView } from './operation-view.ts'
 /** Milliseconds of a batch, by group. */
 export type ExpectedMs = Readonly<Record<string, number>>
 
-export interface NodePace {
+interface NodePace {
   /** Takes notice of what has begun and of what is through. */
   see(operation: OperationView, now: number): void
   /** The same operation with an estimate at each node in flight that one can be made for. */

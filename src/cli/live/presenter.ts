@@ -10,7 +10,7 @@ import type { TimedNote } from './operation-view.ts'
 import { noteLine, renderOperation } from './render-operation.ts'
 import { createScreen } from './screen.ts'
 
-export interface Presenter {
+interface Presenter {
   operation(operation: OperationView): void
   note(note: OperationNote): void
   /** Undefined: the connection is back. */

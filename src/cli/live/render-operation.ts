@@ -20,7 +20,7 @@ export interface ScreenView {
   readonly footer?: string | undefined
 }
 
-export interface ScreenSize {
+interface ScreenSize {
   readonly rows: number
   readonly columns: number
 }
@@ -124,7 +124,7 @@ const nodeRow = (node: OperationNodeView, now: number): Piece[] => [
 ]
 
 /** `12 Draining, 3 Starting`. */
-export function stepCounts(nodes: readonly Pick<OperationNodeView, 'step'>[]): string {
+function stepCounts(nodes: readonly Pick<OperationNodeView, 'step'>[]): string {
   const counts = new Map<string, number>()
   for (const { step } of nodes) counts.set(step, (counts.get(step) ?? 0) + 1)
   return [...counts].map(([step, count]) => `${count} ${step}`).join(', ')

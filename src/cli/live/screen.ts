@@ -5,7 +5,7 @@
 import type { Sink } from '../output.ts'
 import { cutTo, type Line, painted, plainText, widthOf } from './line.ts'
 
-export interface Screen {
+interface Screen {
   /** Lines that cutTo: more of them could not be taken back. */
   readonly rows: number
   readonly columns: number

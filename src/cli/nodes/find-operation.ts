@@ -5,7 +5,7 @@ import { EXIT, UserError } from '../user-error.ts'
 
 export type OperationAnswer = Answer<'getOperation'>
 
-export interface OperationQuery {
+interface OperationQuery {
   readonly api: KobeApi
   readonly signal: AbortSignal
   /** Also one that has ended, when nothing holds the cluster. */

@@ -15,7 +15,7 @@ export interface Write {
   readonly self: string
 }
 
-export interface Effects {
+interface Effects {
   /** What changed, in the version of the request. */
   readonly comparison: Comparison
   /** By manager: its fields that the write changes. */

@@ -12,7 +12,7 @@ import { removeFields } from './remove-fields.ts'
 import type { ValueType } from './value-type.ts'
 import type { Versions } from './versions.ts'
 
-export interface Applied {
+interface Applied {
   readonly merged: JsonObject
   /** All of them after this apply, the applying one with its new fields. */
   readonly managers: Managers

@@ -30,7 +30,7 @@ import { versionsOf } from './versions.ts'
 /** The subresource of whose managers no times are kept. */
 export const TIMELESS = 'scale'
 
-export interface Updater {
+interface Updater {
   readonly registry: Pick<Registry, 'find'>
   readonly definition: ResourceDefinition
   readonly manager: string
@@ -40,7 +40,7 @@ export interface Updater {
   readonly now: string
 }
 
-export interface UpdatedObject {
+interface UpdatedObject {
   /** Absent on create. */
   readonly live?: StoredObject | undefined
   readonly next: StoredObject

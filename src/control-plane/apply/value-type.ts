@@ -38,7 +38,7 @@ export interface MapType {
 export const UNTYPED: ValueType = freeType(true, () => UNTYPED)
 
 /** Free of any schema: maps have an owner per field, lists as a whole. */
-export const DEDUCED: ValueType = freeType(false, () => DEDUCED)
+const DEDUCED: ValueType = freeType(false, () => DEDUCED)
 
 function freeType(atomic: boolean, inner: () => ValueType): ValueType {
   return {
@@ -206,7 +206,7 @@ function builtinType(schema: Schema): ValueType {
   return valueTypeOf(schema, { resolve: resolveBuiltin, preserve: false })
 }
 
-export interface TypedKind {
+interface TypedKind {
   readonly origin: 'builtin' | 'custom'
   readonly prune: boolean
   readonly resolve: ResolveRef

@@ -29,7 +29,7 @@ export interface Decision {
 export type Authorizer = (attributes: Attributes) => Decision
 
 /** The sentence of a 403. */
-export function explainDenial(attributes: Attributes): string {
+function explainDenial(attributes: Attributes): string {
   const { user, verb, resource, path } = attributes
   const who = `User "${user.name}" cannot ${verb}`
   if (resource === undefined) return `${who} path "${path ?? '/'}"`

@@ -38,12 +38,6 @@ export function quantityInBillionths(value: string): bigint | undefined {
   return parsed && (parsed.negative ? -parsed.amount : parsed.amount)
 }
 
-/** Whether `left` is at most `right`. Texts that are no quantities are reported elsewhere and pass here. */
-export function quantityAtMost(left: string, right: string): boolean {
-  const [first, second] = [quantityInBillionths(left), quantityInBillionths(right)]
-  return first === undefined || second === undefined || first <= second
-}
-
 function parseQuantity(value: string): Parsed | undefined {
   const text = value.trim()
   const match = text.length > MAX_LENGTH ? null : QUANTITY.exec(text)

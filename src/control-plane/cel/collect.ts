@@ -11,7 +11,7 @@ export interface Element {
   readonly single: CelValue
 }
 
-export interface Collector {
+interface Collector {
   take(body: Run, frame: Frame, element: Element): 'done' | 'more'
   finish(): CelValue
 }

@@ -17,7 +17,7 @@ export interface Compiled {
   readonly run: Run
 }
 
-export interface Variable {
+interface Variable {
   readonly slot: number
   readonly type: CelType
 }

@@ -18,7 +18,7 @@ import { fixedSize, plus, type Size, uniteSizes } from './size.ts'
 import type { Node } from './syntax.ts'
 
 /** What compilation found out. */
-export interface Analysis {
+interface Analysis {
   readonly root: Node
   readonly types: ReadonlyMap<Node, CelType>
 }

@@ -32,7 +32,7 @@ const ROOT_KEYWORDS = [
   'x-kubernetes-validations',
 ]
 
-export interface SchemaUse {
+interface SchemaUse {
   readonly hasStatus: boolean
   /** It is not changed: its rules may be as dear as they were. */
   readonly isKept: boolean

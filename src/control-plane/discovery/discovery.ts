@@ -8,7 +8,7 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { aggregated } from './aggregated.ts'
 import { type Group, type GroupVersion, groupsOf, resourcesOf } from './groups.ts'
 
-export interface DiscoveryResponse {
+interface DiscoveryResponse {
   readonly status: number
   readonly contentType: string
   readonly body: string

@@ -127,7 +127,7 @@ export function metadataText(view: Entry, media: MediaChoice): string {
   return `{"kind":"PartialObjectMetadata","apiVersion":"meta.k8s.io/${media.version}","metadata":${JSON.stringify(view.object.metadata)}}`
 }
 
-export type IncludeObject = 'None' | 'Metadata' | 'Object'
+type IncludeObject = 'None' | 'Metadata' | 'Object'
 
 /** @throws ApiError 400 */
 export function includeObjectOf(query: URLSearchParams): IncludeObject {

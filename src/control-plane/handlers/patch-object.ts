@@ -16,7 +16,7 @@ import { contentTypeOf, parseJson, readBody, SyntaxProblem } from './read-body.t
 import { type RunWrite, writeInTurns } from './write-in-turns.ts'
 import { answerWritten, targetOf } from './write-object.ts'
 
-export interface ApplyPatch {
+interface ApplyPatch {
   (document: object): unknown
   /** How findings about the result show the patch. Default: the result. */
   readonly print?: () => string

@@ -11,7 +11,7 @@ import { findDuplicateFields } from './duplicate-fields.ts'
 import { jsonProblem, notAnObject, unrecognised } from './unrecognised.ts'
 
 /** What the real server takes `[k8s MaxRequestBodyBytes]`. */
-export const BODY_LIMIT_BYTES = 3 * 1024 * 1024
+const BODY_LIMIT_BYTES = 3 * 1024 * 1024
 /** A body somewhat too large is read to its end: who is still sending would not see the answer. */
 const DRAIN_LIMIT_BYTES = 4 * BODY_LIMIT_BYTES
 

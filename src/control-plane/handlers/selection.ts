@@ -62,7 +62,7 @@ function meets(
 }
 
 /** The field as text; an absent one is empty. */
-export function fieldText(object: StoredObject, path: string): string {
+function fieldText(object: StoredObject, path: string): string {
   const value = valueAt(object, path)
   if (typeof value === 'string') return value
   if (typeof rounded(value) === 'number' || typeof value === 'boolean') return String(value)

@@ -15,7 +15,7 @@ export interface Line {
   readonly view: Entry
 }
 
-export interface WatchStreamOptions {
+interface WatchStreamOptions {
   readonly core: Core
   readonly storage: string
   readonly response: WatchOutput

@@ -15,7 +15,7 @@ import { encodeSwagger } from './swagger-protobuf.ts'
 export const OPENAPI_V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 const ACCEPTED_PROTOBUF = /application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf/
 
-export interface OpenapiV2Response {
+interface OpenapiV2Response {
   readonly contentType: string
   readonly body: string | Buffer
 }

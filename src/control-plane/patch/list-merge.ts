@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import { cleanObject, mergeFailure, PATCH, unknownPatchType } from './directives.ts'
 
 /** Merges a patch into the object with the same merge key. */
-export type MergeItem = (original: JsonObject, patch: JsonObject) => JsonObject
+type MergeItem = (original: JsonObject, patch: JsonObject) => JsonObject
 
 /** `mergeKey` undefined: a list of scalars. */
 export function mergeList(

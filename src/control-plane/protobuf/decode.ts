@@ -15,8 +15,6 @@ import { ProtobufError, WIRE_BYTES, WIRE_VARINT, WireReader } from './wire.ts'
 
 export { ProtobufError } from './wire.ts'
 
-export const PROTOBUF_MEDIA_TYPE = 'application/vnd.kubernetes.protobuf'
-
 const MAGIC = Buffer.from('k8s\0')
 /** Real objects nest less than 20 messages, a CRD's schema some more. */
 const MAX_DEPTH = 100

@@ -3,10 +3,7 @@ import { parseExactJson } from '../schema/exact-integer.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, type WireReader } from './wire.ts'
 
 /** Decodes one kind of message; undefined: as if it were absent. */
-export type SpecialDecoder = (
-  reader: WireReader,
-  decodeMessage: (type: string, reader: WireReader) => unknown,
-) => unknown
+type SpecialDecoder = (reader: WireReader, decodeMessage: (type: string, reader: WireReader) => unknown) => unknown
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1'
 const EXTENSIONS = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1'

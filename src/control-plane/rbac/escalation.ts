@@ -15,7 +15,7 @@ import type { Rbac } from './rbac.ts'
 
 const GROUP = 'rbac.authorization.k8s.io'
 
-export interface RoleWriter {
+interface RoleWriter {
   readonly rbac: Rbac
   /** Of the request: its resource is the role or binding. */
   readonly attributes: Attributes

@@ -61,6 +61,6 @@ export function urlCovers(pattern: string, path: string): boolean {
   return pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, ''))
 }
 
-export function hasOrAll(values: readonly string[], value: string): boolean {
+function hasOrAll(values: readonly string[], value: string): boolean {
   return values.includes('*') || values.includes(value)
 }

@@ -15,7 +15,7 @@ const RENAMED: ReadonlyArray<readonly [string, string]> = [
   ['reportingComponent', 'reportingController'],
 ]
 
-export const EVENTS_GROUP = 'events.k8s.io'
+const EVENTS_GROUP = 'events.k8s.io'
 
 export function isNewEvent({
   group,

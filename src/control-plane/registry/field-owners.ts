@@ -4,7 +4,7 @@ import { equalJson, isObject } from '../schema/json.ts'
 import type { Steps } from '../turns.ts'
 import type { StoredObject } from './resource-definition.ts'
 
-export interface OwnedChange {
+interface OwnedChange {
   /** Absent on create. */
   readonly live?: StoredObject
   /** With its defaults, and without what the server adds on its own: that is nobody's. */

@@ -3,7 +3,7 @@ import { isNewEvent } from './event-versions.ts'
 import { storageName } from './kind-traits.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
-export interface OwnerKind {
+interface OwnerKind {
   readonly apiVersion: string
   readonly kind: string
 }

@@ -18,7 +18,7 @@ export function correlateField(old: Correlated | undefined, key: string): Correl
   return schema === undefined ? undefined : { value: old.value[key], schema }
 }
 
-export type CorrelateItem = (item: unknown) => Correlated | undefined
+type CorrelateItem = (item: unknown) => Correlated | undefined
 
 /** For the items of the list that `old` corresponds to. */
 export function itemCorrelator(old: Correlated | undefined): CorrelateItem {

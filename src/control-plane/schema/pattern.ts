@@ -3,7 +3,7 @@ import { compileRe2, remembering } from '../re2.ts'
 
 const MAX_COMPILED = 2000
 
-export interface CompiledPattern {
+interface CompiledPattern {
   /** Whether the pattern occurs anywhere in the text. */
   matches(text: string): boolean
   /** Why the pattern cannot be compiled, if so; then nothing matches. */

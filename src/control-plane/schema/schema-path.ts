@@ -2,7 +2,7 @@
 import { own } from './json.ts'
 import { childNode, namedNodes, type SchemaNode } from './schema-node.ts'
 
-export interface FoundPath {
+interface FoundPath {
   /** The field names on the way. */
   readonly segments: readonly string[]
   /** Undefined where anything goes (`additionalProperties: true`), and with a problem. */

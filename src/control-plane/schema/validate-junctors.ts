@@ -10,7 +10,7 @@ export function hasJunctors(schema: Schema): boolean {
   )
 }
 
-export type ValidateBranch = (branch: Schema) => ValidationResult
+type ValidateBranch = (branch: Schema) => ValidationResult
 
 /** `validate` checks the value, whose name in messages is `name`, against one branch. */
 export function checkJunctors(schema: Schema, validate: ValidateBranch, name: string): ValidationResult {

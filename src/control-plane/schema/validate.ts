@@ -41,7 +41,7 @@ export function* validateInSteps(schema: Schema, value: unknown, resolve: Resolv
   ]
 }
 
-export interface ValidationContext {
+interface ValidationContext {
   readonly resolve: ResolveRef
   readonly depth: number
   /** On an update: the old value that this one corresponds to. What has not changed is not held against it. */

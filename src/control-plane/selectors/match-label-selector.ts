@@ -6,7 +6,7 @@ export interface ObjectLabelSelector {
   readonly matchExpressions?: readonly LabelExpression[]
 }
 
-export interface LabelExpression {
+interface LabelExpression {
   readonly key: string
   /** In, NotIn, Exists, DoesNotExist. Any other operator matches nothing. */
   readonly operator: string

@@ -23,7 +23,7 @@ import { parseResourcePath, type ResourcePath } from './request-path.ts'
 import { failureAnswer, sendAnswer, toApiError } from './respond.ts'
 import { warningHeaders } from './warning-headers.ts'
 
-export interface DispatchDeps {
+interface DispatchDeps {
   readonly core: Core
   readonly crds: CrdLifecycle
   readonly authenticator: Authenticator

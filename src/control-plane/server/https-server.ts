@@ -11,7 +11,7 @@ import type { Dispatch } from './dispatch.ts'
 import { nodeHttp } from './node-http.ts'
 import { isWebSocketRequest } from './websocket.ts'
 
-export interface HttpsOptions {
+interface HttpsOptions {
   readonly host: string
   readonly port: number
   readonly cert: string
@@ -20,7 +20,7 @@ export interface HttpsOptions {
   readonly onError: (error: unknown, context: string) => void
 }
 
-export interface RunningServer {
+interface RunningServer {
   readonly port: number
   close(): Promise<void>
 }

@@ -4,7 +4,7 @@ import { type Answer, JSON_TYPE, jsonAnswer } from '../handlers/api-request.ts'
 import type { Core } from '../registry/core.ts'
 import type { TokenService } from '../tokens/token-service.ts'
 
-export interface PathRequest {
+interface PathRequest {
   readonly core: Core
   readonly path: string
   readonly accept: string

@@ -7,7 +7,7 @@ import { isTrue } from '../handlers/api-request.ts'
 import type { ResourcePath } from './request-path.ts'
 
 /** @throws ApiError 405: no verb goes with the method */
-export function verbOf(method: string, { name, watch }: ResourcePath, query: URLSearchParams): string {
+function verbOf(method: string, { name, watch }: ResourcePath, query: URLSearchParams): string {
   switch (method) {
     case 'GET':
     case 'HEAD':
@@ -28,7 +28,7 @@ export function verbOf(method: string, { name, watch }: ResourcePath, query: URL
   }
 }
 
-export interface RequestFacts {
+interface RequestFacts {
   readonly user: UserInfo
   readonly method: string
   readonly path: string

@@ -15,7 +15,7 @@ export interface Page {
   readonly remaining: number
 }
 
-export interface PageRequest {
+interface PageRequest {
   /** `namespace/`, or empty for all. */
   readonly prefix: string
   /** Only keys after this one. */

@@ -12,7 +12,7 @@ import { type FileContent, messageOf, pragma } from './sqlite-file.ts'
 import { openWhole } from './sqlite-recovery.ts'
 import { StoreError } from './store-error.ts'
 
-export interface SqliteOptions {
+interface SqliteOptions {
   readonly path: string
   /** Upper limit of the file in bytes; a write beyond it fails as on a full disk. Default: none. */
   readonly maxBytes?: number

@@ -25,7 +25,7 @@ import { renewFile, writeFile } from './sqlite-renew.ts'
 import { type Scan, scanFile } from './sqlite-scan.ts'
 import { StoreError } from './store-error.ts'
 
-export interface WholeFile {
+interface WholeFile {
   readonly db: DatabaseSync
   readonly content: FileContent
 }

@@ -3,7 +3,7 @@ import type { DatabaseSync } from 'node:sqlite'
 import type { Columns } from './row-check.ts'
 import { isDamage } from './sqlite-file.ts'
 
-export interface Query {
+interface Query {
   /** Without its order. */
   readonly select: string
   readonly order: string

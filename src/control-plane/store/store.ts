@@ -14,7 +14,7 @@ import type { Persistence } from './persistence.ts'
 
 export type StoreListener = (event: StoreEvent) => void
 
-export interface StoreOptions {
+interface StoreOptions {
   readonly persistence: Persistence
   /** Past events kept per resource. */
   readonly watchHistory: number

@@ -6,7 +6,7 @@ import { AGE, NAME } from './column.ts'
 import { age } from './human-duration.ts'
 import { evaluateJsonPath, type JsonPath, JsonPathError, parseJsonPath } from './json-path.ts'
 
-export interface TableOptions {
+interface TableOptions {
   /** What each row carries of its object; `Metadata` is what clients get that do not say. */
   readonly includeObject: 'Metadata' | 'Object' | 'None'
   /** Epoch milliseconds: ages are relative to it. */

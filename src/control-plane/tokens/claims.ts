@@ -3,7 +3,7 @@ import { isObject } from '../schema/json.ts'
 import { ISSUER } from './verdict.ts'
 
 /** Of tokens kept in Secrets. */
-export const LEGACY_ISSUER = 'kubernetes/serviceaccount'
+const LEGACY_ISSUER = 'kubernetes/serviceaccount'
 
 export interface ObjectRef {
   readonly name: string

@@ -5,7 +5,7 @@ import type { ServiceAccountTokens } from './service-account-tokens.ts'
 import { isTokenSecret } from './token-secret.ts'
 import type { TokenVerdict } from './verdict.ts'
 
-export interface TokenServiceOptions {
+interface TokenServiceOptions {
   /** PEM of the private key; default: one that is made and kept in the store. */
   readonly key: string | undefined
   /** PEM of the CA that clients of this server trust. */

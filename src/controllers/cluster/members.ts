@@ -15,7 +15,7 @@ const ZONE_LABEL = 'topology.kubernetes.io/zone'
 type GroupedMembers = Pick<ClusterFacts, 'members' | 'ungrouped' | 'ungroupedMachines' | 'foreignMark'>
 type UngroupedMember = Omit<Member, 'group'>
 
-export interface Inventory {
+interface Inventory {
   readonly machines: readonly MachineFacts[]
   readonly nodes: readonly Node[]
   /** Name of the Node that this process runs on. */

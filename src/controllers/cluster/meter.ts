@@ -30,7 +30,7 @@ export interface NodeMeter {
   checked(result: CheckResult): void
 }
 
-export interface NodeMeterOptions {
+interface NodeMeterOptions {
   readonly registry: Registry
   readonly clock: Clock
   readonly log: Log

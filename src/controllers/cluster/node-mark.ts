@@ -9,7 +9,7 @@ import { restartIdOf } from '../../core/nodes/run/restart.ts'
 import { momentOf, nodeTimeoutMs } from '../../core/nodes/run/run-facts.ts'
 import { objectKey } from '../../kube/object-key.ts'
 
-export interface MarkOwner {
+interface MarkOwner {
   /** `namespace/name` of the ManagedCluster. */
   readonly cluster: string
   /** UID of the ManagedCluster. */

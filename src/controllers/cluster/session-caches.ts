@@ -18,7 +18,7 @@ import { DEPLOYMENTS, STATEFUL_SETS, type StatefulSet, type Workload } from './w
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
 
-export interface WorkloadCaches {
+interface WorkloadCaches {
   readonly deployments: Informer<Workload>
   readonly statefulSets: Informer<StatefulSet>
 }

@@ -27,7 +27,7 @@ export interface ClosableClient extends KubeClient {
   close?(): void
 }
 
-export interface SessionsOptions {
+interface SessionsOptions {
   /** @throws when the kubeconfig is missing or unusable. */
   readonly connect: (cluster: ManagedCluster) => Promise<ClosableClient>
   readonly recorderOf: (client: KubeClient) => EventRecorder

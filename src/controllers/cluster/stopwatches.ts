@@ -1,14 +1,14 @@
 /** How long things stay what they are: nodes in a step, a cluster in a batch. */
 import type { Clock } from '../../kube/clock.ts'
 
-export interface TimedState<T> {
+interface TimedState<T> {
   readonly name: string
   readonly is: T
   /** When it became that, as an object says, epoch milliseconds; absent: now. */
   readonly since: number | undefined
 }
 
-export interface FinishedState<T> {
+interface FinishedState<T> {
   readonly is: T
   /** What it became; absent: it is not there any more. */
   readonly next?: T

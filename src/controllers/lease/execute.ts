@@ -27,7 +27,7 @@ import type { PoolQueues } from './pool-queues.ts'
 import { probeCandidates } from './probe-candidates.ts'
 import type { QueueStatusThrottle } from './queue-status-throttle.ts'
 
-export interface LeasePass {
+interface LeasePass {
   readonly deps: ControllerDeps
   readonly holders: Holders
   readonly queues: PoolQueues

@@ -15,7 +15,7 @@ import type { Holders } from './holders.ts'
 import { allowanceOf } from './policy.ts'
 import { createPoolParts, type PoolParts } from './pool-parts.ts'
 
-export interface PoolQueue {
+interface PoolQueue {
   readonly pool: ClusterPool | undefined
   readonly pending: readonly ClusterLease[]
   /** Put together when it is asked for. */

@@ -16,7 +16,7 @@ const PLACES_LONGEST_MS = 5_000
 /** Updates are spread over the interval so that they do not delay bindings. */
 const SLICE_MS = 25
 
-export interface QueueWaker {
+interface QueueWaker {
   wake(namespace: string | undefined, pool: string): void
   close(): void
 }

@@ -19,7 +19,7 @@ import { AttachedVolumes } from './drain/volumes.ts'
 type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
 type NodeDrain = Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'>
 
-export interface DrainContext {
+interface DrainContext {
   readonly cluster: ManagedCluster
   readonly session: ClusterSession
   readonly members: readonly Member[]

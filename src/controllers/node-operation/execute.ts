@@ -29,7 +29,7 @@ import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
 import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
 
-export interface Executor {
+interface Executor {
   readonly deps: NodeDeps
   readonly drains: Drains
 }

@@ -7,7 +7,7 @@ import type { NodesObserved } from '../../core/nodes/model.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { keyOf, splitKey } from '../../kube/object-key.ts'
+import { splitKey } from '../../kube/object-key.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
@@ -109,6 +109,3 @@ async function validateSettings(
   )
   return error === undefined ? { problems: value } : { problems: 'unknown', problemsError: error.message }
 }
-
-export const clusterKeyOf = ({ metadata, spec }: NodeOperation): string =>
-  keyOf(metadata.namespace, spec.clusterRef.name)

@@ -19,13 +19,13 @@ const MOST_NOTES = 20
 /** Only the first nodes are previewed: later ones will have changed by their turn. */
 const MOST_NODES = 500
 
-export interface DrainsPreview {
+interface DrainsPreview {
   readonly findings: readonly Finding[]
   /** How much was tried. */
   readonly notes: readonly Note[]
 }
 
-export interface PreviewSubject {
+interface PreviewSubject {
   readonly cluster: ManagedCluster
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
@@ -71,7 +71,7 @@ function previewFromCaches(
   )
 }
 
-export interface Previews {
+interface Previews {
   /** The preview notes, until the first batch starts. Computed once per operation. */
   notesFor(view: OperationView): Promise<readonly Note[]>
   forget(operationUid: string): void

@@ -19,7 +19,7 @@ const LONGEST_WAIT_MS = 30_000
 /** Random share of the delay, so that drains do not retry in lockstep. */
 const JITTER = 0.2
 
-export interface RecordContext {
+interface RecordContext {
   readonly now: number
   readonly policy: DrainPolicy
   /** In [0, 1). */

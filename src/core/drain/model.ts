@@ -32,7 +32,7 @@ export interface Toleration {
   readonly effect?: string
 }
 
-export interface DrainVolume {
+interface DrainVolume {
   readonly name?: string
   readonly emptyDir?: object
   readonly persistentVolumeClaim?: { readonly claimName: string }
@@ -55,7 +55,7 @@ export interface DisruptionBudget extends KubeObject {
   }
 }
 
-export const ON_TIMEOUT = {
+const ON_TIMEOUT = {
   /** The drain fails; the caller uncordons the node. */
   Fail: 'Fail',
   /** The node is left out and reported. */
@@ -63,7 +63,7 @@ export const ON_TIMEOUT = {
   /** What is left is deleted, budgets or not. */
   Force: 'Force',
 } as const
-export type OnTimeout = keyof typeof ON_TIMEOUT
+type OnTimeout = keyof typeof ON_TIMEOUT
 
 export interface DrainPolicy {
   /** Default 300 s. Milliseconds. */
@@ -168,7 +168,7 @@ export interface PodMemory {
 /** By pod UID. */
 export type DrainMemory = ReadonlyMap<string, PodMemory>
 
-export const BLOCK_CAUSES = {
+const BLOCK_CAUSES = {
   Unmanaged: 'Unmanaged',
   EmptyDir: 'EmptyDir',
   DaemonSetUnknown: 'DaemonSetUnknown',

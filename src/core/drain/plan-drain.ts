@@ -34,7 +34,7 @@ interface DrainState {
 }
 
 /** The drain's own, and never later than the operation's. Without a timeout (0) only the operation's. */
-export function drainDeadline({
+function drainDeadline({
   policy,
   startedAt,
   operationDeadline,

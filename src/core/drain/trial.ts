@@ -9,7 +9,7 @@ import type { Finding, FindingKind, NodePreview } from './preview.ts'
 import type { RoomPod } from './room.ts'
 
 /** Most questions for one preview. */
-export const MOST_TRIALS = 50
+const MOST_TRIALS = 50
 
 /** By UID of the pod. */
 export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>

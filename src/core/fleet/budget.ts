@@ -14,7 +14,7 @@ export interface Budget {
   readonly inFlight: number
 }
 
-export type BudgetVerdict = { readonly allowed: number; readonly heldBy: 'limit' | 'floor' | 'none' }
+type BudgetVerdict = { readonly allowed: number; readonly heldBy: 'limit' | 'floor' | 'none' }
 
 /** `wanted` members should go: how many may, and what holds back the rest. */
 export function spend(budget: Budget, wanted: number): BudgetVerdict {

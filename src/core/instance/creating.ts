@@ -13,7 +13,7 @@ import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.
 import { requiredGates } from './required-gates.ts'
 import { arrival, ENSURE_POLL_MS, note, type Step } from './step.ts'
 
-export const GATE_POLL_MS = 2_000
+const GATE_POLL_MS = 2_000
 
 export function planCreating(observed: InstanceObserved, now: number): Step {
   const step = nextStage(observed, now)

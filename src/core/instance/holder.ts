@@ -38,7 +38,7 @@ const names = ({ status }: ClusterInstance, lease: ClusterLease): boolean =>
   status?.binding?.bindingId === lease.status?.binding?.bindingId
 
 /** Whether the instance's status fully records this lease. */
-export const isLeasedTo = (instance: ClusterInstance, lease: ClusterLease): boolean =>
+const isLeasedTo = (instance: ClusterInstance, lease: ClusterLease): boolean =>
   instance.status?.phase === InstancePhase.Leased &&
   instance.status.leaseRef?.uid === lease.metadata.uid &&
   names(instance, lease)

@@ -25,7 +25,7 @@ import { planTeardown } from './teardown.ts'
 import { whyUnmanaged } from './unmanaged.ts'
 
 /** How long an instance without a pool stays Failed before it is destroyed; a pool decides for its members at once. */
-export const STANDALONE_FAILED_MS = 300_000
+const STANDALONE_FAILED_MS = 300_000
 
 /** `now` is epoch milliseconds. */
 export function planInstance(observed: InstanceObserved, now: number): Plan<InstanceAction, InstanceStatus> {

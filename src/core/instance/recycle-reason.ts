@@ -10,7 +10,7 @@ export const RECYCLE_REASONS = [
   'scale_down',
   'pool_deleted',
 ] as const
-export type RecycleReason = (typeof RECYCLE_REASONS)[number]
+type RecycleReason = (typeof RECYCLE_REASONS)[number]
 
 const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReason>([
   [Reason.DriftedReady, 'spec_drift'],

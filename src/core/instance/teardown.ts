@@ -14,9 +14,9 @@ import type { DestroyEvidence, InstanceObserved } from './observed.ts'
 import { note, type Step } from './step.ts'
 
 /** Polling interval for a destroy in progress; the backend usually notifies sooner. */
-export const DESTROY_POLL_MS = 1_000
+const DESTROY_POLL_MS = 1_000
 /** Pause after a destroy that failed. */
-export const DESTROY_RETRY_MS = 5_000
+const DESTROY_RETRY_MS = 5_000
 /** After this long, what is left is shown on the instance and its pool. */
 const SLOW_DESTROY_MS = 60_000
 

@@ -65,7 +65,7 @@ const storedText = (complete: boolean): string =>
   complete ? 'diagnostics are stored' : 'diagnostics are stored; a bound on size or time cut something off'
 
 /** Where the HTTP API serves them. */
-export const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnostics/bundle`
+const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnostics/bundle`
 
 /**
  * A lease needs a finalizer if work remains after its end (a cleanup receipt, diagnostics), or if it can be garbage-

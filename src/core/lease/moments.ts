@@ -26,7 +26,7 @@ export const LEASE_MOMENTS = [
 ] as const
 export type LeaseMomentKind = (typeof LEASE_MOMENTS)[number]
 
-export interface LeaseMoment {
+interface LeaseMoment {
   readonly kind: LeaseMomentKind
   /** Epoch milliseconds. */
   readonly at: number

@@ -19,9 +19,9 @@ import { end, type LeaseStep, leaseNote } from './step.ts'
 import { waitReason } from './wait-reason.ts'
 
 /** How long a lease waits for a pool that does not exist: long enough for manifests applied in any order. */
-export const POOL_MISSING_TIMEOUT_MS = 300_000
+const POOL_MISSING_TIMEOUT_MS = 300_000
 /** How long it waits for an AccessPolicy that grants it nothing: long enough for one that is replaced, or fixed. */
-export const NOT_ALLOWED_TIMEOUT_MS = 300_000
+const NOT_ALLOWED_TIMEOUT_MS = 300_000
 
 export function planPending(observed: LeaseObserved, now: number): LeaseStep {
   const { lease, bound, refusal } = observed

@@ -8,7 +8,7 @@ import { leaseStatusOf } from './lease-status.ts'
 
 export type ExtensionRefusal = 'NotBound' | 'Expired' | 'MaxExtensions' | 'MaxTtl' | 'InvalidDuration' | 'InvalidState'
 
-export type ExtensionPlan =
+type ExtensionPlan =
   /** Write this status, fenced by UID and resourceVersion. */
   | { readonly allowed: true; readonly status: LeaseStatus; readonly expiresAt: number }
   | { readonly allowed: false; readonly refusal: ExtensionRefusal; readonly message: string }

@@ -2,7 +2,7 @@
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { accepts, type Candidate } from './candidates.ts'
 
-export interface Supply {
+interface Supply {
   /** Nothing is left for anybody. */
   isEmpty(): boolean
   /** The best one that the lease can use; those before it stay for others. */

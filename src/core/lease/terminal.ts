@@ -17,7 +17,7 @@ import type { LeaseObserved } from './observed.ts'
 import { type LeaseStep, leaseNote } from './step.ts'
 
 /** How long a lease that its requester did not end itself can still be read: long enough to learn why it ended. */
-export const ENDED_RETENTION_MS = 300_000
+const ENDED_RETENTION_MS = 300_000
 
 export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
   const { bound } = observed

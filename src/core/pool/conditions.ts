@@ -14,7 +14,7 @@ import { cannotCreate, stalledCause } from './notice.ts'
 import { healthyAt } from './phase.ts'
 import type { Target } from './target.ts'
 
-export interface ConditionContext {
+interface ConditionContext {
   readonly facts: PoolFacts
   readonly draft: Draft
   readonly notice: Note | undefined

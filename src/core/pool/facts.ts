@@ -145,7 +145,7 @@ export function recycle(member: Member, why: RecycleCause): { action: PoolAction
   }
 }
 
-export interface RecycleCause {
+interface RecycleCause {
   readonly reason: PoolRecycleReason
   readonly cause: Reason
   readonly message: string

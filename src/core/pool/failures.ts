@@ -27,7 +27,7 @@ export interface FailureAccount {
   readonly lastReason?: string
 }
 
-export interface FailureInput {
+interface FailureInput {
   readonly status: ClusterPool['status']
   readonly members: readonly Member[]
   readonly options: PoolOptions

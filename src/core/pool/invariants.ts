@@ -6,7 +6,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import type { PoolObserved } from './observed.ts'
 
-export interface BrokenInvariant {
+interface BrokenInvariant {
   /** `I1` or `I3` of the design. */
   readonly invariant: string
   readonly message: string

@@ -10,7 +10,7 @@ import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 
 /** So many creation failures in a row, with nothing usable, and the pool is Failing. */
-export const FAILING_AFTER = 3
+const FAILING_AFTER = 3
 
 export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
   const { by, members, options, queueDepth, observed } = facts

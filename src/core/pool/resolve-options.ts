@@ -5,8 +5,8 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type BackoffOptions, DEFAULT_BACKOFF } from '../fleet/backoff.ts'
 
 /** Fixed pools: members above `size`, leased and dying ones included, before creation stops. */
-export const FIXED_POOL_HEADROOM = 10
-export const DEFAULT_CREATING_TIMEOUT_MS = 600_000
+const FIXED_POOL_HEADROOM = 10
+const DEFAULT_CREATING_TIMEOUT_MS = 600_000
 
 export interface PoolOptions {
   /** True when `spec.scaling` is set; `spec.size` is then ignored. */

@@ -16,7 +16,7 @@ import { canonicalJson } from '../fleet/canonical-json.ts'
  */
 export const SPEC_HASH_VERSION = 1
 
-export interface OperatorHashConfig {
+interface OperatorHashConfig {
   /** `KOBE_SYNC_IMAGE`; shapes members of vkobe pools only. */
   readonly kobeSyncImage?: string
 }

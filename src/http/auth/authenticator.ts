@@ -8,12 +8,12 @@ import { type AuthMethod, type Principal, type Proof, principalOf } from '../../
 import { ApiError } from '../errors.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 
-export interface PolicyNote {
+interface PolicyNote {
   readonly reason: 'AuthMethodUnsupported' | 'CredentialMissing'
   readonly message: string
 }
 
-export interface AuthMethodView {
+interface AuthMethodView {
   readonly type: AuthMethod
   readonly policyName: string
 }
@@ -27,7 +27,7 @@ export interface Authenticator {
   notes(): PolicyNote[]
 }
 
-export interface AuthenticatorDeps {
+interface AuthenticatorDeps {
   readonly verifiers: readonly CredentialVerifier[]
   policies(): readonly AccessPolicy[]
   onSuccess(provider: string, method: AuthMethod): void

@@ -26,7 +26,7 @@ interface CachedReview {
   readonly until: number
 }
 
-export interface ServiceAccountDeps {
+interface ServiceAccountDeps {
   readonly client: Pick<KubeClient, 'raw'>
   readonly clock: Pick<Clock, 'monotonic'>
 }

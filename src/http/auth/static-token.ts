@@ -6,7 +6,7 @@ import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { bearerOf } from './bearer.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 
-export type SecretReader = (name: string) => Secret | undefined
+type SecretReader = (name: string) => Secret | undefined
 
 /** The `{sub}` claim is the policy name. */
 export function createStaticTokenVerifier(readSecret: SecretReader): CredentialVerifier {

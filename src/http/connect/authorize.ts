@@ -26,7 +26,7 @@ export interface AuthorizedAccess {
 
 export type Authorize = (route: ConnectRoute) => Promise<AuthorizedAccess>
 
-export interface AuthorizeDeps {
+interface AuthorizeDeps {
   readonly store: LeaseStore
   readonly tokens: ConnectTokens
   readonly access: LeaseAccess

@@ -7,7 +7,7 @@ import { type Guest, requestOptions } from './guest.ts'
 import { requestHeaders, responseHeaders, valuesOf } from './headers.ts'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
 
-export interface ForwardRequest {
+interface ForwardRequest {
   readonly incoming: IncomingMessage
   readonly outgoing: ServerResponse
   readonly guest: Guest

@@ -43,7 +43,7 @@ export function requestOptions(guest: Guest, target: string, headers: readonly s
   }
 }
 
-export interface GuestTls {
+interface GuestTls {
   readonly ca: string
   readonly cert?: string
   readonly key?: string

@@ -28,7 +28,7 @@ export function subprotocolToken(protocols: string | undefined): string | undefi
   return carrier && Buffer.from(carrier.trim().slice(TOKEN_SUBPROTOCOL.length), 'base64url').toString()
 }
 
-export type RawHeaders = readonly string[]
+type RawHeaders = readonly string[]
 
 /** The request headers to forward. */
 export function requestHeaders(raw: RawHeaders): string[] {

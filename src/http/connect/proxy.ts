@@ -27,7 +27,7 @@ export interface ConnectProxy {
   close(): void
 }
 
-export interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
+interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
   readonly authorize: Authorize
   readonly leaseOfToken: (token: string) => string | undefined
   readonly guests: Guests

@@ -1,12 +1,12 @@
 /** Tracks open proxy sessions by lease, and closes them on expiry or on the cache event that makes the lease unusable. */
 import type { Clock } from '../../kube/clock.ts'
 
-export interface ConnectSession {
+interface ConnectSession {
   /** Ends both sides at once. */
   cut(): void
 }
 
-export interface SessionWatch {
+interface SessionWatch {
   /** When the lease stops being usable, in epoch milliseconds; undefined if it is not usable now. */
   usableUntil(leaseName: string): number | undefined
   /** Called once when a lease becomes unusable, so that its connections can be closed. */

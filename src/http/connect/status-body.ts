@@ -11,7 +11,7 @@ export const CONNECT_OUTCOMES = [
   'expired',
   'backend_error',
 ] as const
-export type ConnectOutcome = (typeof CONNECT_OUTCOMES)[number]
+type ConnectOutcome = (typeof CONNECT_OUTCOMES)[number]
 
 /** Reason label of `kobe_connect_proxy_error_reason_total`. */
 export const CONNECT_ERROR_REASONS = [

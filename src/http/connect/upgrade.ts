@@ -13,7 +13,7 @@ import { type Guest, requestOptions } from './guest.ts'
 import { responseHeaders, upgradeHeaders, valuesOf } from './headers.ts'
 import { ConnectError } from './status-body.ts'
 
-export interface UpgradeRequest {
+interface UpgradeRequest {
   readonly incoming: IncomingMessage
   readonly client: Duplex
   /** Bytes of the client that came with the request. */

@@ -4,7 +4,7 @@ import { leaseGrant, type PolicyFinder } from '../../core/access/lease-grant.ts'
 import { type ExtensionRefusal, planExtension } from '../../core/lease/plan-extension.ts'
 import { ApiError, type ApiErrorReason } from '../errors.ts'
 
-export interface ExtensionRequest {
+interface ExtensionRequest {
   readonly lease: ClusterLease
   readonly extensionMs: number
   readonly findPolicy: PolicyFinder

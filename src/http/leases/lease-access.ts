@@ -5,7 +5,7 @@ import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { HttpDeps } from '../deps.ts'
 
-export type BindingProblem =
+type BindingProblem =
   | 'binding_missing'
   | 'binding_lease_mismatch'
   | 'cluster_name_mismatch'

@@ -1,5 +1,5 @@
 /** The kubeconfig handed out for a bound lease: our proxy, our CA, the token of the lease. */
-export interface LeaseKubeconfig {
+interface LeaseKubeconfig {
   readonly leaseName: string
   readonly clusterName: string
   readonly publicUrl: string

@@ -1,7 +1,7 @@
 /** An index of lease names by an immutable key. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 
-export interface LeaseNames {
+interface LeaseNames {
   of(key: string): readonly string[]
   add(lease: ClusterLease): void
   /** The lease is gone. */

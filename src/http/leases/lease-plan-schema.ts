@@ -6,7 +6,7 @@ import { LeaseDetail } from './lease-schema.ts'
 
 const text = (description: string) => Type.String({ description })
 
-export const LEASE_PLAN_ACTIONS = [
+const LEASE_PLAN_ACTIONS = [
   'AddFinalizer',
   'RemoveFinalizer',
   'ProbeCandidate',

@@ -13,7 +13,7 @@ export interface LeaseStore extends ObjectStore<ClusterLease> {
   knownUpTo(): string
 }
 
-export type LeaseStoreDeps = Omit<ObjectStoreDeps<ClusterLease>, 'type'>
+type LeaseStoreDeps = Omit<ObjectStoreDeps<ClusterLease>, 'type'>
 
 const poolOf = ({ spec }: ClusterLease): string => spec.poolRef
 

@@ -21,7 +21,7 @@ export interface LeaseUse {
   close(): void
 }
 
-export interface LeaseUseDeps {
+interface LeaseUseDeps {
   readonly clock: Clock
   readonly log: Log
   readonly store: Pick<LeaseStore, 'peek' | 'onAnyChange'>

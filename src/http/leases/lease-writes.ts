@@ -31,7 +31,7 @@ export interface LeaseWrites {
   use(lease: ClusterLease, at?: number): Promise<boolean>
 }
 
-export interface LeaseWritesDeps {
+interface LeaseWritesDeps {
   readonly client: KubeClient
   readonly clock: Clock
   readonly store: LeaseStore

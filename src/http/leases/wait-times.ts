@@ -6,7 +6,7 @@ import type { PoolTimes } from '../../core/lease/estimate.ts'
 import type { Caches } from '../deps.ts'
 import { isSameNamespace } from '../server/namespace.ts'
 
-export interface WaitTimes {
+interface WaitTimes {
   of(pool: string): PoolTimes
   /** Members of the pool. */
   members(pool: string): readonly ClusterInstance[]

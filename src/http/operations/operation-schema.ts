@@ -17,7 +17,7 @@ const choice = <const V extends readonly string[]>(values: V, description: strin
   Type.Unsafe<V[number]>({ type: 'string', enum: [...values], description })
 
 /** The types that this API can create. */
-export const REQUESTED_TYPES = ['Rollout', 'Start', 'Stop', 'Destroy'] as const
+const REQUESTED_TYPES = ['Rollout', 'Start', 'Stop', 'Destroy'] as const
 
 export const CreateOperationBody = Type.Object(
   {

@@ -5,13 +5,7 @@ import { NoteView } from '../server/note-schema.ts'
 const text = (description: string) => Type.String({ description })
 const count = (description: string) => Type.Integer({ description, minimum: 0 })
 
-export const PLAN_ACTIONS = [
-  'AddFinalizer',
-  'RemoveFinalizer',
-  'CreateInstance',
-  'RecycleInstance',
-  'StampInstance',
-] as const
+const PLAN_ACTIONS = ['AddFinalizer', 'RemoveFinalizer', 'CreateInstance', 'RecycleInstance', 'StampInstance'] as const
 
 const ActionView = Type.Object(
   {

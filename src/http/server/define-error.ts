@@ -1,4 +1,4 @@
-export interface ErrorDefinition {
+interface ErrorDefinition {
   readonly status: number
   /** The default of `error`. */
   readonly error: string

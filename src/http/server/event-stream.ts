@@ -11,7 +11,7 @@ export interface Follower {
   stop(): void
 }
 
-export interface StreamedEvents {
+interface StreamedEvents {
   /** Subscribes to changes of the object. Returns the unsubscribe function. */
   onChange(listener: () => void): () => void
   /** Yields the events to send, awaiting changes from the follower. The stream ends when it returns. */

@@ -1,5 +1,5 @@
 /** Change subscriptions by object name. */
-export interface NameSignals {
+interface NameSignals {
   on(name: string, listener: () => void): () => void
   onAny(listener: (name: string) => void): () => void
   announce(name: string): void

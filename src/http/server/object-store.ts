@@ -36,7 +36,7 @@ export interface ObjectStoreDeps<T extends KubeObject> {
 }
 
 /** Hooks for maintaining indexes. */
-export interface ObjectStoreHooks<T> {
+interface ObjectStoreHooks<T> {
   /** The object was added or updated. */
   appeared(object: Readonly<T>): void
   vanished(object: Readonly<T>): void

@@ -4,7 +4,7 @@ import { parseDuration } from '../../api/duration.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { ApiError } from '../errors.ts'
 
-export interface WaitDeps<T> {
+interface WaitDeps<T> {
   readonly store: {
     /** Undefined if it was deleted. */
     peek(name: string): T | undefined

@@ -20,7 +20,7 @@ import { recordsOf, updateMachineMap } from './machine-map.ts'
 import { createNodePower, NOT_YET, type NodePower } from './node-power.ts'
 import { type CloudScript, scriptOf } from './script.ts'
 
-export interface SimulatedCloudOptions {
+interface SimulatedCloudOptions {
   /** Of the API server that holds the ConfigMap. */
   readonly client: KubeClient
   /** Of the API server that holds the Nodes. Default: the same. */

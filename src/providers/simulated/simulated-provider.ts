@@ -14,7 +14,7 @@ import type { RecordChanges } from './machine-map.ts'
 import { recordsOf, updateMachineMap } from './machine-map.ts'
 import { scriptOf } from './script.ts'
 
-export interface SimulatedProviderOptions {
+interface SimulatedProviderOptions {
   /** Of the API server that holds the ManagedClusters. */
   readonly client: KubeClient
   readonly clock: Clock

@@ -10,7 +10,7 @@ import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
 const GENERATION_LABEL = 'pod-template-generation'
 const NAME_FIELD = 'metadata.name'
 
-export interface Fit {
+interface Fit {
   readonly shouldRun: boolean
   /** A pod that is there may stay: only a NoExecute taint drives it away. */
   readonly shouldContinue: boolean

@@ -26,7 +26,7 @@ export function sumOf(replicaSets: readonly ReplicaSet[], count: (one: ReplicaSe
   return replicaSets.reduce((sum, one) => sum + count(one), 0)
 }
 
-export interface RolloutLimits {
+interface RolloutLimits {
   readonly type: string
   readonly maxSurge: number
   readonly maxUnavailable: number

@@ -4,7 +4,7 @@ import type { Condition, Deployment, DeploymentStatus, ReplicaSet } from '../kin
 import { conditionOf } from '../objects/pods.ts'
 import { availableReplicas, desiredOf, limitsOf, specReplicas, sumOf } from './deployment-facts.ts'
 
-export interface DeploymentStatusPlan {
+interface DeploymentStatusPlan {
   readonly status: DeploymentStatus
   readonly isComplete: boolean
   /** When the rollout is to be declared too slow. */

@@ -10,7 +10,7 @@ import type { Action, Note } from '../engine/plan.ts'
 import { type Deployment, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { availableReplicas, desiredOf, limitsOf, specReplicas, sumOf } from './deployment-facts.ts'
 
-export interface ScaleInput {
+interface ScaleInput {
   readonly deployment: Deployment
   readonly current: ReplicaSet | undefined
   /** Oldest first. */

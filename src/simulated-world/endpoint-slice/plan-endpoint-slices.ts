@@ -23,7 +23,7 @@ export interface ObservedService {
   readonly slices: readonly EndpointSlice[]
 }
 
-export const SERVICE_LABEL = 'kubernetes.io/service-name'
+const SERVICE_LABEL = 'kubernetes.io/service-name'
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 const MANAGER = 'endpointslice-controller.k8s.io'
 /** What one slice may hold [k8s EndpointSlice]. */

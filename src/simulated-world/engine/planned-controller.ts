@@ -21,7 +21,7 @@ import { withinPodLimit } from './pod-limit.ts'
 /** Subscribes a controller to whatever wakes it; answers how to end that. */
 export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) => () => void
 
-export interface PlannedControllerOptions<T extends KubeObject, Observed> {
+interface PlannedControllerOptions<T extends KubeObject, Observed> {
   readonly name: string
   /** Who reports its events, such as `deployment-controller`. */
   readonly component: string

@@ -7,7 +7,7 @@ import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import { type Condition, type CoordinationLease, NODES, type Node, type NodeStatus } from '../kinds.ts'
 import { conditionOf } from '../objects/pods.ts'
 
-export const KUBELET_VERSION = 'v1.36.3'
+const KUBELET_VERSION = 'v1.36.3'
 const LEASE_SECONDS = 40
 
 export interface Boot {

@@ -5,7 +5,7 @@ import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodSta
 import { withCondition } from '../objects/conditions.ts'
 
 /** An address of 10.128.0.0/9 that belongs to the pod. */
-export function podAddress({ metadata }: Pod): string {
+function podAddress({ metadata }: Pod): string {
   const hex = metadata.uid.replaceAll('-', '').padEnd(6, '0')
   const [a = 0, b = 0, c = 0] = [0, 2, 4].map((at) => Number.parseInt(hex.slice(at, at + 2), 16) || 0)
   return `10.${128 + (a % 128)}.${b}.${1 + (c % 254)}`

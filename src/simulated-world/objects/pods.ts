@@ -69,7 +69,7 @@ export function ownerReferenceTo(type: ResourceType, { metadata }: KubeObject): 
   return { apiVersion: apiVersionOf(type), kind: type.kind, name, uid, controller: true, blockOwnerDeletion: true }
 }
 
-export interface PodFromTemplate {
+interface PodFromTemplate {
   readonly template: PodTemplate
   readonly owner: OwnerReference
   readonly namespace: string | undefined

@@ -13,7 +13,7 @@ import { templateHash } from '../objects/template-hash.ts'
 /** Label of pods and revisions: which template. A StatefulSet writes the revision's name, a DaemonSet its hash. */
 export const REVISION_HASH_LABEL = 'controller-revision-hash'
 
-export interface RevisionPlan {
+interface RevisionPlan {
   readonly name: string
   readonly hash: string
   readonly actions: readonly Action[]

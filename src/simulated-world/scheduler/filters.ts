@@ -12,7 +12,7 @@ export interface NodeLoad {
   readonly pods: readonly Pod[]
 }
 
-export interface FilterInput {
+interface FilterInput {
   readonly pod: Pod
   readonly load: NodeLoad
   readonly all: readonly NodeLoad[]

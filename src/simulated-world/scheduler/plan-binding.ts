@@ -51,7 +51,7 @@ function unschedulable(pod: Pod, message: string, now: number): Plan {
 }
 
 /** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...` */
-export function unschedulableMessage(reasons: ReadonlyArray<readonly string[]>): string {
+function unschedulableMessage(reasons: ReadonlyArray<readonly string[]>): string {
   const total = reasons.length
   if (total === 0) return 'no nodes available to schedule pods'
   const counts = new Map<string, number>()

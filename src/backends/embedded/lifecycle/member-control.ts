@@ -27,7 +27,7 @@ export interface MemberControl {
   readonly admission: KeyedQueue
 }
 
-export type MemberControlOptions = Pick<MemberControl, 'stateDir' | 'clock' | 'log' | 'runners' | 'wakeups'> & {
+type MemberControlOptions = Pick<MemberControl, 'stateDir' | 'clock' | 'log' | 'runners' | 'wakeups'> & {
   readonly maxMembers?: number
   readonly nodePath?: string
 }

@@ -6,7 +6,7 @@ import { type RemovalState, removed } from './launch-state.ts'
 import { folderOf, isLaunched, type MemberControl } from './member-control.ts'
 
 /** A member that was asked to end and still lives after this time is ended. */
-export const killAfterMs = 5000
+const killAfterMs = 5000
 
 export interface Removals {
   /** Members whose stop could not be recorded (a full disk); they must not be restarted as if they had crashed. */

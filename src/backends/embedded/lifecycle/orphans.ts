@@ -5,7 +5,7 @@ import { isKubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { EmbeddedBackend } from '../embedded-backend.ts'
 
-export interface OrphanSweep {
+interface OrphanSweep {
   readonly backend: Pick<EmbeddedBackend, 'members' | 'destroyMember'>
   readonly client: KubeClient
   /** Where the instances are. */

@@ -20,7 +20,7 @@ export interface DetachedProcessOptions {
   readonly pollEveryMs?: number
 }
 
-export interface SpawnRequest {
+interface SpawnRequest {
   readonly program: Program
   readonly args: readonly string[]
   readonly logPath: string

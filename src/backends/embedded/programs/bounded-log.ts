@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { memberFile } from '../records/member-record.ts'
 
 /** A member holds at most twice this, with the previous log. */
-export const maxLogBytes = 1024 * 1024
+const maxLogBytes = 1024 * 1024
 const stdout = 1
 
 /** The descriptor was opened for appending, so the next line goes to the new end. A line written meanwhile may be lost. */

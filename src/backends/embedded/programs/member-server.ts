@@ -26,7 +26,7 @@ export interface MemberServer {
   close(): Promise<void>
 }
 
-export interface MemberServerOptions {
+interface MemberServerOptions {
   readonly folder: string
   readonly launchId: string
   readonly process: ProcessIdentity

@@ -2,7 +2,7 @@
 import type { FailureCode, MemberRecord } from '../records/member-record.ts'
 import { memberFile } from '../records/member-record.ts'
 
-export interface StartFailure {
+interface StartFailure {
   readonly code: FailureCode
   readonly message: string
 }

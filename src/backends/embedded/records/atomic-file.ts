@@ -9,7 +9,7 @@ export function systemErrorCode(error: unknown): string | undefined {
 }
 
 /** Marks files that a crash may have left; they mean nothing and go with their folder. */
-export const temporarySuffix = '.tmp'
+const temporarySuffix = '.tmp'
 
 /** Writes beside, flushes, renames, flushes the folder. Mode 0600: some of these files hold keys. */
 export async function writeFileAtomically(path: string, text: string): Promise<void> {

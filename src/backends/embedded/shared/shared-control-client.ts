@@ -3,7 +3,7 @@ import { Agent, request } from 'node:http'
 import { text } from 'node:stream/consumers'
 import type { MemberRequest } from './shared-protocol.ts'
 
-export interface SharedControlClient {
+interface SharedControlClient {
   /** Answers the HTTP status. Rejects when there is no answer. */
   post(socket: string, path: '/start' | '/stop', body: MemberRequest): Promise<number>
   close(): void

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import type { HostedMemberSet } from './hosted-members.ts'
 import { parseMemberRequest } from './shared-protocol.ts'
 
-export interface ControlServerOptions {
+interface ControlServerOptions {
   readonly members: HostedMemberSet
   readonly isEnding: () => boolean
   /** Called after an answered `/stop`. */

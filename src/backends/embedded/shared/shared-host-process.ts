@@ -23,7 +23,7 @@ export interface HostProcess {
   socket(): Promise<string>
 }
 
-export interface HostProcessOptions {
+interface HostProcessOptions {
   readonly sharedDir: string
   readonly processes: DetachedProcesses
   readonly onExit: () => void

@@ -14,7 +14,7 @@ import type { MemberFolder } from '../records/member-folder.ts'
 import { createSharedControlClient } from './shared-control-client.ts'
 import { createHostProcess, type HostProcess } from './shared-host-process.ts'
 
-export interface SharedRunnerOptions {
+interface SharedRunnerOptions {
   readonly sharedDir: string
   readonly processes: DetachedProcesses
   readonly onChange: OnChange

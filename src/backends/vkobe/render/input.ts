@@ -20,7 +20,7 @@ export interface VkobeSecrets {
   readonly storeTls?: Readonly<Record<'ca.crt' | 'tls.crt' | 'tls.key', string>>
 }
 
-export interface VkobeOptions {
+interface VkobeOptions {
   readonly version: string
   readonly syncers: readonly string[]
   readonly controllers: readonly string[]

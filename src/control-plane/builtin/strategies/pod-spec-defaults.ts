@@ -45,7 +45,7 @@ function defaultContainer(container: Fields): void {
 }
 
 /** An image tagged `latest`, or with neither tag nor digest, is pulled each time. */
-export function pullPolicy(image: string): string {
+function pullPolicy(image: string): string {
   const [name = '', digest] = image.split('@')
   const tag = /:([^/:]+)$/.exec(name)?.[1] ?? digest ?? 'latest'
   return tag === 'latest' ? 'Always' : 'IfNotPresent'

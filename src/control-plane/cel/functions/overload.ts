@@ -23,7 +23,7 @@ export function functionKey(name: string, count: number, isMethod: boolean): str
   return `${isMethod ? '.' : ''}${name}/${count}`
 }
 
-export type Functions = ReadonlyMap<string, readonly Overload[]>
+type Functions = ReadonlyMap<string, readonly Overload[]>
 
 export function collectFunctions(tables: readonly FunctionTable[]): Functions {
   const functions = new Map<string, Overload[]>()

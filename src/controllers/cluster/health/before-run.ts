@@ -12,7 +12,7 @@ const MOST_WORKLOADS = 500
 
 type Counts = ReadonlyMap<string, number>
 
-export interface BeforeRuns {
+interface BeforeRuns {
   /** Without a run: what is wrong now. @throws KubeError */
   of(sight: CheckInput, now: Counts): Promise<Counts>
 }

@@ -13,7 +13,7 @@ export interface Limits {
   readonly signal: AbortSignal
 }
 
-export interface InTime {
+interface InTime {
   /** What was found; a fault, or that the time is over, is a finding too. */
   readonly result: Promise<CheckFailure>
   /** The try has come to its end, which may be after its time: it may have something to take back. */

@@ -43,7 +43,7 @@ const JOB_EVERY_MS = 60_000
 /** To take back what was made in the cluster. */
 const STOP_MS = 5_000
 
-export interface HealthMonitorOptions {
+interface HealthMonitorOptions {
   /** Of the host: Secrets and NodeOperations. */
   readonly client: KubeClient
   readonly clock: Clock

@@ -75,7 +75,7 @@ function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: Workload)
 }
 
 /** Pods in trouble, counted by workload. */
-export function troubleOf({ facts }: CheckInput, pods: readonly WorkloadPod[]): ReadonlyMap<string, number> {
+function troubleOf({ facts }: CheckInput, pods: readonly WorkloadPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
   const counts = new Map<string, number>()
   for (const pod of pods) {

@@ -13,7 +13,7 @@ export interface ReadPolicy {
   readonly changingMs: number
 }
 
-export interface ReadRequest<T> {
+interface ReadRequest<T> {
   readonly load: () => Promise<T>
   readonly isStable: (value: T) => boolean
   /** If set, only a read that starts from now on counts, and it is awaited for this long. */

@@ -6,7 +6,7 @@ import { type ClosableKubeClient, createKubeClient } from '../../../kube/kube-cl
 import { createGuestKinds, type GuestKinds } from './manifest/guest-kinds.ts'
 
 /** For one request to a member, milliseconds. */
-export const GUEST_TIMEOUT_MS = 5_000
+const GUEST_TIMEOUT_MS = 5_000
 
 export interface Guest {
   readonly client: KubeClient

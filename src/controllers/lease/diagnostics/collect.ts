@@ -35,7 +35,7 @@ export interface CollectOptions {
   hasTime(): boolean
 }
 
-export interface PodLog {
+interface PodLog {
   readonly namespace: string
   readonly pod: string
   readonly container: string

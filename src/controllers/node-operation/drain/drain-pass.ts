@@ -21,7 +21,7 @@ export const EMPTY_MEMORY: DrainMemory = new Map()
 /** Concurrent evictions per node. */
 const PARALLEL = 10
 
-export interface PassDeps {
+interface PassDeps {
   readonly client: KubeClient
   readonly now: () => number
   /** In [0, 1). */

@@ -7,7 +7,7 @@ import type { LeaseRefusal, LeaseRequest } from './request.ts'
 
 const DEFAULT_RETRY_SECONDS = 30
 
-export interface Preflight {
+interface Preflight {
   readonly request: LeaseRequest
   readonly pool: ClusterPool | undefined
   readonly now: number

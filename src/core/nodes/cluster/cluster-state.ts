@@ -50,7 +50,7 @@ export const OPERATION_STATES: ReadonlySet<ClusterState> = new Set([
   ClusterState.Destroying,
 ])
 
-export type EntryVerdict =
+type EntryVerdict =
   | { readonly allowed: true /** Absent: the state stays as it is. */; readonly entered?: ClusterState }
   | { readonly allowed: false; readonly message: string }
 

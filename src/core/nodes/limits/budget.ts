@@ -24,7 +24,7 @@ export function budgetOf(facts: RunFacts, groupName: string): number {
   })
 }
 
-export interface GroupNumbers {
+interface GroupNumbers {
   /** By the operation, instead of what the group says. */
   readonly asked: number | string | undefined
   /** Of the group. */

@@ -110,7 +110,7 @@ export interface PlannedGroup {
 }
 
 /** A node that differs, or is stopped, and is not rolled. */
-export interface LeftOutNode {
+interface LeftOutNode {
   readonly node: string
   readonly reason: string
   readonly message: string

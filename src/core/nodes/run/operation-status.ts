@@ -27,7 +27,7 @@ export const hasEnded = ({ status }: NodeOperation): boolean => status?.phase !=
 
 export const isUnfinished = ({ step }: OperationNode): boolean => step === 'Failed' || step === 'Skipped'
 
-export interface StatusInput {
+interface StatusInput {
   readonly operation: NodeOperation
   readonly step: Step
   readonly now: number

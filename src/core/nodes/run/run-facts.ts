@@ -66,7 +66,7 @@ export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wan
 export const differs = (facts: RunFacts, member: Member): boolean =>
   outOfDate(member.machine, wantedOf(facts, member)).length > 0
 
-export const needsRestart = (facts: RunFacts, member: Member): boolean =>
+const needsRestart = (facts: RunFacts, member: Member): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
 
 export const hasMachine = ({ machine }: Member): boolean => machine !== undefined

@@ -10,7 +10,7 @@ import type { SettingsChanges } from '../preview/cluster-insight.ts'
 import { isStopped } from '../run/run-facts.ts'
 import { outOfDate, sameSet } from './out-of-date.ts'
 
-export interface SettingsRequest {
+interface SettingsRequest {
   /** Whether the nodes that exist are brought to them as well. */
   readonly rollout: boolean
   /** The groups as they would be stored. */
@@ -64,7 +64,7 @@ export function settingsProblems(
 }
 
 /** Where a group gets its first settings from. */
-export interface BeforeGroups {
+interface BeforeGroups {
   /** Of the cluster as a whole; absent: it has none, or its provider knows of none. */
   readonly clusterWide?: Settings
   readonly members: readonly Member[]

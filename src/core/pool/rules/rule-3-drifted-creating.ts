@@ -6,7 +6,7 @@ import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, recycle, remaining } from '../facts.ts'
 
 /** Documented log line. */
-export const DRIFTED_CREATING = 'Drifted Creating: recycling without waiting for timeout'
+const DRIFTED_CREATING = 'Drifted Creating: recycling without waiting for timeout'
 
 export const driftedCreatingRule: PoolRule = {
   name: 'drifted-creating',

@@ -12,8 +12,8 @@ import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, rec
 import type { Member } from '../member.ts'
 
 /** Documented log lines. */
-export const DRIFTED_READY = 'Drifted Ready: rolling recycle'
-export const HOLDING = 'Holding drift recycle: floor would be violated'
+const DRIFTED_READY = 'Drifted Ready: rolling recycle'
+const HOLDING = 'Holding drift recycle: floor would be violated'
 
 export const driftedReadyRule: PoolRule = {
   name: 'drifted-ready',

@@ -15,7 +15,7 @@ import { compareResourceVersions } from '../../../kube/resource-version.ts'
 import { type AdmissionRecord, ENTRY_TTL_MS } from './admission-record.ts'
 
 /** How the creation of an admitted lease ended. */
-export interface CreationResult {
+interface CreationResult {
   /** Epoch milliseconds. */
   readonly at: number
   /** resourceVersion of the lease when it was created; absent: the API server refused it. */

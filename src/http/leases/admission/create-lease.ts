@@ -12,7 +12,7 @@ import type { LeaseStore } from '../lease-store.ts'
 import { CREATE_TIMEOUT_MS } from './admission-record.ts'
 
 /** `certain` is false after a lost response, when the lease may or may not exist. */
-export type CreateOutcome =
+type CreateOutcome =
   | { readonly kind: 'there'; readonly lease: ClusterLease; readonly created: boolean; readonly certain: true }
   | { readonly kind: 'failed'; readonly error: ApiError; readonly certain: boolean }
 
@@ -22,7 +22,7 @@ export interface LeaseWriter {
   waitFor(name: string, request: LeaseRequest): Promise<ClusterLease | undefined>
 }
 
-export interface LeaseWriterDeps {
+interface LeaseWriterDeps {
   readonly client: KubeClient
   readonly store: LeaseStore
   readonly clock: { after(ms: number): Promise<void> }

@@ -8,7 +8,7 @@ import { DONE, failed, runStep, type StepResult, type UnfinishedStep, waiting } 
 import { type BootstrapJobRun, bootstrapJobName } from './run-job.ts'
 import { substitute, substituteJob } from './substitute.ts'
 
-export type BootstrapsResult =
+type BootstrapsResult =
   | { readonly state: 'done' }
   | (UnfinishedStep & {
       /** The one that is not done. */

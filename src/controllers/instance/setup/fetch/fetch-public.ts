@@ -23,7 +23,7 @@ export type FetchResult =
   /** No answer: DNS, connection, TLS, deadline. */
   | { readonly state: 'unreachable'; readonly reason: string }
 
-export interface FetchOptions {
+interface FetchOptions {
   /** `head`: the body of the answer is not read. Default `whole`. */
   readonly read?: 'whole' | 'head'
 }

@@ -19,7 +19,7 @@ function kubectlTags(tags: Tags): Tags {
     })
 }
 
-export type YamlDocument =
+type YamlDocument =
   | { readonly valid: true; readonly value: unknown }
   | { readonly valid: false; readonly reason: string }
 
