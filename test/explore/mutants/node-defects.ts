@@ -122,8 +122,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'the end of a run gives nothing back',
     breaks: 'N4',
     file: `${NODES}/run/release.ts`,
-    find: '!mayBeGivenBack(facts, member, node)) return []',
-    replace: 'mayBeGivenBack(facts, member, node)) return []',
+    find: '!canRelease(facts, member, node)) return []',
+    replace: 'canRelease(facts, member, node)) return []',
     worlds: ['nodes-slow', 'nodes-never-back', 'nodes-everything-fails'],
   },
   {
@@ -202,8 +202,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a cancel waits for the whole run',
     breaks: 'C25',
     file: `${NODES}/run/plan-next.ts`,
-    find: 'return resume(facts) ?? cancelled(facts) ?? goOn(facts)',
-    replace: 'return resume(facts) ?? goOn(facts)',
+    find: 'return resume(facts) ?? cancelled(facts) ?? proceed(facts)',
+    replace: 'return resume(facts) ?? proceed(facts)',
     worlds: ['nodes-cancel-again'],
   },
   {
