@@ -31,6 +31,7 @@ const NOT_ALWAYS_ASKED: Readonly<Record<string, string>> = {
   'get batch/jobs': 'a bootstrap with a job',
   'create batch/jobs': 'a bootstrap with a job',
   'list pods': 'a bootstrap job that has not succeeded',
+  'get pods/proxy': 'the API server on a control node of kubeadm',
   'delete pods': 'onTimeout Force of a drain',
   'get pods': 'an eviction without a clear answer',
   'list persistentvolumes': 'a volume that has not let go',
@@ -53,8 +54,8 @@ type Any = any
 
 const documents = (): Any[] =>
   readdirSync(RBAC)
-    // The rights on members need a real cluster: test/e2e/cluster/k3s-contract.test.ts.
-    .filter((name) => name !== 'kustomization.yaml' && name !== 'members.yaml')
+    // Members and restarts need a real cluster: test/e2e/cluster/k3s-contract.test.ts and real-nodes.test.ts use those rights.
+    .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml'].includes(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 
 async function apply(client: KubeClient, object: Any): Promise<void> {
