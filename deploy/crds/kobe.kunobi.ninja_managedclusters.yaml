@@ -37,7 +37,7 @@ spec:
               type: object
               properties:
                 connection:
-                  description: "How the API of the cluster is reached: exactly one of `kubeconfigSecretRef` and `inCluster`."
+                  description: How to connect to the cluster. Set exactly one of `kubeconfigSecretRef` and `inCluster`.
                   type: object
                   properties:
                     kubeconfigSecretRef:
@@ -130,7 +130,7 @@ spec:
                           maxLength: 1024
                           type: string
                     webhook:
-                      description: "Your own HTTP service switches the machines: docs/reference/webhook-protocol.md."
+                      description: "Your own HTTP service controls the machines: docs/reference/webhook-protocol.md."
                       type: object
                       properties:
                         url:
@@ -157,7 +157,7 @@ spec:
                           required:
                             - name
                         caSecretRef:
-                          description: Secret with the CA certificates to trust, in PEM; those of the system when left out.
+                          description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
                           type: object
                           properties:
                             name:
@@ -174,7 +174,7 @@ spec:
                           required:
                             - name
                         timeout:
-                          description: How long one request may take.
+                          description: Timeout for each request.
                           pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                           maxLength: 64
                           type: string
@@ -459,7 +459,7 @@ spec:
                         type: object
                         properties:
                           url:
-                            description: URL, http or https; without user and password.
+                            description: An http or https URL, without credentials.
                             minLength: 1
                             maxLength: 2048
                             pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
@@ -489,7 +489,7 @@ spec:
                             required:
                               - name
                           caSecretRef:
-                            description: Secret that holds the CA certificates to trust, in PEM; those of the system when left out.
+                            description: "Secret that holds the CA certificates to trust, in PEM. Default: the system trust store."
                             type: object
                             properties:
                               name:
@@ -523,7 +523,7 @@ spec:
                             pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
                             type: string
                           query:
-                            description: PromQL that gives one number.
+                            description: PromQL that returns one number.
                             minLength: 1
                             maxLength: 4096
                             type: string
@@ -557,7 +557,7 @@ spec:
                             required:
                               - name
                           caSecretRef:
-                            description: Secret that holds the CA certificates to trust, in PEM; those of the system when left out.
+                            description: "Secret that holds the CA certificates to trust, in PEM. Default: the system trust store."
                             type: object
                             properties:
                               name:
@@ -588,7 +588,7 @@ spec:
                         type: object
                         properties:
                           namespace:
-                            description: Namespace of the cluster that it runs in.
+                            description: Namespace of the Job in the managed cluster.
                             minLength: 1
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             maxLength: 63
@@ -912,7 +912,7 @@ spec:
                                 description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
                                 type: boolean
                               restoreCause:
-                                description: What the provider answered when the new settings failed.
+                                description: The provider error returned when the new settings failed.
                                 maxLength: 512
                                 type: string
                               restoring:

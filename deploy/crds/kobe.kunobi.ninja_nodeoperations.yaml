@@ -142,7 +142,7 @@ spec:
                       pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
                       type: string
                 settingsStored:
-                  description: While false, the operation holds the cluster and waiting for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
+                  description: While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
                   type: boolean
                   default: true
                 cancel:
@@ -155,7 +155,7 @@ spec:
                   maxLength: 64
                   type: string
                 size:
-                  description: "Scale: how many workers there should be."
+                  description: "Scale: the desired number of workers."
                   format: int32
                   minimum: 1
                   maximum: 2147483647

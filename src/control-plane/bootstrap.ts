@@ -1,4 +1,4 @@
-/** What a new control plane holds before anyone writes to it. */
+/** The initial objects of a new control plane. */
 
 import { randomUUID } from 'node:crypto'
 import { API_SERVER_ADDRESS } from './builtin/service-addresses.ts'

@@ -1,4 +1,4 @@
-/** What `startControlPlane` takes and gives. */
+/** Options and result of `startControlPlane`. */
 import type { DamagedObject } from './store/persistence.ts'
 
 export type { DamagedObject } from './store/persistence.ts'

@@ -1,4 +1,4 @@
-/** What every controller is given. Made once, by `operator.ts`. */
+/** Dependencies shared by all controllers, built once by the composition root. */
 
 import type { Secret } from '../api/core-resources.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'

@@ -59,13 +59,13 @@ const TOKEN_NEEDS_TLS = {
 const access = () => ({
   bearerTokenSecretRef: optional(secretKey('Secret that holds the bearer token to send; https only.', 'token')),
   caSecretRef: optional(
-    secretKey('Secret that holds the CA certificates to trust, in PEM; those of the system when left out.', 'ca.crt'),
+    secretKey('Secret that holds the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
   ),
 })
 
 const HttpSchema = withRules(
   object('An HTTP check. Redirects are not followed.', {
-    url: url('URL, http or https; without user and password.'),
+    url: url('An http or https URL, without credentials.'),
     status: defaulted(count('Expected status code.', { minimum: 100, maximum: 599 }), 200),
     ...access(),
   }),
@@ -75,7 +75,7 @@ const HttpSchema = withRules(
 const PrometheusSchema = withRules(
   object('A query whose single value is compared. No value, NaN and more than one value are unhealthy.', {
     url: url('URL of the Prometheus server, without `/api/v1/query`.'),
-    query: name('PromQL that gives one number.', { maxLength: 4096 }),
+    query: name('PromQL that returns one number.', { maxLength: 4096 }),
     is: choice(COMPARISONS, 'How the result must compare with `value`.'),
     value: Type.Number({ description: 'The threshold.', format: 'double' }),
     ...access(),
@@ -87,7 +87,7 @@ const JobSchema = object(
   'A Job that must succeed. It runs repeatedly in the cluster during a rollout, and is deleted when it finishes.',
   {
     namespace: defaulted(
-      name('Namespace of the cluster that it runs in.', { pattern: DNS_LABEL, maxLength: 63 }),
+      name('Namespace of the Job in the managed cluster.', { pattern: DNS_LABEL, maxLength: 63 }),
       'default',
     ),
     template: anyObject("The Job's spec. Defaults: no retries and restartPolicy Never. Its deadline is `timeout`."),

@@ -17,7 +17,7 @@ const BatchNodeSchema = object('One node of the batch.', {
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
   stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
-  restoreCause: optional(text('What the provider answered when the new settings failed.', { maxLength: 512 })),
+  restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
   restoring: optional(flag('It failed to start with the new settings, so the previous ones are restored, once.')),
   failed: optional(
     object('Why it failed.', {

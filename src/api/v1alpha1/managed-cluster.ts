@@ -37,7 +37,7 @@ export const PROVIDER_TYPES = ['reboot', 'webhook', 'simulated', 'cloudstack', '
 export type ProviderType = (typeof PROVIDER_TYPES)[number]
 
 const ConnectionSchema = withRules(
-  object('How the API of the cluster is reached: exactly one of `kubeconfigSecretRef` and `inCluster`.', {
+  object('How to connect to the cluster. Set exactly one of `kubeconfigSecretRef` and `inCluster`.', {
     kubeconfigSecretRef: optional(
       object('The Secret that holds a kubeconfig under the key `kubeconfig`.', { name: name('Name of the Secret.') }),
     ),

@@ -108,13 +108,13 @@ const NodeOperationSpecSchema = withRules(
     restart: optional(RestartSchema),
     settingsStored: defaulted(
       flag(
-        'While false, the operation holds the cluster and waiting for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
+        'While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
       ),
       true,
     ),
     cancel: defaulted(flag('Stops the operation after the nodes in progress.'), false),
     version: optional(name('Upgrade: the Kubernetes version.', { maxLength: 64 })),
-    size: optional(count('Scale: how many workers there should be.', { minimum: 1 })),
+    size: optional(count('Scale: the desired number of workers.', { minimum: 1 })),
     nodes: optional(
       list('Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
         minItems: 1,

@@ -40,7 +40,7 @@ export const RebootSettingsSchema = object(
 export type RebootSettings = Static<typeof RebootSettingsSchema>
 
 export const WebhookSettingsSchema = object(
-  'Your own HTTP service switches the machines: docs/reference/webhook-protocol.md.',
+  'Your own HTTP service controls the machines: docs/reference/webhook-protocol.md.',
   {
     url: url(
       'Where requests are posted, without user and password. Use https outside of a trusted network: responses are not signed.',
@@ -50,9 +50,9 @@ export const WebhookSettingsSchema = object(
       'secret',
     ),
     caSecretRef: optional(
-      secretKey('Secret with the CA certificates to trust, in PEM; those of the system when left out.', 'ca.crt'),
+      secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
     ),
-    timeout: defaulted(duration('How long one request may take.'), '15s'),
+    timeout: defaulted(duration('Timeout for each request.'), '15s'),
     allowTerminate: defaulted(flag('Whether machines may be created and terminated. A Destroy needs it.'), false),
     controlPlaneHealth: defaulted(
       choice(

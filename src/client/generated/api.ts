@@ -1774,7 +1774,7 @@ export interface Operations {
        */
       provider: {
         /**
-         * Which provider.
+         * Provider type.
          */
         type: 'reboot' | 'webhook' | 'simulated' | 'cloudstack' | 'awsAutoScaling' | 'clusterApi'
         [k: string]: unknown

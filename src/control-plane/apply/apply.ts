@@ -1,6 +1,6 @@
 /**
- * Server-side apply: lays what a manager wants over the live object, takes away what it wanted before and wants no more,
- * and refuses to change what others own unless it is told to take it over.
+ * Server-side apply: merges a manager's configuration into the live object, removes fields it no longer applies, and
+ * rejects changes to other managers' fields unless forced.
  */
 
 import { ApiError, badRequest } from '../errors.ts'

@@ -1,4 +1,4 @@
-/** What a write takes from other managers, and whether they mind. */
+/** The fields a write takes from other managers, and the resulting conflicts. */
 import type { JsonObject } from '../schema/json.ts'
 import { type Comparison, compareObjects, ignoreFields, writtenFields } from './compare-objects.ts'
 import { differenceOf, type FieldSet, intersectionOf, isEmptySet } from './field-set.ts'

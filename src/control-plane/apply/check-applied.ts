@@ -1,4 +1,4 @@
-/** Whether an applied object fits the schema of its kind: only then can its fields be told apart. */
+/** Checks an applied object against its schema, which is required to identify its fields. */
 import { rounded } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { FieldsError, itemElement } from './item-element.ts'

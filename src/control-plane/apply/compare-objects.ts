@@ -1,4 +1,4 @@
-/** What changed from one object to another, in fields that can have owners. */
+/** Diffs two objects by ownable field. */
 import { equalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 import { type FieldSet, FieldSetBuilder, unionOf, withoutBranches } from './field-set.ts'
 import { itemsByElement } from './item-element.ts'

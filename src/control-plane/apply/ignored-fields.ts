@@ -1,4 +1,4 @@
-/** Fields that an endpoint does not write, and that nobody comes to own through it `[k8s GetResetFields]`. */
+/** Fields that an endpoint neither writes nor assigns ownership of `[k8s GetResetFields]`. */
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { type FieldSet, fieldSetOf } from './field-set.ts'

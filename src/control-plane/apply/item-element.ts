@@ -1,4 +1,4 @@
-/** How the items of a list that merges are told apart. */
+/** Identifies the items of a mergeable list. */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { keyElement, type PathElement, valueElement } from './path-element.ts'
 import type { ListType } from './value-type.ts'

@@ -1,6 +1,6 @@
 /**
- * Who owns what after a create, a PUT or a patch: what the write changed is its manager's, and nobody else's any more; what
- * it removed is nobody's. A write that changes nothing moves nothing.
+ * Field ownership after a create, PUT or patch: the writer becomes the sole owner of changed fields, and removed fields
+ * lose their owners. A no-op write leaves ownership unchanged.
  */
 
 import { apiVersionOf } from '../registry/api-version.ts'

@@ -1,4 +1,4 @@
-/** What a user may do: what is asked, and the decision. `rbac/` decides. */
+/** Authorization requests and decisions. `rbac/` makes the decision. */
 import { ApiError, forbidden } from '../errors.ts'
 import type { UserInfo } from './user.ts'
 

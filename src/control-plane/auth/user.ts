@@ -1,4 +1,4 @@
-/** Who asks. */
+/** The user making a request. */
 export interface UserInfo {
   readonly name: string
   readonly groups: readonly string[]

@@ -1,4 +1,7 @@
-/** What every built-in kind gets around its own strategy: the form of typed fields, canonical quantities, and the zeros of a fresh status. */
+/**
+ * Wraps each built-in strategy with shared behaviour: typed field formats, canonical quantities and zero values for a
+ * new status.
+ */
 import { badRequest } from '../errors.ts'
 import type { StoredObject, Strategy } from '../registry/resource-definition.ts'
 import { applyDefaults } from '../schema/default.ts'

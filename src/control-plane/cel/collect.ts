@@ -1,4 +1,4 @@
-/** What loops make of the elements that they go through. */
+/** Accumulates the results of comprehensions. */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import { type CelValue, ListValue, MapValue } from './cel-value.ts'
 import { attempt } from './compile-logical.ts'

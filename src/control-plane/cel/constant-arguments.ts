@@ -1,4 +1,4 @@
-/** Arguments that are written out are judged when the expression is compiled, not at every evaluation. */
+/** Literal arguments are validated at compile time, not on every evaluation. */
 import { CelError } from './cel-error.ts'
 import type { CelValue } from './cel-value.ts'
 import type { Compiler } from './compiled.ts'

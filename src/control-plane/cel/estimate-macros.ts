@@ -1,4 +1,6 @@
-/** What loops and lazy operations cost at most: as often as there can be elements, what they become when they are expanded. */
+/**
+ * Worst-case cost of comprehensions and lazy operations: the cost of their expansion, for the maximum element count.
+ */
 import type { CallEstimate, EntrySize, Estimate } from './estimate.ts'
 import { sizeOf } from './estimate.ts'
 import { uniteEntries } from './estimate-call.ts'

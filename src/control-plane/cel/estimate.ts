@@ -1,4 +1,4 @@
-/** What is known of a part of an expression before it is evaluated. */
+/** The static estimate for a subexpression. */
 import type { CelType } from './cel-type.ts'
 import { type Size, UNKNOWN_SIZE } from './size.ts'
 import type { Node } from './syntax.ts'

@@ -1,4 +1,4 @@
-/** What the estimates of expressions and of macros ask of each other. */
+/** The interface between the expression and macro estimators. */
 import type { CelType } from './cel-type.ts'
 import type { EntrySize, Estimate } from './estimate.ts'
 import type { Size } from './size.ts'

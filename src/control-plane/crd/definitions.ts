@@ -1,4 +1,4 @@
-/** What a CustomResourceDefinition makes the server serve. */
+/** The resources served for a CustomResourceDefinition. */
 import { compareVersions } from '../discovery/version-order.ts'
 import type { PrinterColumn, ResourceDefinition, Subresources } from '../registry/resource-definition.ts'
 import { type JsonObject, own } from '../schema/json.ts'

@@ -1,6 +1,6 @@
 /**
- * Server-side apply through `/scale`: whoever applies a `Scale` wants one field of the object, and meets others there as if
- * it had applied that field alone.
+ * Server-side apply through `/scale`: ownership and conflicts work as if the manager had applied only that one field of
+ * the parent object.
  */
 
 import { applyServerSide, checkApplied } from '../apply/apply.ts'

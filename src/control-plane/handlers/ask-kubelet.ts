@@ -1,6 +1,6 @@
 /**
- * What only the kubelet of a pod's node could answer: logs, exec, attach, port forwarding. There is none behind this
- * server; it refuses as the real one does whose node is not there or does not answer.
+ * Pod requests that need a kubelet: logs, exec, attach and port forwarding. This server has none, so it fails as a real
+ * one does when the node is missing or unreachable.
  */
 import { badRequest, internalError, notFound } from '../errors.ts'
 import { isObject } from '../schema/json.ts'

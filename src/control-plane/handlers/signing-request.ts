@@ -1,6 +1,6 @@
 /**
- * CertificateSigningRequests: the server says who asks, and whoever may approve writes the conditions through a
- * subresource of its own, which leaves everything else as it is `[k8s certificates strategy]`.
+ * CertificateSigningRequests: the server records the requester, and approvers write conditions through a separate
+ * subresource that changes nothing else `[k8s certificates strategy]`.
  */
 
 import { describeUser, type UserInfo } from '../auth/user.ts'

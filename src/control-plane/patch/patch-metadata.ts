@@ -1,4 +1,4 @@
-/** What a kind's schema says about merging one of its fields. */
+/** Per-field merge metadata from a kind's schema. */
 import { own } from '../schema/json.ts'
 import { resolveSchema } from '../schema/resolve-schema.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'

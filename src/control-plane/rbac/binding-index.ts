@@ -1,6 +1,6 @@
 /**
- * Who is bound to which role, by namespace and subject. A namespace is indexed when it is first asked about; a change of
- * one of its bindings forgets it. Roles are read from the store each time: an entry is parsed at most once.
+ * Indexes role bindings by namespace and subject. A namespace is indexed on first use and invalidated when one of its
+ * bindings changes. Roles are read from the store each time; an entry is parsed at most once.
  */
 import { serviceAccountUser, type UserInfo } from '../auth/user.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'

@@ -1,4 +1,4 @@
-/** What the parts of one control plane work on: those that write objects, and all. */
+/** Shared dependencies of a control plane: those needed to write objects, and the full set. */
 import type { Store } from '../store/store.ts'
 import type { Registry } from './registry.ts'
 import type { WatchHub } from './watch-hub.ts'

@@ -1,4 +1,4 @@
-/** What a CustomResourceDefinition gets beyond its schema when it is written. */
+/** Write-time behaviour of a CustomResourceDefinition beyond its schema. */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { CrdModules } from './crd-modules.ts'

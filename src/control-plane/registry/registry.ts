@@ -1,4 +1,4 @@
-/** What is served: the built-in resources and those of established CRDs. */
+/** The served resources: built-in ones and those of established CRDs. */
 import { isNewEvent } from './event-versions.ts'
 import { storageName } from './kind-traits.ts'
 import type { ResourceDefinition } from './resource-definition.ts'

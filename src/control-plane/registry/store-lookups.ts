@@ -1,4 +1,4 @@
-/** What strategies of built-in kinds ask about other objects. */
+/** Lookups of other objects for built-in strategies. */
 import { at, listAt } from '../builtin/fields.ts'
 import type { PriorityClasses, PriorityOfClass } from '../builtin/priority-classes.ts'
 import type { AddressLookup } from '../builtin/service-addresses.ts'

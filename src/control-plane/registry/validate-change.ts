@@ -1,4 +1,4 @@
-/** What is wrong with an update, for each endpoint that can make one. */
+/** Update validation for each endpoint that can update an object. */
 import { invalidError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { Steps } from '../turns.ts'

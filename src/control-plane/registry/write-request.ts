@@ -1,4 +1,4 @@
-/** What the create, update and delete of an object have in common. */
+/** The parts shared by create, update and delete requests. */
 import { badRequest } from '../errors.ts'
 import type { Entry } from '../store/entry.ts'
 import type { FieldFindings } from './field-findings.ts'

@@ -1,4 +1,4 @@
-/** What a request asks permission for `[k8s requestinfo]`. */
+/** The authorization attributes of a request `[k8s requestinfo]`. */
 
 import type { Attributes, ResourceAttributes } from '../auth/authorize.ts'
 import type { UserInfo } from '../auth/user.ts'

@@ -1,6 +1,6 @@
 /**
- * What the storage held and could not give back. Such an object is in no list; but whoever asks for it by name is not told
- * that it is gone, for others may be removed with what is gone.
+ * Stored objects that can no longer be read. They are omitted from lists, but a read by name does not report them as
+ * missing, because that could cause dependents to be deleted.
  */
 import type { DamagedObject, Persistence } from './persistence.ts'
 

@@ -1,4 +1,4 @@
-/** What tells a row that the disk has changed from one that was written by us. */
+/** Detects rows that were corrupted on disk. */
 import { crc32 } from 'node:zlib'
 import type { ObjectName, PersistedRow } from './persistence.ts'
 

@@ -1,6 +1,6 @@
 /**
- * Writes a storage file anew: in the present format, without what is damaged. The new file is complete and on the disk
- * before it takes the place of the old one, so a crash leaves either of the two.
+ * Rewrites a storage file in the current format, without damaged data. The new file is complete and synced before it
+ * replaces the old one, so a crash leaves one or the other.
  */
 import {
   closeSync,

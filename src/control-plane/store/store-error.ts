@@ -1,4 +1,4 @@
-/** Failures of the storage file, told apart by `code`. */
+/** Storage file errors, distinguished by `code`. */
 
 export type StoreErrorCode =
   /** Not a database, damaged, or holding something else. */

@@ -1,4 +1,4 @@
-/** What a token of a ServiceAccount says `[k8s pkg/serviceaccount/claims, legacy]`. */
+/** ServiceAccount token claims `[k8s pkg/serviceaccount/claims, legacy]`. */
 import { isObject } from '../schema/json.ts'
 import { ISSUER } from './verdict.ts'
 

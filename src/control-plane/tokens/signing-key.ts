@@ -1,4 +1,4 @@
-/** The key that tokens of ServiceAccounts are signed with: given by whoever starts the server, or made and kept by it. */
+/** The ServiceAccount token signing key: supplied at startup, or generated and stored by the server. */
 import {
   createHash,
   createPrivateKey,

@@ -1,4 +1,4 @@
-/** What is known of a bearer token. */
+/** The result of verifying a bearer token. */
 import type { UserInfo } from '../auth/user.ts'
 
 /** Who issues tokens of ServiceAccounts, and the audience of this server itself. */

@@ -1,4 +1,4 @@
-/** What the controllers of managed clusters are given. Made once, by the composition root. */
+/** Dependencies of the managed cluster controllers, built once by the composition root. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { KubeClient } from '../../kube/client.ts'

@@ -1,4 +1,4 @@
-/** What the provider of a cluster says is wrong with the settings of its groups. */
+/** Problems that a cluster's provider finds in its group settings. */
 import type { NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { ProviderProblems } from '../../core/nodes/model.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'

@@ -1,4 +1,4 @@
-/** What one controller counts. */
+/** Per-controller metrics. */
 
 /**
  * `success`: nothing to do until an event. `requeue`: looks again after the time the pass asked for. `conflict`: somebody

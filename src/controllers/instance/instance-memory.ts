@@ -1,4 +1,4 @@
-/** What the controller remembers of instances, by UID: answers of the backend. Gathered again after a restart. */
+/** Backend results cached by instance UID, and rebuilt after a restart. */
 import type { Evidence } from '../../core/instance/observed.ts'
 import type { Clock } from '../../kube/clock.ts'
 

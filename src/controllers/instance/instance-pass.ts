@@ -1,4 +1,4 @@
-/** What every part of one pass over an instance is given. */
+/** The context shared by all steps of one instance reconcile. */
 import type { InstanceObserved } from '../../core/instance/observed.ts'
 import type { ControllerDeps } from '../deps.ts'
 import type { InstanceMemory } from './instance-memory.ts'

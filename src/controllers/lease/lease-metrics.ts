@@ -1,4 +1,4 @@
-/** Counts the transitions of leases, as the cache shows them: each once, whoever wrote it. */
+/** Counts each lease transition seen in the cache once, regardless of the writer. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'

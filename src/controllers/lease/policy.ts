@@ -1,4 +1,4 @@
-/** What the AccessPolicy of a requester grants its lease now, beside what the requester holds already. */
+/** A lease's current AccessPolicy grant, given the requester's existing leases. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { type LeaseGrant, leaseGrant } from '../../core/access/lease-grant.ts'
 import { ownerOf } from '../../core/access/owner.ts'

@@ -1,4 +1,4 @@
-/** What is recorded of how a member is made. */
+/** The record of a member's creation settings. */
 import type { CreatedWith } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

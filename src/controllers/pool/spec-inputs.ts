@@ -1,6 +1,6 @@
 /**
- * What went into the spec hashes of each pool, kept in memory so that a change can be spelled out. After a restart the digests
- * in the status still say which source changed.
+ * Keeps each pool's spec hash inputs in memory to describe changes in detail. After a restart, the digests in the
+ * status still identify which source changed.
  */
 
 import { createHash } from 'node:crypto'

@@ -1,4 +1,4 @@
-/** Whose lease it is: what quota, the order of the queue, lists and stored diagnostics go by. */
+/** Lease ownership: the key for quota, queue order, listings and stored diagnostics. */
 import type { ClusterLease, Requester } from '../../api/v1alpha1/cluster-lease.ts'
 
 /**

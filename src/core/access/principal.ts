@@ -1,4 +1,4 @@
-/** Who a proven credential is to its AccessPolicy, and what is written of it on the leases it asks for. */
+/** The principal that an AccessPolicy derives from a verified credential, and how it is recorded on leases. */
 import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
 import { isIdentityWhole, renderIdentity } from './identity.ts'

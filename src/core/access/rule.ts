@@ -1,4 +1,4 @@
-/** The rules of an AccessPolicy: which one is somebody's, and what it grants. What it does not say, it does not grant. */
+/** Selects a caller's AccessPolicy rule and evaluates its grants. Access is denied by default. */
 import { parseDuration } from '../../api/duration.ts'
 import type { AccessPolicy, AccessRule, ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
 import { fitsPattern } from './pattern.ts'

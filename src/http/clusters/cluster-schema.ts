@@ -113,7 +113,7 @@ export const CreateClusterBody = Type.Object(
     provider: Type.Unsafe<{ type: (typeof PROVIDER_TYPES)[number]; [block: string]: unknown }>({
       type: 'object',
       description: 'The machine provider: `type`, plus a settings block of the same name.',
-      properties: { type: { type: 'string', enum: [...PROVIDER_TYPES], description: 'Which provider.' } },
+      properties: { type: { type: 'string', enum: [...PROVIDER_TYPES], description: 'Provider type.' } },
       required: ['type'],
       additionalProperties: true,
     }),

@@ -1,6 +1,6 @@
 /**
- * What a CronJob needs next: finished Jobs beyond the history limits go, and the latest run that is due gets a Job, unless the
- * CronJob is suspended, the run is past its starting deadline, or the concurrency policy forbids it.
+ * Plans a CronJob: deletes finished Jobs beyond the history limits and creates a Job for the latest due run, unless the
+ * CronJob is suspended, the starting deadline has passed, or the concurrency policy forbids it.
  */
 import type { Draft } from '../../api/resource.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'

@@ -1,4 +1,4 @@
-/** What a Deployment's spec means in numbers. */
+/** Numeric values derived from a Deployment's spec. */
 import type { Deployment, ReplicaSet } from '../kinds.ts'
 import { resolveIntOrPercent } from '../objects/numbers.ts'
 

@@ -1,4 +1,4 @@
-/** What every controller of the simulated world is given. Made once, by `world.ts`. */
+/** Dependencies shared by all simulated controllers, built once by `world.ts`. */
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { EventRecorder } from '../../kube/event-recorder.ts'

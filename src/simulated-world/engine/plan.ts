@@ -1,4 +1,4 @@
-/** What every planner of the simulated world answers: what to do, what to say about it, and when to look again. */
+/** The result of a simulated controller's planner: actions, what to report, and when to requeue. */
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import type { DesiredMetadata } from '../../kube/fenced-patch.ts'
 import type { Pod } from '../kinds.ts'

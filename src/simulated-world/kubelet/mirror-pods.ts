@@ -1,4 +1,4 @@
-/** Static pods: the kubelet shows each as a mirror pod, and makes it again when somebody deletes that. */
+/** Static pods: the kubelet publishes each as a mirror pod, and recreates it if it is deleted. */
 
 import type { Draft } from '../../api/resource.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../annotations.ts'

@@ -1,4 +1,4 @@
-/** What a kubelet writes into its Node and its Lease. */
+/** A kubelet's updates to its Node and Lease. */
 import { createHash } from 'node:crypto'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'

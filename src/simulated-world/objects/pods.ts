@@ -1,4 +1,4 @@
-/** What the controllers ask about pods. */
+/** Pod helpers shared by the controllers. */
 
 import type { Draft, KubeObject, OwnerReference } from '../../api/resource.ts'
 import { apiVersionOf, type ResourceType } from '../../api/resource.ts'

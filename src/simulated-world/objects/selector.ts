@@ -1,2 +1,2 @@
-/** Label selectors as they stand inside objects. */
+/** Label selectors embedded in objects. */
 export { isMet, labelsMatch, selectorMatches } from '../../api/label-selector.ts'

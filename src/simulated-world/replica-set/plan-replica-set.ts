@@ -1,4 +1,4 @@
-/** What a ReplicaSet needs: so many active pods, no more and no less [k8s replica set controller]. */
+/** Plans a ReplicaSet: keeps exactly the desired number of active pods [k8s replica set controller]. */
 
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'

@@ -1,4 +1,4 @@
-/** What a launcher is asked to start. */
+/** The specification of a member for a launcher to start. */
 import type { TokenRecord } from '../../../control-plane/index.ts'
 import type { Isolation, Storage } from '../records/member-record.ts'
 

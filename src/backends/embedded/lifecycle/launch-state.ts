@@ -1,4 +1,4 @@
-/** What a launcher says of a member, and how a refusal of the system becomes such an answer. */
+/** Member states reported by a launcher, and the mapping from system errors to them. */
 import { systemErrorCode } from '../records/atomic-file.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 

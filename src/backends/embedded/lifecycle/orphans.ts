@@ -1,4 +1,4 @@
-/** Members in the state folder that no ClusterInstance stands for: their object went while nobody was there to see it. */
+/** Orphans: members in the state folder whose ClusterInstance was deleted while no operator was watching. */
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'

@@ -1,6 +1,5 @@
 /**
- * Who a process is. A PID alone is not an identity: the system gives it to somebody else later. PID plus start time is one,
- * so that a stranger is never adopted and never killed.
+ * Identifies a process by PID and start time. PIDs are reused, so a PID alone could adopt or kill an unrelated process.
  */
 import { readdirSync, readFileSync } from 'node:fs'
 import { promisify } from 'node:util'

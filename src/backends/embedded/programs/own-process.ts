@@ -1,4 +1,4 @@
-/** What a member's process says of itself. */
+/** The information a member's process reports about itself. */
 import { closeSync, writeSync } from 'node:fs'
 import { identify, type ProcessIdentity } from '../processes/process-identity.ts'
 import { sourceStack } from './source-stack.ts'

@@ -1,4 +1,7 @@
-/** What acts on the workloads of a member, as a client of its API: the simulated world, or an Event that says why nothing does. */
+/**
+ * Handles a member's workloads as an API client: runs the simulated world, or emits an Event explaining why nothing
+ * runs.
+ */
 import { once } from 'node:events'
 import type { ResourceType } from '../../../api/resource.ts'
 import type { KubeClient } from '../../../kube/client.ts'

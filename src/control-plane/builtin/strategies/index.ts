@@ -1,4 +1,4 @@
-/** What single built-in kinds do beyond their schema, by group and kind. */
+/** Behaviour of built-in kinds beyond their schemas, by group and kind. */
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { NO_CLASSES } from '../priority-classes.ts'
 import { NOTHING_TAKEN } from '../service-addresses.ts'

@@ -1,4 +1,4 @@
-/** What a HorizontalPodAutoscaler scales, by which metrics, and how fast. */
+/** Validates a HorizontalPodAutoscaler's target, metrics and scaling behaviour. */
 
 import type { Field } from './field.ts'
 import { containerResource } from './resources.ts'

@@ -1,6 +1,6 @@
 /**
- * What was wrong with the workloads when a run began. It stands on the NodeOperation, so that an operator that takes over in the
- * middle of the run does not take for old what the run has broken.
+ * Workload problems that predate a run. They are stored on the NodeOperation so that an operator taking over mid-run
+ * does not mistake new problems for existing ones.
  */
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'

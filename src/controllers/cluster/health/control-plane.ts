@@ -1,4 +1,4 @@
-/** What the API server says of itself: every one of its own checks has to pass. */
+/** API server health: all of its own checks must pass. */
 import type { AsyncCheck } from './check.ts'
 
 export const controlPlane: AsyncCheck = async (_, { session }) => {

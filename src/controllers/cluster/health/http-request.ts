@@ -1,6 +1,6 @@
 /**
- * One GET over HTTP to somebody who is no Kubernetes API. Redirects are not followed, so a token goes to nobody else; an answer
- * is read up to 1 MiB. Messages name the URL without its query, which may hold something secret.
+ * One HTTP GET to a non-Kubernetes endpoint. Redirects are not followed, so tokens cannot leak; at most 1 MiB of the
+ * response is read. Messages omit the URL's query, which may contain secrets.
  */
 import http, { type IncomingMessage } from 'node:http'
 import https from 'node:https'

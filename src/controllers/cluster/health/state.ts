@@ -1,4 +1,4 @@
-/** What is remembered of one health check of one cluster. */
+/** The state of one health check for one cluster. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { CheckFailure } from './check.ts'
 

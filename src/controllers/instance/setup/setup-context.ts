@@ -1,4 +1,4 @@
-/** What the steps of one `check` share. */
+/** The context shared by the steps of one `check`. */
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { RunBootstrapJob } from './bootstraps/run-job.ts'

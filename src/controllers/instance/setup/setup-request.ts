@@ -1,4 +1,4 @@
-/** What `MemberSetup.check` is asked. */
+/** The input of `MemberSetup.check`. */
 import type { BootstrapConfig } from '../../../api/v1alpha1/bootstrap-config.ts'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
 import type { ReadinessGate } from '../../../api/v1alpha1/pool-policy.ts'

@@ -1,4 +1,4 @@
-/** What one step inside a member came to. Expected outcomes are values; only bugs are thrown. */
+/** The result of one setup step in a member. Expected outcomes are returned; only bugs throw. */
 import { KubeError } from '../../../kube/errors.ts'
 
 export type StepResult =

@@ -1,4 +1,4 @@
-/** What of an object may go into a bundle: nothing that may hold a credential, and no bookkeeping. */
+/** Redacts objects for a bundle: removes bookkeeping and anything that may contain a credential. */
 import type { DraftObject } from '../../../api/resource.ts'
 
 const LEFT_OUT = '(left out)'

@@ -1,4 +1,4 @@
-/** What a drain reads of a cluster. */
+/** The resource kinds that a drain reads. */
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { DisruptionBudget } from '../../../core/drain/model.ts'
 import type { RoomPod } from '../../../core/drain/room.ts'

@@ -1,4 +1,4 @@
-/** What a readiness gate is given. Each type is a small function in a file of its own. */
+/** The input of a readiness gate. Each gate type is a small function in its own file. */
 import type { ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
 import type { KubeClient } from '../../../../kube/client.ts'
 import type { PublicFetch } from '../fetch/fetch-public.ts'
