@@ -25,7 +25,7 @@ export interface ControlPlaneOptions {
   readonly serviceAccountKey?: string
   /** Give every namespace the ConfigMap `kube-root-ca.crt` and the ServiceAccount `default`, as a controller manager would. Default true. */
   readonly furnishNamespaces?: boolean
-  /** How many past events a watch may resume from, per resource, before it is told 410. Default 1024. */
+  /** How many past events per resource a watch can resume from before it gets a 410. Default 1024. */
   readonly watchHistory?: number
   /** Called for failures that no request can report (a broken background step). Default: nothing. */
   readonly onError?: (error: unknown, context: string) => void

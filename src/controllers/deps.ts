@@ -59,7 +59,7 @@ export interface ControllerDeps {
   readonly client: KubeClient
   readonly caches: ControllerCaches
   readonly own: OwnObjects
-  /** Last probes by instance UID, whoever made them. */
+  /** The latest probes from any controller, by instance UID. */
   readonly probes: Map<string, LastProbe>
   readonly signs: LeaseActivity
   /** What makes clusters, by type. */

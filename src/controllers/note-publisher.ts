@@ -1,6 +1,5 @@
 /**
- * Turns the notes of plans into log lines and Events. A note is said once, when it becomes true, not in every pass in which it
- * still is: what a pass says that the pass before it did not say is new.
+ * Publishes plan notes as log lines and Events. Each is published once, when it was absent from the previous reconcile.
  */
 import type { KubeObject } from '../api/resource.ts'
 import type { Note } from '../core/plan.ts'

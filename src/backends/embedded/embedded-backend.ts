@@ -48,7 +48,7 @@ interface EmbeddedBackendOptions {
 }
 
 export interface EmbeddedBackend extends Backend {
-  /** All members in the state folder, whoever made them: one without a ClusterInstance is an orphan. */
+  /** All members in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Ends every member and keeps its data: the next `ensure` starts it again where it was. */
   stopAll(): Promise<StopReport>

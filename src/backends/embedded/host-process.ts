@@ -134,8 +134,8 @@ async function answers({ launcher, spec }: Host): Promise<boolean> {
 }
 
 /**
- * What was kept in memory only is gone with its process: the host begins anew. Any other is stopped on purpose: it starts
- * with the port and version asked for now, and earlier crashes do not count.
+ * An in-memory host loses its state with its process and starts afresh. Any other is stopped deliberately, so it starts
+ * with the currently requested port and version, and earlier crashes do not count.
  */
 async function clearAway(host: Host, { code }: LaunchState): Promise<void> {
   const { launcher, spec } = host

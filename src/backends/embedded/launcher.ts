@@ -56,7 +56,7 @@ export interface Launcher {
   ensure(spec: LaunchSpec): Promise<LaunchState>
   /** As `ensure`, but creates nothing: undefined when there is no such member. A dead one is started again. */
   inspect(name: string, uid: string): Promise<LaunchState | undefined>
-  /** As `inspect`, but changes nothing: a dead member is told as what would be done with it, and stays dead. */
+  /** A read-only `inspect`: reports what would happen to a dead member, without restarting it. */
   peek(name: string, uid: string): Promise<LaunchState | undefined>
   /** Address and keys of a member that answered at least once; undefined for any other. */
   credentials(name: string, uid: string): Promise<Credentials | undefined>
@@ -64,7 +64,7 @@ export interface Launcher {
   stop(name: string, uid: string): Promise<RemovalState>
   /** SIGTERM, after 5 s SIGKILL; then its files. Called until `gone`. */
   destroy(name: string, uid: string): Promise<RemovalState>
-  /** All members in the state folder, whoever made them. Half-created ones are left out. */
+  /** All members in the state folder, regardless of creator, except partially created ones. */
   list(): Promise<{ readonly name: string; readonly uid: string }[]>
   /** Calls `listener` with the name of a member that may have changed state. Answers the unsubscribe function. */
   subscribe(listener: (name: string) => void): () => void

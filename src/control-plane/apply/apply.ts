@@ -100,7 +100,7 @@ function checkFit(type: KindVersion['type'], applied: JsonObject): void {
   throw new ApiError(500, '', `failed to create typed patch object (${subject}): ${misfits}`)
 }
 
-/** All of an object that nobody has applied, nor is tracked, belongs to whoever wrote it before. */
+/** An untracked object that was never applied belongs entirely to its previous writer. */
 function* managersOf({ registry, definition, live, subresource, now }: ApplyRequest): Steps<Managers> {
   const managers = readManagedFields(live?.metadata.managedFields, 'stored') ?? new Map()
   if (managers.size > 0 || live === undefined) return managers

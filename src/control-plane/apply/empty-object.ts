@@ -1,7 +1,6 @@
 /**
- * A kind's object before anything was written to it: what a created one is compared with. A built-in kind is a fixed
- * structure whose nested structures are always there, so that nobody comes to own `spec` by creating a Deployment; a
- * custom one is only what it holds.
+ * A kind's empty object, against which a create is diffed. A built-in kind always has its nested structures, so
+ * creating a Deployment does not confer ownership of `spec`; a custom object has only the fields it contains.
  */
 import { apiVersionOf } from '../registry/api-version.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'

@@ -43,7 +43,7 @@ export function ignoredFields(definition: ResourceDefinition, subresource: strin
   return definition.subresources.status === true ? MAIN : undefined
 }
 
-/** What is nobody's, whoever writes it. */
+/** Fields that never have an owner. */
 export const UNOWNED = fieldSetOf([
   ['f:apiVersion'],
   ['f:kind'],

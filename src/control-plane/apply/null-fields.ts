@@ -1,6 +1,6 @@
 /**
- * A custom object loses a map or list whose last owned part is given up only as far as to null, which its schema may not
- * take. The real server refuses such an apply, and so does this one: whoever owned the parts applies an empty one first.
+ * In a custom object, a map or list becomes null when its last owned entry is removed, which the schema may forbid.
+ * Like the real server, this one rejects such an apply; the owner must apply an empty value first.
  */
 import { childPath, indexPath } from '../schema/field-error.ts'
 import { isObject, own } from '../schema/json.ts'

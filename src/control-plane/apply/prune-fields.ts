@@ -1,7 +1,6 @@
 /**
- * What goes when a manager applies less than the last time: the fields and items that it owned, does not apply any more,
- * and that nobody else owns. Done in three steps: take out all that it owned; put back what anybody owns now; put back what
- * was below but was never its own.
+ * Prunes the fields and items that a manager no longer applies and no other manager owns. Three steps: remove
+ * everything it owned, restore what any manager owns now, then restore descendants that it never owned.
  */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { differenceOf, type FieldSet, intersectionOf, isEmptySet, NO_FIELDS, unionOf } from './field-set.ts'

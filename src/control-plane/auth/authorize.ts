@@ -38,7 +38,7 @@ function explainDenial(attributes: Attributes): string {
   return `${who} resource "${plural}" in API group "${resource.group}" ${where}`
 }
 
-/** The 403 of what was not allowed. `reason` is what the decision, or another rule, says of it. */
+/** The 403 for a denied request. `reason` comes from the decision or from another rule. */
 export function denied(attributes: Attributes, reason: string): ApiError {
   const why = reason === '' ? explainDenial(attributes) : `${explainDenial(attributes)}: ${reason}`
   const { resource } = attributes

@@ -85,7 +85,7 @@ function checkRule(rule: ValidationRule, subject: Subject, path: string): FieldE
   return [
     ...at.budget.add(field, 'rule', cost),
     ...(problem === undefined ? [] : [ruleError(field, rule, problem)]),
-    // Whoever wrote a rule that does not compile is told that first.
+    // Compilation errors are reported first.
     ...(problem === undefined ? checkMessage(rule, subject, path) : []),
     ...checkOldSelf(rule, usesOldSelf(result), at, path),
   ]

@@ -1,6 +1,6 @@
 /**
- * What an evaluation costs, counted as the real server counts: reading a name or a field is one unit, calls by the size
- * of what they look at. The counter is what keeps a hostile rule from holding up the server. [k8s: CEL cost limits]
+ * Evaluation cost, counted as on the real server: one unit per name or field read, and calls by input size. The counter
+ * stops a hostile rule from blocking the server. [k8s: CEL cost limits]
  */
 import { CelCostError } from './cel-error.ts'
 import { type CelValue, ListValue, MapValue, ObjectValue } from './cel-value.ts'

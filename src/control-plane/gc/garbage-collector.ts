@@ -119,7 +119,7 @@ export class GarbageCollector {
   }
 
   #stateOf(owner: OwnerReference, definition: ResourceDefinition, dependent: Entry): OwnerState {
-    // With its CRD an owner's kind goes too: what was seen to go needs no look-up.
+    // Deleting a CRD also removes the owner's kind; an owner whose deletion was observed needs no lookup.
     if (this.#graph.isGone(owner.uid)) return 'gone'
     const kind = this.#core.registry.findKind(owner)
     if (kind === undefined) return 'unknown'

@@ -46,7 +46,7 @@ export async function applyScale(request: ApiRequest): Promise<Answer> {
   return writeReplicas(request, { current, owners, scale: { ...applied, spec: { replicas } } })
 }
 
-/** The object as whoever applies the `Scale` wants it. */
+/** The parent object's configuration implied by the applied `Scale`. */
 function wantedOf({ definition, name = '' }: ApiRequest, scale: JsonObject): JsonObject {
   const { group, version, kind } = definition
   const wanted = { apiVersion: apiVersionOf(group, version), kind, metadata: { name } }

@@ -32,7 +32,7 @@ export async function handleEviction(request: ApiRequest): Promise<Answer> {
   return jsonAnswer(201, { kind: 'Status', apiVersion: 'v1', metadata: {}, status: 'Success', code: 201 })
 }
 
-/** Tells whoever watches the pod why it goes. */
+/** Tells the pod's watchers why it is being removed. */
 function markEvicted({ core, definition }: ApiRequest, current: Entry): Entry {
   const pod = current.copy()
   if (pod.metadata.deletionTimestamp !== undefined) return current

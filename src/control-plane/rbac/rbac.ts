@@ -1,7 +1,7 @@
 /**
- * Who may do what. Members of `system:masters` may do everything; for all others roles and bindings are evaluated. What
- * evaluates them is loaded when it is first needed, and only then are the default roles created: a server whose clients
- * are all in `system:masters` never pays for it.
+ * RBAC authorization. `system:masters` may do everything; other users are checked against roles and bindings. The
+ * evaluator is loaded and the default roles are created on first use, so a server with only `system:masters` clients
+ * pays for neither.
  */
 import type { Authorizer, Decision } from '../auth/authorize.ts'
 import type { Impersonation } from '../auth/impersonate.ts'

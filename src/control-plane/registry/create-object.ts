@@ -90,7 +90,7 @@ function* prepareObject(
   fillDefaults(definition, object)
   yield
   if (owners !== undefined) setOwners(object, yield* owners({ next: object, sent: sentOwners(body) }))
-  // What the defaults add is the client's; what the server adds on its own is nobody's.
+  // The client owns defaulted fields; fields that the server adds itself have no owner.
   if (definition.strategy?.prepareForCreate === undefined) return object
   definition.strategy.prepareForCreate(object)
   fillDefaults(definition, object)

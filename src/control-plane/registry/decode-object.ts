@@ -127,6 +127,6 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
   }
   // Which lists may not repeat a key the kind says itself: the list types are for the merging of patches.
   const asked = found.filter(({ field, reason }) => field !== 'metadata' && reason !== 'FieldValueDuplicate')
-  // Schemas give an absent status an empty one; what it lacks is filled by whoever writes it, never asked of a client.
+  // Schemas default an absent status to an empty one. Its writer fills in missing fields; clients need not supply them.
   return asked.filter(({ field }) => definition.subresources.status !== true || !/^status(\.|$)/.test(field))
 }

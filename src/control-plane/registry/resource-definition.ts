@@ -19,7 +19,7 @@ export interface ResourceDefinition {
   readonly resolve: ResolveRef
   readonly columns: readonly PrinterColumn[]
   readonly origin: 'builtin' | 'custom'
-  /** Told to whoever uses this version. */
+  /** Sent to clients that use this version. */
   readonly deprecationWarning?: string
   /** The version objects are stored in; the group's other versions convert to it. */
   readonly storageVersion: string

@@ -19,7 +19,7 @@ import { liveObject, markWritten, requireStorable, toStorageVersion, viewOf } fr
 import { orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
 
 export interface UpdateRequest extends WriteRequest {
-  /** What is stored now and was shown to whoever computed `body`. */
+  /** The stored object from which `body` was computed. */
   readonly current: Entry
   readonly target: UpdateTarget
   /** A patch may leave out what a PUT must state, and answers 422 where a PUT answers 400 or 409. */
@@ -120,7 +120,7 @@ function* prepareObject(
   fillDefaults(definition, object)
   yield
   if (owners !== undefined) setOwners(object, yield* owners({ live: old, next: object, sent: sentOwners(body) }))
-  // What the defaults add is the client's; what the server adds on its own is nobody's.
+  // The client owns defaulted fields; fields that the server adds itself have no owner.
   if (target === 'object' && definition.strategy?.prepareForUpdate !== undefined) {
     definition.strategy.prepareForUpdate(object, old)
     fillDefaults(definition, object)

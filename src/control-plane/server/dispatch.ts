@@ -181,7 +181,7 @@ async function answerResource(deps: DispatchDeps, call: ResourceCall): Promise<A
   return await handler(request)
 }
 
-/** What is left out of the start until somebody asks for the resource. */
+/** Startup work deferred until the resource is first requested. */
 async function prepareResource({ core, crds }: DispatchDeps, resource: string): Promise<void> {
   if (resource === CRD_RESOURCE) await crds.load()
   if (resource === 'services') ensureApiService(core)

@@ -13,7 +13,7 @@ export interface PersistedRow extends ObjectName {
   readonly text: string
 }
 
-/** An object that was found damaged. Nobody knows what it said, so it is neither there nor gone. */
+/** A damaged object. Its content is unknown, so it is treated as neither present nor deleted. */
 export interface DamagedObject extends ObjectName {
   /** What is wrong with it, as the end of a sentence. */
   readonly reason: string

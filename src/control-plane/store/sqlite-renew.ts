@@ -20,7 +20,7 @@ import { type FileContent, fillFile, messageOf, sizeOf } from './sqlite-file.ts'
 import type { LostObject, Scan } from './sqlite-scan.ts'
 import { StoreError } from './store-error.ts'
 
-/** They are made anew all the time, and nothing hangs on them: one that is damaged may be called gone. */
+/** They are recreated constantly and have no dependents, so a damaged one can be treated as deleted. */
 const PASSING: ReadonlySet<string> = new Set(['events', 'leases.coordination.k8s.io'])
 
 /**

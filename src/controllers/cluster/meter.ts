@@ -1,6 +1,6 @@
 /**
- * Measures managed clusters: what their status says, out of the caches; how long nodes stay in each step, out of the plans, as the
- * status is shown at a pace; and what drains and health checks tell.
+ * Managed cluster metrics: status from the caches, time per node step from the plans (status updates are throttled),
+ * and drain and health check results.
  */
 import type { Registry } from 'prom-client'
 import { parseTimestamp } from '../../api/timestamp.ts'

@@ -1,4 +1,4 @@
-/** Which member a backend is asked about: what the instance was created with, never what its pool says now. */
+/** Identifies a member to its backend by the instance's creation settings, never the pool's current spec. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Backend, MemberTarget } from '../../backends/backend.ts'

@@ -22,7 +22,7 @@ export async function createConnectToken(deps: ControllerDeps, lease: ClusterLea
   own.tokens.created(lease.metadata.uid)
 }
 
-/** An earlier lease of the same name left it: whoever held that lease would get into this cluster. */
+/** Left by an earlier lease with the same name, whose holder would otherwise gain access to this cluster. */
 async function replaceForeign({ client, random }: ControllerDeps, present: Secret, lease: ClusterLease): Promise<void> {
   const { uid, resourceVersion } = fenceOf(present)
   await client.delete(SECRETS, tokenRef(lease), { uid, resourceVersion })

@@ -1,7 +1,7 @@
 /**
- * Events about nodes of a run. How each one ended stands at the Node itself, in its own cluster, for `kubectl describe node`; what
- * went wrong stands at the operation as well. Single steps are in the status and the log only: a run over thousands of nodes would
- * write more Events than anything else.
+ * Events for a run's nodes. Each outcome is recorded on the Node in its own cluster, for `kubectl describe node`;
+ * failures are also recorded on the operation. Individual steps appear only in the status and log, because a run over
+ * thousands of nodes would flood the cluster with Events.
  */
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'

@@ -55,6 +55,6 @@ function matcherOf({ type, claims }: Requester): (match: Match) => boolean {
   return (match) => claims.some((one) => one.claim === match.claim && one.value === match.value)
 }
 
-/** The annotation can be taken off by whoever may change leases; the claims cannot. */
+/** Anyone who can edit leases can remove the annotation, but not the claims. */
 const isFromHttp = ({ metadata, spec }: ClusterLease): boolean =>
   spec.requester.claims !== undefined || metadata.annotations?.[Annotation.admission] !== undefined

@@ -90,7 +90,7 @@ function progressingCondition(status: string, reason: string, message: string): 
   return { type: 'Progressing', status, reason, message }
 }
 
-/** A new template after a complete rollout starts the clock anew. */
+/** A new template after a completed rollout resets the clock. */
 function startedAgain({ status, metadata }: Deployment, old: Condition): boolean {
   return old.reason === 'NewReplicaSetAvailable' && status?.observedGeneration !== metadata.generation
 }

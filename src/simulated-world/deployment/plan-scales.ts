@@ -53,7 +53,7 @@ function rollingScales({ deployment, current, old }: ScaleInput): Scales {
   const grown =
     specReplicas(current) + Math.max(0, Math.min(desired + maxSurge - total, desired - specReplicas(current)))
   scales.set(current, specReplicas(current) > desired ? desired : grown)
-  // As the real one: one step at a time, so that what is removed is judged by what was observed.
+  // Like the real controller, takes one step at a time so that removals are based on observed state.
   if (scales.get(current) !== specReplicas(current)) return scales
   shrinkOld({ scales, old, current, minAvailable: desired - maxUnavailable, total })
   return scales

@@ -99,7 +99,7 @@ function expected(error: unknown): Error {
   throw error
 }
 
-/** A member that was stopped on purpose starts anew, with the version and the tokens that are asked for now. */
+/** A deliberately stopped member restarts with the currently requested version and tokens. */
 function wishRunning(record: MemberRecord, spec: LaunchSpec): MemberRecord {
   if (record.desired !== 'Stopped') return record
   const { failure, lastCrash, ...rest } = record
@@ -220,8 +220,8 @@ function codeOf({ failure, lastCrash, crashes }: MemberRecord, state: MemberStep
 }
 
 /**
- * The launch is written down before its process starts, so that whoever comes after a crash can find the process by it. The
- * PID is written down with the port, when the member answers.
+ * The launch is recorded before its process starts, so the process can be found after a crash. The PID and port are
+ * recorded once the member responds.
  */
 async function start(control: MemberControl, folder: MemberFolder, record: MemberRecord): Promise<LaunchState> {
   const { clock, wakeups } = control

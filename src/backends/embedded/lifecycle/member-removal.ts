@@ -12,7 +12,7 @@ export interface Removals {
   /** Members whose stop could not be recorded (a full disk); they must not be restarted as if they had crashed. */
   readonly unrecordedStops: Set<string>
   stop(name: string, uid: string): Promise<RemovalState>
-  /** `uid` undefined: whoever is there; for a removal that was begun. */
+  /** An undefined `uid` matches any member; used to finish a removal already in progress. */
   destroy(name: string, uid: string | undefined): Promise<RemovalState>
 }
 

@@ -14,9 +14,9 @@ interface OrphanSweep {
 }
 
 /**
- * Begins to destroy them; the launcher goes on by itself. Answers their names.
- * IMPORTANT: members are listed before instances are. An instance exists before its member is made, so a member that is in the
- * first list and not in the second was not made in between.
+ * Starts destroying them and returns their names; the launcher finishes in the background. IMPORTANT: list members
+ * before instances. An instance exists before its member, so a member missing from the second list cannot have been
+ * created between the two.
  */
 export async function destroyOrphans({ backend, client, namespace, log }: OrphanSweep): Promise<readonly string[]> {
   const members = await backend.members()

@@ -1,8 +1,7 @@
 /**
- * The programs of members, each as one file made of its sources at set-up (`scripts/bundle/`): it starts in half the time,
- * and has in memory all that its API server will ever load, so that a member that runs is not touched by what becomes of the sources.
- *
- * A bundle is used only while all of its sources are as they were when it was made; otherwise the sources are run.
+ * Member programs, each bundled into one file at setup (`scripts/bundle/`). A bundle starts in half the time and holds
+ * all of its API server's code in memory, so source changes cannot affect a running member. It is used only while its
+ * sources are unchanged; otherwise the sources are run directly.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'

@@ -31,7 +31,7 @@ async function main(folder: string, launchId: string): Promise<void> {
   }
   process.on('SIGTERM', () => end('told to'))
   process.on('SIGINT', () => end('told to'))
-  // Not before a signal is heard: whoever learns of it may want to end us at once.
+  // Only after signal handlers are installed: a process that sees this may signal us immediately.
   announceReady()
   setInterval(() => {
     keepLogBounded(folder)

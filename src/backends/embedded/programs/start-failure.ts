@@ -63,7 +63,7 @@ function messageOf(code: FailureCode, record: MemberRecord, folder: string): str
     case 'NoPermission':
       return `cannot write to ${folder}: give this user write permission`
     case 'StorageCorrupt':
-      // The storage says itself what is wrong, what was saved and what to do.
+      // The storage error already explains the problem, what was saved and what to do.
       return undefined
     case 'StorageTooNew':
       return `${folder}/${memberFile.data} was written by a later version of this program: start that version`

@@ -36,8 +36,8 @@ export const etcdQuorum: SyncCheck = (_, { facts: { etcd } }) => {
 }
 
 /**
- * Before a batch every budget that covers pods allows an eviction; while one is under way, which uses up what is allowed, none is
- * below what it asks for. A budget that nobody has counted is no data.
+ * Before a batch, every budget that covers pods must allow an eviction. A running batch uses that allowance, so budgets
+ * then only need to meet their minimum. A budget whose status has not been computed counts as no data.
  */
 export const pdbHeadroom: SyncCheck = (_, sight) => {
   if (sight.session === undefined) return 'the budgets could not be read'

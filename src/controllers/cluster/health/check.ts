@@ -31,7 +31,7 @@ export interface Attempt {
   warn(fields: object, message: string): void
 }
 
-/** Asks somebody. What it throws is unhealthy too. */
+/** Queries an external source. A thrown error also counts as unhealthy. */
 export type AsyncCheck = (check: NodeHealthCheck, sight: CheckInput, attempt: Attempt) => Promise<CheckFailure>
 
 export class UnusableSecret extends Error {

@@ -1,9 +1,8 @@
 /**
- * What is done inside a running member before it is Ready: addons, bootstrap files, readiness gates, bootstrap jobs.
- *
- * Each `check` does what can be done now and says what is still open; it is called again until everything has passed. What was
- * done is remembered by UID during the life of the process. After a restart it is done again, which changes nothing: objects
- * are applied, not created, and gates are asked.
+ * Setup of a running member before it becomes Ready: addons, bootstrap files, readiness gates and bootstrap jobs. Each
+ * `check` makes what progress it can and reports what remains; it is called until everything passes. Progress is kept
+ * in memory by UID. Repeating it after a restart is harmless: objects are applied, not created, and gates are
+ * re-evaluated.
  */
 
 import { omitUndefined } from '../../../base/omit-undefined.ts'
