@@ -103,6 +103,8 @@ async function findIssuer(deps: AuthorizeDeps, token: string): Promise<ClusterLe
     leases.map(async (lease) => deps.accounts.keyIds((await asAdministrator(deps, lease)).guest)),
   )
   const issuers = leases.filter((_, at) => keys[at]?.status === 'fulfilled' && keys[at].value.includes(keyId))
+  if (issuers.length === 0 && keys.some(({ status }) => status === 'rejected'))
+    throw tryAgain('a leased cluster that may have issued the token does not answer', 'lease_lookup')
   return issuers.length === 1 ? issuers[0] : undefined
 }
 

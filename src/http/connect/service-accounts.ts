@@ -63,8 +63,11 @@ export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceA
     async keyIds(guest) {
       const state = stateOf(guest)
       if (state.keys !== undefined && state.keys.until > clock.monotonic()) return await state.keys.ids
+      // A cluster that is slow for a moment keeps its keys, or another tenant could claim them meanwhile.
+      const previous = state.keys?.ids
+      const reading = readKeyIds(guest).catch((error: unknown) => previous ?? Promise.reject(error))
       // A failure is remembered too, but not for long.
-      const keys = { ids: readKeyIds(guest), until: clock.monotonic() + REVIEW_TTL_MS }
+      const keys = { ids: reading, until: clock.monotonic() + REVIEW_TTL_MS }
       state.keys = keys
       const ids = await keys.ids
       keys.until = clock.monotonic() + KEYS_TTL_MS

@@ -108,6 +108,21 @@ describe('a ServiceAccount token', () => {
     expect(new Set(paths())).toEqual(new Set(['/openid/v1/jwks']))
   })
 
+  it('is asked to retry while the keys of a cluster cannot be read', async () => {
+    fixture.guest.handler = (_incoming, response) => response.writeHead(500).end()
+    expect(await status('/api', { token: READER, dropPath: true })).toBe(503)
+  })
+
+  it('still finds its cluster when a later read of the keys fails', async () => {
+    expect(await status('/api', { token: READER, dropPath: true })).toBe(200)
+    const healthy = fixture.guest.handler
+    fixture.guest.handler = (incoming, response) =>
+      incoming.url === '/openid/v1/jwks' ? response.writeHead(500).end() : healthy(incoming, response)
+    await fixture.world.clock.advance(61_000)
+    expect(await status('/api', { token: READER, dropPath: true })).toBe(200)
+    expect(paths().filter((path) => path === '/openid/v1/jwks')).toHaveLength(2)
+  })
+
   it('is cut with the lease', async () => {
     const watch = await fixture.send(lease, WATCH, { token: READER })
     await Promise.all([expect(watch.text()).rejects.toThrow('aborted'), release()])
