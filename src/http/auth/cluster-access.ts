@@ -17,6 +17,19 @@ export function requireVerbs({ rule }: Principal, cluster: string, ...verbs: rea
   throw new ApiError('cluster_forbidden', { detail, field: 'authorization' })
 }
 
+/**
+ * The caller chooses the name of a new cluster, so a grant on some names must not reach real machines through the operator's own
+ * credentials or network position. @throws ApiError `cluster_forbidden`
+ */
+export function requireProviderAccess({ rule }: Principal, provider: string, hasOwnKubeconfig: boolean): void {
+  const usesOperatorAccess = provider === 'webhook' || (provider === 'reboot' && !hasOwnKubeconfig)
+  if (!usesOperatorAccess || (mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*'))) return
+  const alternative =
+    provider === 'reboot' ? 'upload your own kubeconfig' : 'ask an administrator to register the cluster'
+  const detail = `Provider ${provider} would act with the operator's access, which needs \`create\` and \`rollout\` on all clusters (\`*\`); ${alternative}`
+  throw new ApiError('cluster_forbidden', { detail, field: 'provider.type' })
+}
+
 const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {
   Rollout: 'rollout',
   Upgrade: 'rollout',

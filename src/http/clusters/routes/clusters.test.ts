@@ -203,6 +203,25 @@ describe('POST /v1/clusters', () => {
     expect(await secrets()).toHaveLength(1)
   })
 
+  it("keeps a caller with a grant on some names from using the operator's access", async () => {
+    await world.policy('few', 'token-of-few', {
+      clusters: [{ names: ['test-*'], verbs: ['view', 'create', 'rollout'] }],
+    })
+    await world.synced()
+    const reboot = { ...BODY, name: 'test-1', provider: { type: 'reboot', reboot: {} } }
+    const inCluster = { ...reboot, kubeconfig: undefined, inCluster: true }
+    for (const request of [
+      inCluster,
+      { ...reboot, kubeconfig: undefined, kubeconfigSecret: 'prod' },
+      { ...reboot, provider: { type: 'webhook', webhook: { url: 'https://machines.invalid' } } },
+    ]) {
+      const { status, body } = await post(request, 'token-of-few')
+      expect([status, body.field]).toEqual([403, 'provider.type'])
+    }
+    expect((await post(reboot, 'token-of-few')).status).toBe(201)
+    expect((await post({ ...inCluster, name: 'host' })).status).toBe(201)
+  })
+
   it('needs the verb on that very name, whether or not there is such a cluster', async () => {
     await world.policy('few', 'token-of-few', { clusters: [{ names: ['test-*'], verbs: ['view', 'create'] }] })
     await makeCluster(world, 'prod-1')

@@ -1,6 +1,6 @@
 /** `/v1/clusters`: lists and registers managed clusters. */
 import type { FastifyInstance } from 'fastify'
-import { requireVerbs } from '../../auth/cluster-access.ts'
+import { requireProviderAccess, requireVerbs } from '../../auth/cluster-access.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { ClusterList, ClusterView, CreateClusterBody } from '../cluster-schema.ts'
@@ -58,6 +58,7 @@ export function clustersRoutes(app: FastifyInstance, services: ClusterServices):
     async (request, reply) => {
       const principal = sessions.principalOf(request)
       requireVerbs(principal, request.body.name, 'create')
+      requireProviderAccess(principal, request.body.provider.type, request.body.kubeconfig !== undefined)
       const cluster = await createCluster(services, request.body)
       recordChange(services, request, { ManagedCluster: request.body.name, change: 'create' })
       return reply.status(201).send(clusterView(cluster))
