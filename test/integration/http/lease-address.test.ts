@@ -4,6 +4,7 @@ import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import type { TLSSocket } from 'node:tls'
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest'
+import { systemClock } from '../../../src/kube/clock.ts'
 import {
   type ConnectFixture,
   createConnectPki,
@@ -23,6 +24,7 @@ const REVIEW = '/apis/authentication.k8s.io/v1/tokenreviews'
 
 let fixture: ConnectFixture
 let lease: Lease
+let skippedMs = 0
 
 const callerOf = ({ url, socket, headers }: IncomingMessage) => ({
   url,
@@ -32,7 +34,7 @@ const callerOf = ({ url, socket, headers }: IncomingMessage) => ({
 
 beforeAll(createConnectPki)
 beforeEach(async () => {
-  fixture = await startConnect()
+  fixture = await startConnect({}, { clock: { ...systemClock, monotonic: () => systemClock.monotonic() + skippedMs } })
   lease = await fixture.boundLease()
   fixture.guest.handler = async (incoming, response) => {
     if (incoming.url === WATCH) return response.write('event')
@@ -118,7 +120,7 @@ describe('a ServiceAccount token', () => {
     const healthy = fixture.guest.handler
     fixture.guest.handler = (incoming, response) =>
       incoming.url === '/openid/v1/jwks' ? response.writeHead(500).end() : healthy(incoming, response)
-    await fixture.world.clock.advance(61_000)
+    skippedMs += 61_000
     expect(await status('/api', { token: READER, dropPath: true })).toBe(200)
     expect(paths().filter((path) => path === '/openid/v1/jwks')).toHaveLength(2)
   })
