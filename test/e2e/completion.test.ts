@@ -105,7 +105,7 @@ describe.skipIf(SHELLS === undefined)('the TAB key', () => {
     const [lease, ciSmall, ttl, mine] = out.split('---\n')
     expect(lease).toMatch(/^lease\tLease a cluster/)
     expect(ciSmall).toBe('ci-small\tHealthy, 2 ready\n')
-    expect(ttl).toMatch(/^--ttl\thow long/)
+    expect(ttl).toMatch(/^--ttl\tlease duration/)
     expect(mine).toMatch(/^my:lease\t/)
   })
 })

@@ -2,6 +2,7 @@
 import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
 import { eventually, hasKubectl, KUBECTL, NODE, ok, ROOT, run } from '../support/run.ts'
 import { say } from '../support/say.ts'
@@ -113,6 +114,14 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
 
   /** The next command is typed when the pool is at rest again. */
   async function settled(): Promise<void> {
+    // The counts alone look the same before an upgrade begins, and between two of its steps.
+    const get = ['--kubeconfig', kobe.hostKubeconfig, '-n', 'kobe-system', 'get']
+    const version = await ok(KUBECTL, [...get, 'clusterpool', 'ci-small', '-o=jsonpath={.spec.cluster.version}'])
+    const ofReady = '-o=jsonpath={.items[?(@.status.phase=="Ready")].status.createdWith.cluster.version}'
+    await eventually('the Ready members have the version of the pool', 60_000, async () => {
+      const versions = await ok(KUBECTL, [...get, 'clusterinstance', `-l=${Label.pool}=ci-small`, ofReady])
+      return versions.split(' ').every((one) => one === version)
+    })
     await eventually('the pool is warm', 60_000, async () =>
       /ci-small +Healthy +2 +\d+ +0 +0/.test(await kobe.cliOk('pools')),
     )
