@@ -3,6 +3,8 @@ import type { Static } from '@sinclair/typebox'
 import { choice, DNS_LABEL, defaulted, duration, flag, list, name, object, optional } from '../field.ts'
 import { secretKey, url } from './health-check.ts'
 
+export const DEFAULT_REBOOT_TIMEOUT = '5m'
+
 export const RebootSettingsSchema = object(
   'Nodes restart themselves through a privileged Job; no cloud API is needed.',
   {
@@ -27,7 +29,7 @@ export const RebootSettingsSchema = object(
       duration(
         'How long the Job may take to start, and then the node to go down. The boot itself counts towards `nodeTimeout`.',
       ),
-      '5m',
+      DEFAULT_REBOOT_TIMEOUT,
     ),
     markerFile: optional(
       name(

@@ -9,8 +9,10 @@
  *
  * An external etcd machine has no Node, so no mark, cordon, drain or boot ID: its state, settings and endpoint verify it.
  */
+import { parseDuration } from '../../../api/duration.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { DEFAULT_REBOOT_TIMEOUT } from '../../../api/v1alpha1/provider-settings.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { missingData } from '../limits/preflight.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
@@ -20,7 +22,16 @@ import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
 import type { RunFacts } from './run-facts.ts'
-import { batchDeadline, differs, hasNode, isProviderLost, isRunning, isStopped, momentOf } from './run-facts.ts'
+import {
+  batchDeadline,
+  differs,
+  hasNode,
+  isProviderLost,
+  isRunning,
+  isStopped,
+  momentOf,
+  PROVIDER_PATIENCE_MS,
+} from './run-facts.ts'
 import type { MemberWithMachine, NextStep, StepView } from './step-view.ts'
 import { failStep, truncate } from './step-view.ts'
 
@@ -168,7 +179,16 @@ function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefin
   // A provider may have reported a stop that never happened.
   const stayedUp = isRunning(member) && member.machine?.undisturbed === true
   const isBack = member.node.ready && (hasRestarted(entry, member) || stayedUp)
+  if (isRestartPending(facts, entry, member)) return { waits: 'the requested restart may still happen' }
   if (!isBack && !neverWentDown(facts, entry, member)) return { settled: true }
   if (!isBack && member.machine?.mayGoDown) return { waits: 'the provider may still take the machine down' }
   return { action: releaseNode(member.node) }
+}
+
+/** An in-place restart cannot be withdrawn. A reboot Job has one timeout to start, and another to take the node down. */
+function isRestartPending(facts: RunFacts, entry: BatchNode, member: Member): boolean {
+  if (!restartsInPlace(facts) || member.machine?.state !== 'Starting') return false
+  if (!member.node?.ready || hasRestarted(entry, member)) return false
+  const timeoutMs = parseDuration(facts.spec.provider.reboot?.timeout ?? DEFAULT_REBOOT_TIMEOUT) ?? 0
+  return facts.now < batchDeadline(facts) + 2 * timeoutMs + PROVIDER_PATIENCE_MS
 }

@@ -74,3 +74,23 @@ test('a retry right after a repair waits for the cluster to leave Recovering', (
     status: { phase: 'Pending' },
   })
 })
+
+test.each<[string, MemberOptions, number, string[]]>([
+  ['waits while the Job may still act', {}, 41, []],
+  ['releases the node once the Job has expired', { machine: { state: 'Running' } }, 41, ['ReleaseNode']],
+  ['releases a node that restarted late', { node: { bootId: 'boot-2' } }, 41, ['ReleaseNode']],
+  ['ends when the node goes down', { node: { ready: false } }, 31, ['SetCluster']],
+  ['ends even if the provider never gives up', {}, 42, ['SetCluster']],
+])('an in-place restart that timed out %s', (_, { machine, node }, minutes, expected) => {
+  const member = aMember('w1', {
+    machine: { ...upToDate.machine, state: 'Starting', ...machine },
+    node: { mark: 'boot-1', cordon: 'ours', ...node },
+  })
+  const observed = heldNodes([member], {
+    spec: { nodeTimeout: '30m', provider: { type: 'reboot' } },
+    operation: { restart: {} },
+    batch: [{ name: 'w1', bootId: 'boot-1', before: {}, failed: { reason: 'NodeTimeout', message: 'too slow' } }],
+    over: { capabilities: { restart: false, reboot: true, replace: false, changes: new Set() } },
+  })
+  expect(planNodeOperation(observed, T0 + minutes * MINUTE).actions.map(({ kind }) => kind)).toEqual(expected)
+})
