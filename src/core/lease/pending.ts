@@ -41,11 +41,20 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
   const ended = endsEarly(observed, now)
   if (ended !== undefined) return ended
   if (needsFinalizer(lease, observed.pool)) return { actions: [{ kind: 'AddFinalizer' }] }
-  if (binding !== undefined && refusal === undefined && bound.state === 'found' && isFree(bound.instance)) {
+  if (
+    binding !== undefined &&
+    refusal === undefined &&
+    bound.state === 'found' &&
+    isStillFree(observed, bound.instance)
+  ) {
     return finish(observed, binding, [reserve(bound.instance, binding)], now)
   }
   return bindOrWait(observed, now)
 }
+
+/** Another lease may have won the member since the intent was recorded, whatever the member's status says now. */
+const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolean =>
+  isFree(instance) && observed.taken?.has(instance.metadata.uid) !== true
 
 const isReserved = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
   instanceCarries(lease, instance) && instance.status?.phase === InstancePhase.Leased

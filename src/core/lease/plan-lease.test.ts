@@ -179,6 +179,12 @@ describe('a half-done binding', () => {
     expect(next(observed).binding!.bindingId).toBe(intent.bindingId)
   })
 
+  test('is given up when another lease holds the member, although it looks free', () => {
+    const instance = aReady({ n: 1 })
+    const observed = half({ state: 'found', instance }, { instances: [instance], taken: new Set(['uid-1']) })
+    expect([deeds(observed), next(observed).binding]).toEqual([[], undefined])
+  })
+
   test('with the member reserved is finished', () => {
     const observed = half({ state: 'found', instance: aLeased({ n: 1 }) }, { connectTokenExists: true })
     expect(deeds(observed)).toEqual([])
