@@ -112,12 +112,17 @@ function deletes(world: World): Step<World>[] {
 function hands(world: World): Step<World>[] {
   if (world.budget.hands === 0) return []
   return membersOf(world).flatMap((instance) => {
-    const { name = '' } = instance.metadata
+    const { name, uid } = instance.metadata
     return [...changesByHand(instance, leasesOf(world), world.now)].map(([what, status]) => {
       const serial = world.serial + 1
       const changed = { ...instance, status, metadata: { ...instance.metadata, resourceVersion: String(serial) } }
       const objects = new Map(world.objects).set(keyOf('clusterinstances', name), changed)
-      return disturbance(`${name} is made to look ${what} by hand`, spend({ ...world, serial, objects }, 'hands'))
+      const recycles = status.phase === 'Recycling' && world.used.includes(uid)
+      const recycledByHand = recycles ? [...world.recycledByHand, uid] : world.recycledByHand
+      return disturbance(
+        `${name} is made to look ${what} by hand`,
+        spend({ ...world, serial, objects, recycledByHand }, 'hands'),
+      )
     })
   })
 }

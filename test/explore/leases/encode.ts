@@ -107,7 +107,8 @@ function encodeMember(world: World, ranks: Ranks, instance: ClusterInstance): st
     encodeInstanceStatus(status, world.now),
     isDeleting(instance),
     lease === undefined ? '' : `L${ranks.get(lease) ?? '-'}${flag(same)}`,
-    flag(world.used.includes(metadata.uid ?? '')),
+    flag(world.used.includes(metadata.uid)),
+    flag(status?.phase !== 'Recycling' && world.recycledByHand.includes(metadata.uid)),
   ].join(',')
 }
 

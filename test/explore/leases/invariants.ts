@@ -112,7 +112,10 @@ export function judgeWrite(
   return after === undefined ? { ...next, used: next.used.filter((other) => other !== uid) } : next
 }
 
-/** That its member is gone ends a lease only when it is gone. */
+/**
+ * A lease ends for a missing member only when the member is gone. Setting it to Recycling counts as gone even if that is undone
+ * later: a write to the lease cannot be fenced by the version of the member.
+ */
 function judgeLoss(world: World, before: ClusterLease | undefined, after: ClusterLease | undefined): World {
   if (before === undefined || !isBound(before) || after?.status?.phase !== 'Released') return world
   const vanished = after.status.conditions?.some(
@@ -121,6 +124,7 @@ function judgeLoss(world: World, before: ClusterLease | undefined, after: Cluste
   const there = membersOf(world).some(
     (member) =>
       member.status?.phase === 'Leased' &&
+      !world.recycledByHand.includes(member.metadata.uid) &&
       (carries(member, before) || (member.status.leaseRef?.uid === before.metadata.uid && !before.status?.binding)),
   )
   return blame(world, !(vanished && there), `I6: ${after.metadata.name} ends without its member, which is there`)

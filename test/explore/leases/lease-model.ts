@@ -52,6 +52,7 @@ function initial(config: WorldConfig): World {
     sent: 0,
     budget: { ...NOTHING, ...config.budget },
     used: [],
+    recycledByHand: [],
     lastUse: new Map(),
     answered: new Map(),
     violations: [],

@@ -25,7 +25,11 @@ function leasesWrong(world: World): string | undefined {
     if (wrong !== undefined) return wrong
   }
   const tokens = ofKind(world.objects, 'secrets').length
-  return tokens === leasesOf(world).filter(isBound).length ? undefined : 'I8: a token is left without a bound lease'
+  // A lease that lost its member in mid-binding keeps its token for the next one. It opens nothing until the lease is Bound.
+  const waitsWithToken = (lease: ClusterLease) =>
+    lease.status?.phase === 'Pending' && hasToken(world.objects, lease.metadata.uid)
+  const allowed = leasesOf(world).filter((lease) => isBound(lease) || waitsWithToken(lease)).length
+  return tokens === allowed ? undefined : 'I8: a token is left without a bound lease'
 }
 
 function leaseWrong(world: World, lease: ClusterLease): string | undefined {

@@ -54,6 +54,8 @@ export interface World {
   readonly pruning?: Pruning | undefined
   /** UIDs of living members that were ever leased. */
   readonly used: readonly string[]
+  /** UIDs of used members that somebody set to Recycling. */
+  readonly recycledByHand: readonly string[]
   /** UID of a lease -> when its cluster was last used (RFC 3339), whatever was stored of it. */
   readonly lastUse: ReadonlyMap<string, string>
   /** Idempotency key -> UID of the lease that was answered. */

@@ -193,10 +193,20 @@ export const LEASE_WORLDS: readonly WorldConfig[] = [
   },
   {
     name: 'leases-changed',
-    members: 2,
+    members: 1,
     operators: 2,
+    asks: [
+      { by: 'ann', direct: true },
+      { by: 'bob', direct: true, priority: 90 },
+    ],
+    budget: { hands: 1, releases: 1, pauses: 1 },
+    faulty: ['operator'],
+  },
+  {
+    name: 'leases-changed-twice',
+    members: 1,
     asks: [ann, bob],
-    budget: { hands: 2, releases: 1, pauses: 1 },
+    budget: { hands: 2, pauses: 1 },
     faulty: ['operator'],
   },
 ]

@@ -39,6 +39,14 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['lease-one'],
   },
   {
+    name: 'an old intent is completed on a member that another lease holds',
+    breaks: 'I1',
+    file: `${CORE}/pending.ts`,
+    find: ' && observed.taken?.has(instance.metadata.uid) !== true',
+    replace: '',
+    worlds: ['leases-changed'],
+  },
+  {
     name: 'an intent is taken for a reservation',
     breaks: 'I1',
     file: `${CORE}/pending.ts`,
