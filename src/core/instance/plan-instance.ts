@@ -4,7 +4,7 @@
  * -> Recycling · no finalizer -> add it · Creating · Ready · Failed or Unhealthy -> wait for the pool.
  */
 
-import { parseTimestamp } from '../../api/timestamp.ts'
+import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
@@ -85,7 +85,9 @@ function repairFromLease({ instance, lease }: InstanceObserved, now: number): St
   if (binding === undefined || !needsRepair(instance, lease.lease)) return undefined
   const message = `its status did not name lease ${binding.lease.name}; restored from the lease`
   const repaired = note({ reason: Reason.StatusChanged, message }, 'Warning')
-  return { status: leasedStatus(instance, binding, now), notes: [repaired] }
+  // Leased since the binding, not since the repair: a scaling pool would take that for new demand.
+  const stateSince = lease.lease.status?.boundAt || formatTimestamp(now)
+  return { status: { ...leasedStatus(instance, binding, now), stateSince }, notes: [repaired] }
 }
 
 /** Held until a person gives up on it: the annotation names the reason, which goes into the Event for the audit. */
