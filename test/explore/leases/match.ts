@@ -24,12 +24,17 @@ function leasesWrong(world: World): string | undefined {
     const wrong = leaseWrong(world, lease)
     if (wrong !== undefined) return wrong
   }
-  const tokens = ofKind(world.objects, 'secrets').length
-  // A lease that lost its member in mid-binding keeps its token for the next one. It opens nothing until the lease is Bound.
-  const waitsWithToken = (lease: ClusterLease) =>
-    lease.status?.phase === 'Pending' && hasToken(world.objects, lease.metadata.uid)
-  const allowed = leasesOf(world).filter((lease) => isBound(lease) || waitsWithToken(lease)).length
-  return tokens === allowed ? undefined : 'I8: a token is left without a bound lease'
+  return countTokens(world) === leasesOf(world).filter(isBound).length
+    ? undefined
+    : 'I8: a token is left without a bound lease'
+}
+
+/** Not those of waiting leases: one that lost its member in mid-binding keeps its token, which opens nothing until it is Bound. */
+function countTokens(world: World): number {
+  const dormant = leasesOf(world).filter(
+    ({ metadata, status }) => status?.phase === 'Pending' && hasToken(world.objects, metadata.uid),
+  )
+  return ofKind(world.objects, 'secrets').length - dormant.length
 }
 
 function leaseWrong(world: World, lease: ClusterLease): string | undefined {
@@ -71,5 +76,5 @@ function membersWrong(world: World): string | undefined {
 export function ending(world: World): { wish: string; end: string } {
   const leases = leasesOf(world).map(({ spec, status }) => `${spec.requester.identity} ${status?.phase}`)
   const free = membersOf(world).filter(isFree).length
-  return { wish: leases.sort().join(), end: `${free} free, ${ofKind(world.objects, 'secrets').length} tokens` }
+  return { wish: leases.sort().join(), end: `${free} free, ${countTokens(world)} tokens` }
 }

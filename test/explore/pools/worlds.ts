@@ -157,8 +157,26 @@ export const WORLDS: readonly WorldConfig[] = [
       'clusterleases.binding',
     ],
   },
-  { name: 'changed-by-hand', spec: { size: 1 }, budget: { claims: 2, hands: 2, releases: 1 } },
-  { name: 'changed-and-crashes', spec: { size: 1 }, budget: { claims: 1, hands: 1, releases: 1, crashes: 1, lags: 1 } },
+  {
+    name: 'changed-by-hand',
+    spec: { scaling: scaling({ minReady: 1, maxClusters: 1, queueTimeout: '1000h' }) },
+    budget: { claims: 2, hands: 1, releases: 1 },
+  },
+  {
+    name: 'changed-twice',
+    spec: { scaling: scaling({ minReady: 1, maxClusters: 1, queueTimeout: '1000h' }) },
+    budget: { claims: 1, hands: 2, releases: 1 },
+  },
+  {
+    name: 'changed-and-crashes',
+    spec: { scaling: scaling({ minReady: 1, maxClusters: 1, queueTimeout: '1000h' }) },
+    budget: { claims: 1, hands: 1, releases: 1, crashes: 1 },
+  },
+  {
+    name: 'changed-and-lagging',
+    spec: { scaling: scaling({ minReady: 1, maxClusters: 1, queueTimeout: '1000h' }) },
+    budget: { claims: 1, hands: 1, releases: 1, lags: 1 },
+  },
   {
     name: 'pool-deleted',
     spec: { size: 1 },

@@ -118,7 +118,14 @@ function afterInstanceWrite(world: World, before: ClusterInstance, after: Cluste
   const wasUsed = world.used.includes(uid)
   let next = blame(world, !(phase === 'Ready' && wasUsed), `I2: used member ${name} became Ready again`)
   const again = phase === 'Leased' && wasUsed && before.status?.phase !== 'Leased'
-  next = blame(next, !again || isHeld(world, uid), `I2: used member ${name} is leased again`)
+  // Restoring the record of the lease that had it is no new lease, even if that lease has ended behind a lagging watch.
+  const isRestored = world.leases.some(
+    ({ metadata, status }) =>
+      metadata.uid === after?.status?.leaseRef?.uid &&
+      Boolean(status?.boundAt) &&
+      status?.binding?.instance.uid === uid,
+  )
+  next = blame(next, !again || isRestored, `I2: used member ${name} is leased again`)
   if (phase === 'Leased' && !wasUsed) next = { ...next, used: [...next.used, uid] }
   const recycled = before.status?.phase !== 'Recycling' && phase === 'Recycling' && isHeld(world, uid)
   next = blame(next, !recycled, `I6: ${name} was recycled under a live lease`)
