@@ -112,6 +112,8 @@ export function createKeptConnections(options: KeptConnectionsOptions): KeptConn
         method: method as Dispatcher.HttpMethod,
         path: prefix + path,
         headers: headersOf(request, userAgent, credentials),
+        // undici would close the connection after each DELETE with a body, and every fenced delete has one.
+        reset: false,
         ...(body === undefined ? {} : { body }),
       }
       poolFor(credentials).dispatch(outgoing, exchange)

@@ -136,6 +136,8 @@ describe('requests', () => {
     for (let n = 0; n < 5; n++) {
       await client.get(CONFIG_MAPS, REF)
       await nextTurn()
+      await client.delete(CONFIG_MAPS, REF, { uid: 'u' })
+      await nextTurn()
     }
     expect(server.connections()).toBe(1)
   })
