@@ -62,7 +62,10 @@ export class Writer {
 
   async #note({ kind, name, mark, uid }: Attempt, { status, text }: Reply): Promise<void> {
     const { client, ledger, onAcknowledged, onWrong } = this.#options
-    if (status === 404 || status === 409) {
+    // A patch with the UID of a deleted namesake is refused as a change of an immutable field.
+    const isNamesake =
+      kind === 'patch' && status === 422 && JSON.parse(text).details?.causes?.[0]?.field === 'metadata.uid'
+    if (status === 404 || status === 409 || isNamesake) {
       // Somebody else was faster.
       const now = await client.send('GET', `${OBJECTS}/${name}`)
       if (now.status === 200) ledger.see(JSON.parse(now.text) as ConfigMap)
