@@ -1,8 +1,8 @@
 /**
  * What a member of the embedded backend costs: time to start, memory when idle.
  *
- *   npm run bench -- member [--count 10] [--isolation process|shared|both] [--storage sqlite|memory] [--flags "..."] [--settle 2000]
- *   npm run bench -- member --baseline <commit> [--count 10] [--storage sqlite|memory] [--settle 2000]
+ *   npm run bench -- member [--count 30] [--isolation process|shared|both] [--storage sqlite|memory] [--flags "..."] [--settle 2000]
+ *   npm run bench -- member --baseline <commit> [--count 30] [--storage sqlite|memory] [--settle 2000]
  *
  * Writes one JSON object to stdout. The second form starts members of an earlier commit and of this checkout in turn, prints
  * both, and fails when one of this checkout takes more than a tenth more. What the figures mean: `support/member-start.ts`.
@@ -20,7 +20,7 @@ import { summarize } from './support/statistics.ts'
 
 const { values } = parseArgs({
   options: {
-    count: { type: 'string', default: '10' },
+    count: { type: 'string', default: '30' },
     isolation: { type: 'string', default: 'both' },
     storage: { type: 'string', default: 'sqlite' },
     flags: { type: 'string', default: memberNodeFlags.join(' ') },
