@@ -9,7 +9,6 @@ import type { RealNodes } from './world.ts'
 
 export const MIN_AVAILABLE = 3
 const NODE_PORT = 30080
-const KUBE_PROXY_HEALTH_PORT = 10256
 const MANIFESTS = `
 apiVersion: apps/v1
 kind: Deployment
@@ -38,16 +37,16 @@ metadata: {name: web}
 spec: {minAvailable: ${MIN_AVAILABLE}, selector: {matchLabels: {app: web}}}
 `
 
+const bootOf = (node: Node | undefined) => node?.status?.nodeInfo?.bootID
 const inService = (node: Node | undefined) => hasReadyCondition(node) && node?.spec?.unschedulable !== true
 
 /** Answers `200`, or what went wrong. Each request takes a new connection. */
-const ask = ({ status }: Node, port: number) =>
+const ask = ({ status }: Node) =>
   new Promise<string>((resolve) => {
     const host = status!.addresses!.find(({ type }) => type === 'InternalIP')!.address
     const options = {
       host,
-      port,
-      path: port === NODE_PORT ? '/' : '/healthz',
+      port: NODE_PORT,
       agent: false,
       signal: AbortSignal.timeout(5_000),
     }
@@ -69,7 +68,7 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
         nodes
           .list()
           .filter(inService)
-          .map((one) => ask(one, NODE_PORT)),
+          .map((one) => ask(one)),
       )
       return readyPods() === 4 && answers.join() === '200,200,200,200'
     })
@@ -78,12 +77,15 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
       seen.fewestPods = Math.min(seen.fewestPods, readyPods())
       seen.mostNodesOut = Math.max(seen.mostNodesOut, nodes.list().filter((one) => !inService(one)).length)
     }
-    // Like a load balancer: to nodes that are in service and whose kube-proxy is up. A request is never retried.
+    // Like a load balancer: a booted node gets traffic from its first good answer on. The health port of kube-proxy cannot tell
+    // that moment, as it answers 200 before the first rules are written. A request is never retried.
+    const serving = new Set(nodes.list().map(bootOf))
     const request = async (one: Node) => {
-      if ((await ask(one, KUBE_PROXY_HEALTH_PORT)) !== '200') return
-      const answer = await ask(one, NODE_PORT)
+      const answer = await ask(one)
       const now = node(one.metadata.name)
-      if (!inService(now) || now?.status?.nodeInfo?.bootID !== one.status?.nodeInfo?.bootID) return
+      if (!inService(now) || bootOf(now) !== bootOf(one)) return
+      if (answer === '200') serving.add(bootOf(one))
+      if (!serving.has(bootOf(one))) return
       seen.requests += 1
       if (answer !== '200') seen.failures.push(`${new Date().toISOString()} ${one.metadata.name}: ${answer}`)
     }
