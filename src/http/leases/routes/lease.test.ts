@@ -79,8 +79,8 @@ describe('GET /v1/leases/:id', () => {
     expect(headers).not.toHaveProperty('retry-after')
     const secret = await world.kube.get(SECRETS, { name: `${id}-connect-token`, namespace: NAMESPACE })
     const { uid } = (await stored(id)).metadata
-    expect(secret.metadata.ownerReferences).toMatchObject([
-      { apiVersion: 'kobe.kunobi.ninja/v1alpha1', kind: 'ClusterLease', name: id, uid },
+    expect(secret.metadata.ownerReferences).toEqual([
+      { apiVersion: 'kobe.kunobi.ninja/v1alpha1', kind: 'ClusterLease', name: id, uid, controller: false },
     ])
   })
 
