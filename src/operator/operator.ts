@@ -15,7 +15,7 @@ import { engineMetrics } from '../controllers/engine-metrics.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
-import type { HttpDeps, HttpLimits } from '../http/deps.ts'
+import type { HttpLimits } from '../http/deps.ts'
 import { type RunningHttp, startHttp } from '../http/listen.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
@@ -147,7 +147,7 @@ async function installCrds({ client, clock, backends }: ControllerDeps, { provid
 function forgetDeletedPools({ caches, metrics, log }: ControllerDeps): void {
   caches.pools.on(({ type, object }) => {
     if (type !== 'DELETED') return
-    const { name = '' } = object.metadata
+    const { name } = object.metadata
     metrics
       .forgetPool(name)
       .catch((error: unknown) => log.error({ pool: name, err: error }, 'cannot remove the metrics of a deleted pool'))
@@ -208,7 +208,7 @@ async function serve(
       insight: createClusterInsight(nodes),
       providerTypes: [...nodes.providers.keys()],
       version: KOBE_VERSION,
-      ...omitUndefined<Pick<HttpDeps, 'caPem'>>({ caPem: tls.ca }),
+      caPem: tls.ca,
       publicUrl: () => publicUrl ?? '',
       guestKubeconfig: async (instance) => {
         const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]

@@ -5,6 +5,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Note } from '../plan.ts'
 import { resolvePoolOptions } from '../pool/resolve-options.ts'
@@ -87,8 +88,7 @@ const queueTimeout = ({ lease }: LeaseObserved) => ({
 
 /** When a lease that still waits gives up, epoch milliseconds; undefined: never. */
 export function queueDeadline(observed: LeaseObserved): number | undefined {
-  const deadlines = [queueTimeoutAt(observed), refusalEnd(observed)].filter((end) => end !== undefined)
-  return deadlines.length === 0 ? undefined : Math.min(...deadlines)
+  return earliest(queueTimeoutAt(observed), refusalEnd(observed))
 }
 
 /** A refused lease is Stalled since it was first seen so. */
