@@ -1,6 +1,5 @@
 /** One signed request. Redirects are not followed, and messages leave out the path and query of the URL, which may be secret. */
 import { randomUUID } from 'node:crypto'
-import { Agent, request } from 'undici'
 import { SECRETS } from '../../api/core-resources.ts'
 import { applyDefaults } from '../../api/defaults.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -17,10 +16,10 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
-import { systemCertificates } from '../../net/system-ca.ts'
+import { PostError, post } from '../../net/post.ts'
+import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
 import { ERROR_CODES, invalidResponse, oneLine, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
-import { signatureHeaders } from './signature.ts'
 
 export interface WebhookDeps {
   /** Of the host cluster, which holds the Secrets. */
@@ -50,10 +49,10 @@ export async function callWebhook(
   const keys = parseWebhookSecret(await readSecret(client, namespace, settings.secretRef))
   if (keys === undefined)
     throw new ProviderError('Refused', `Secret ${settings.secretRef.name} must hold ${WEBHOOK_SECRET_FORMAT}`)
-  const ca = settings.caSecretRef ? await readSecret(client, namespace, settings.caSecretRef) : systemCertificates()
+  const ca = settings.caSecretRef ? await readSecret(client, namespace, settings.caSecretRef) : undefined
   const body = JSON.stringify({ version: PROTOCOL_VERSION, cluster: { namespace, name, uid }, ...message })
   const title = `webhook ${origin}: ${message.action}`
-  const response = await post(settings, title, {
+  const response = await send(settings, title, {
     body,
     ca,
     headers: signatureHeaders(keys, randomUUID(), clock.now(), body),
@@ -83,37 +82,29 @@ async function readSecret(
 interface SignedRequest {
   readonly body: string
   readonly headers: Record<string, string>
-  readonly ca: string | string[]
+  readonly ca: string | undefined
 }
 
-async function post(
+async function send(
   { url, timeout }: WebhookSettings,
   title: string,
   { body, headers, ca }: SignedRequest,
 ): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
-  const dispatcher = new Agent({
-    connect: { ca, signal },
-    maxResponseSize: MAX_RESPONSE_MIB * 2 ** 20,
-    allowH2: false,
-  })
   try {
-    const response = await request(url, {
-      method: 'POST',
-      headers: { ...headers, 'content-type': 'application/json', 'user-agent': 'kobe' },
+    const response = await post(url, {
+      headers: { ...headers, 'content-type': 'application/json' },
       body,
       signal,
-      dispatcher,
+      ca,
+      maxResponseBytes: MAX_RESPONSE_MIB * 2 ** 20,
     })
-    return answerOf(response.statusCode, response.headers, await response.body.text())
+    return answerOf(response.status, response.headers, response.text)
   } catch (cause) {
-    const code = isRecord(cause) ? (cause['code'] ?? cause['name']) : cause
-    if (code === 'UND_ERR_RES_EXCEEDED_MAX_SIZE') throw invalidResponse(`it is larger than ${MAX_RESPONSE_MIB} MiB`)
-    throw new ProviderError('Transient', `${title}: no answer ${signal.aborted ? `within ${timeout}` : `(${code})`}`, {
-      cause,
-    })
-  } finally {
-    await dispatcher.destroy()
+    if (!(cause instanceof PostError)) throw cause
+    if (cause.tooLarge) throw invalidResponse(`it is larger than ${MAX_RESPONSE_MIB} MiB`)
+    const why = signal.aborted ? `within ${timeout}` : `(${cause.message})`
+    throw new ProviderError('Transient', `${title}: no answer ${why}`, { cause })
   }
 }
 
