@@ -81,6 +81,8 @@ export interface Machine {
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
+  /** Epoch milliseconds; a restart does not change it. Absent: use the age of its Node. */
+  readonly createdAt?: number
   /** What a machine that is starting or stopping waits for. */
   readonly activity?: string
   /** What it has now, not what was asked for. */
@@ -105,6 +107,33 @@ export interface MachineRequest {
   readonly group: string
   readonly settings: MachineSettings
   readonly zone?: string
+  /** Absent: the provider's choice, normally the version of the control plane. */
+  readonly kubernetesVersion?: string
+}
+
+/** A group that keeps its own size, such as an Auto Scaling group: it launches, names and places its machines. */
+export interface ScalingGroup {
+  /** Name of the node group, as in `Machine.group`. */
+  readonly name: string
+  /** The desired number of machines, not counting those that are Terminating. */
+  readonly size: number
+  readonly minSize?: number
+  readonly maxSize?: number
+  /** What the next machine is launched with. */
+  readonly settings: MachineSettings
+  /** Why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
+  readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
+}
+
+/** Absent fields stay as they are. */
+export interface GroupUpdate {
+  readonly size?: number
+  readonly settings?: MachineSettings
+}
+
+export interface TerminateOptions {
+  /** Scaling groups only: if the group's size is above this, it drops by one and the machine is not replaced. */
+  readonly shrinkTo?: number
 }
 
 export interface EtcdMember {
@@ -138,6 +167,16 @@ export interface ProviderCapabilities {
   readonly reboot?: boolean
   /** Machines can be made and terminated: strategy Replace, scaling. */
   readonly replace: boolean
+  /**
+   * With `replace`. True: machines come from scaling groups (`listGroups`, `updateGroup`) and `createMachines` is refused.
+   * Otherwise only `createMachines` adds a machine, and nothing replaces a terminated one.
+   */
+  readonly scalingGroups?: boolean
+  /**
+   * `removeEtcdMember` works, and a new machine that hosts etcd joins by itself: as a learner, then as a voter. Without it,
+   * machines that host etcd must not be replaced or scaled.
+   */
+  readonly etcdMembership?: boolean
   /** Settings that `applySettings` can change on a stopped machine. */
   readonly changes: ReadonlySet<keyof MachineSettings>
   /** `upgradeMachine` and `clusterUpgradeStep` work. */
@@ -170,9 +209,28 @@ export interface Provider {
    * written again. @throws NotFound, Conflict (it is not stopped), Refused (it cannot have them)
    */
   applySettings(cluster: ClusterTarget, machineId: string, settings: MachineSettings): Promise<Machine>
-  /** Undefined when it was observed to be gone. */
-  terminate(cluster: ClusterTarget, machineId: string): Promise<Machine | undefined>
-  /** One machine per request; those that exist by name are left as they are. @throws InsufficientCapacity, Refused */
+  /**
+   * Undefined when it was observed to be gone. A call for a machine that is Terminating or gone has no effect, also not on the
+   * size of its group. Deleting the Node and removing the etcd member are up to the caller.
+   */
+  terminate(cluster: ClusterTarget, machineId: string, options?: TerminateOptions): Promise<Machine | undefined>
+  /** Present with the capability `scalingGroups`. */
+  listGroups?(cluster: ClusterTarget): Promise<readonly ScalingGroup[]>
+  /**
+   * Sets the launch settings, then the absolute size. It never terminates a machine, because the cloud would pick one that is not
+   * drained: shrink with `terminate`. Present with the capability `scalingGroups`.
+   * @throws Conflict (more machines than `size`), Refused (no such group, a size outside of its limits, invalid settings)
+   */
+  updateGroup?(cluster: ClusterTarget, group: string, update: GroupUpdate): Promise<void>
+  /**
+   * Takes the machine's member out of etcd; done when `etcdHealth` no longer lists it. No effect if it has none. Also works after
+   * the machine is gone. The caller checks quorum first. Present with the capability `etcdMembership`. @throws Conflict, Refused
+   */
+  removeEtcdMember?(cluster: ClusterTarget, machineId: string): Promise<void>
+  /**
+   * One machine per request; those that exist by name are left as they are. No room is either thrown or found later: the machine
+   * is then in state Error with a `failure`, and must be terminated before another try. @throws InsufficientCapacity, Refused
+   */
   createMachines(cluster: ClusterTarget, requests: readonly MachineRequest[]): Promise<readonly Machine[]>
   /** The kubelet and control plane of one machine, in place. Done when `kubernetesVersion` says so. @throws NotFound, Refused */
   upgradeMachine(cluster: ClusterTarget, machineId: string, version: string): Promise<Machine>
