@@ -682,7 +682,7 @@ spec:
                     - control
                     - worker
                 policy:
-                  description: When operations may proceed.
+                  description: When operations start and may proceed.
                   type: object
                   properties:
                     freeze:
@@ -696,6 +696,108 @@ spec:
                           type: string
                       required:
                         - reason
+                    mode:
+                      type: string
+                      enum:
+                        - Manual
+                        - Automatic
+                      description: "`Manual` (default): operations start on request only. `Automatic`: also when nodes drift from their settings, image, `version` or `maxNodeAge`."
+                    version:
+                      description: Automatic mode upgrades nodes that run an older Kubernetes version.
+                      minLength: 1
+                      pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+([-+][-+.0-9A-Za-z]+)?$
+                      maxLength: 64
+                      type: string
+                    maxNodeAge:
+                      description: Automatic mode replaces nodes older than this.
+                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      maxLength: 64
+                      type: string
+                    windows:
+                      description: "An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
+                      x-kubernetes-list-type: atomic
+                      maxItems: 32
+                      type: array
+                      items:
+                        description: A weekly maintenance window, in local time.
+                        type: object
+                        properties:
+                          days:
+                            description: "The days on which it opens. Default: every day."
+                            x-kubernetes-list-type: atomic
+                            minItems: 1
+                            maxItems: 7
+                            type: array
+                            items:
+                              type: string
+                              enum:
+                                - Mon
+                                - Tue
+                                - Wed
+                                - Thu
+                                - Fri
+                                - Sat
+                                - Sun
+                              description: Weekday.
+                          start:
+                            description: Opening time, `HH:MM`.
+                            pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                            maxLength: 5
+                            type: string
+                          end:
+                            description: Closing time, `HH:MM`. If it is not after `start`, the window closes on the next day.
+                            pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
+                            maxLength: 5
+                            type: string
+                          timeZone:
+                            description: "IANA time zone, such as `Europe/Berlin`. Default: UTC."
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                        required:
+                          - start
+                          - end
+                    exceptions:
+                      description: Periods in which every window is closed.
+                      x-kubernetes-list-type: atomic
+                      maxItems: 64
+                      type: array
+                      items:
+                        description: A period without maintenance.
+                        type: object
+                        properties:
+                          start:
+                            description: Its first instant, in RFC 3339 with an offset.
+                            format: date-time
+                            type: string
+                          end:
+                            description: When maintenance is allowed again.
+                            format: date-time
+                            type: string
+                          reason:
+                            description: Shown in the status while it applies.
+                            minLength: 1
+                            maxLength: 256
+                            type: string
+                        x-kubernetes-validations:
+                          - rule: self.start < self.end
+                            message: end must be after start
+                            reason: FieldValueInvalid
+                            fieldPath: .end
+                        required:
+                          - start
+                          - end
+                    wave:
+                      description: "Order among the clusters with the same `kobe.kunobi.ninja/fleet` label; lower waves go first. Default: 0."
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    bakeTime:
+                      description: "How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m."
+                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      maxLength: 64
+                      type: string
                   default: {}
               x-kubernetes-validations:
                 - rule: self.order.all(o, o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
@@ -1071,6 +1173,101 @@ spec:
                     - Freeze
                     - Rotate
                   description: "`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise."
+                freezes:
+                  description: The freeze objects of this cluster.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 16
+                  type: array
+                  items:
+                    description: One freeze object.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the ConfigMap.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      reason:
+                        description: Reason for the freeze.
+                        maxLength: 1024
+                        type: string
+                    required:
+                      - name
+                      - reason
+                policy:
+                  description: What the policy is doing. Present in automatic mode and in a fleet.
+                  type: object
+                  properties:
+                    observedGeneration:
+                      description: The `metadata.generation` this was computed from.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: Stable reason code.
+                      minLength: 1
+                      maxLength: 64
+                      type: string
+                    message:
+                      description: What has drifted, and what the next operation waits for.
+                      maxLength: 2048
+                      type: string
+                    target:
+                      description: Hash of the desired settings, version and maximum age.
+                      minLength: 1
+                      maxLength: 64
+                      type: string
+                    targetSince:
+                      description: When that target was first seen.
+                      format: date-time
+                      type: string
+                    settledSince:
+                      description: Since when the cluster has been on target and healthy.
+                      format: date-time
+                      type: string
+                    nextWindow:
+                      description: When the next window that is long enough opens. Absent while one is open.
+                      format: date-time
+                      type: string
+                    attempt:
+                      description: The latest automatic operation.
+                      type: object
+                      properties:
+                        number:
+                          description: Sequence number, which is part of its name.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        target:
+                          description: The target it was started for.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
+                        failures:
+                          description: Consecutive operations that failed or changed nothing.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        retryAt:
+                          description: "Set when it has ended: the earliest start of another for the same target."
+                          format: date-time
+                          type: string
+                        result:
+                          description: How it ended.
+                          maxLength: 1024
+                          type: string
+                      required:
+                        - number
+                        - target
+                        - failures
+                  required:
+                    - observedGeneration
+                    - reason
+                    - message
+                    - target
+                    - targetSince
                 groups:
                   description: Observed state of the groups.
                   x-kubernetes-list-type: map

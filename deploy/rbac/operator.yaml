@@ -40,9 +40,10 @@ rules:
     resources: [secrets]
     verbs: [get, list, watch, create, patch, delete]
   # The leases that each principal was admitted for, which makes quotas exact over several replicas; the machines of simulated nodes.
+  # Rotate and freeze triggers.
   - apiGroups: [""]
     resources: [configmaps]
-    verbs: [get, create, update, patch]
+    verbs: [get, list, watch, create, update, patch, delete]
   # What it did and why; the notes of an operation are read back.
   - apiGroups: [""]
     resources: [events]

@@ -1,7 +1,7 @@
 /** Wiring of the ManagedCluster and NodeOperation controllers. */
 import { Registry } from 'prom-client'
-import { SECRETS } from '../api/core-resources.ts'
-import { KUBECONFIG_KEY, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
+import { CONFIG_MAPS, SECRETS } from '../api/core-resources.ts'
+import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -58,6 +58,7 @@ export function createNodeCaches({ client, namespace, clock, log }: NodeCacheOpt
   const common = { namespace, clock, log }
   return {
     clusters: createInformer(client, MANAGED_CLUSTERS, common),
+    triggers: createInformer(client, CONFIG_MAPS, { ...common, labelSelector: Label.trigger }),
     operations: createInformer(client, NODE_OPERATIONS, {
       ...common,
       indexes: { [BY_CLUSTER]: ({ spec }) => [spec.clusterRef.name] },
@@ -65,9 +66,12 @@ export function createNodeCaches({ client, namespace, clock, log }: NodeCacheOpt
   }
 }
 
-/** Resolves when both caches have synced, or on abort. */
-export async function startNodeCaches({ clusters, operations }: NodeCaches, signal: AbortSignal): Promise<void> {
-  await Promise.all([clusters.start(signal), operations.start(signal)])
+/** Resolves when all caches have synced, or on abort. */
+export async function startNodeCaches(
+  { clusters, operations, triggers }: NodeCaches,
+  signal: AbortSignal,
+): Promise<void> {
+  await Promise.all([clusters.start(signal), operations.start(signal), triggers.start(signal)])
 }
 
 export function createNodeDeps(options: NodeDepsOptions): NodeDeps {

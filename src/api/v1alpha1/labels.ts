@@ -24,6 +24,12 @@ export const Label = {
   alias: `${GROUP}/alias`,
   /** Leases made with an idempotency key: the first 32 hex digits of its hash. */
   idempotencyKey: `${GROUP}/idempotency-key`,
+  /** ConfigMaps: `rotate` or `freeze`. */
+  trigger: `${GROUP}/trigger`,
+  /** ManagedClusters: those with the same value are rolled in waves. */
+  fleet: `${GROUP}/fleet`,
+  /** Node operations: `true` if automatic mode started it. */
+  automatic: `${GROUP}/automatic`,
   /** Jobs of health checks, and their pods: name of the check. */
   healthCheck: `${GROUP}/health-check`,
   /** Jobs of health checks, and their pods: UID of the ManagedCluster. */
@@ -53,6 +59,10 @@ export const Annotation = {
   restartId: `${GROUP}/restart-id`,
   /** Operations: the identity that requested it through the HTTP API. */
   requestedBy: `${GROUP}/requested-by`,
+  /** Operations: the rotate request behind it, with the image to store once it holds the cluster. JSON. */
+  rotateRequest: `${GROUP}/rotate-request`,
+  /** Rotate triggers: what became of their current data. JSON. */
+  triggerStatus: `${GROUP}/trigger-status`,
   /** Operations: who cancelled it through the HTTP API, or why the API itself did. */
   cancelReason: `${GROUP}/cancel-reason`,
   /** Operations asked for with an idempotency key: hashes of who sent which key, and of the request, `<key>.<request>`. */

@@ -7,6 +7,7 @@ import { choice, count, flag, keyedList, list, longCount, name, object, optional
 import { ConditionsSchema } from './conditions.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
+import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
@@ -111,6 +112,8 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   rotation: optional(
     choice(ROTATIONS, '`Rotate` while nodes are being changed; `Freeze`, the dormant state, otherwise.'),
   ),
+  freezes: optional(FreezesStatusSchema),
+  policy: optional(PolicyStatusSchema),
   groups: optional(keyedList('Observed state of the groups.', GroupStatusSchema, ['name'], { maxItems: 64 })),
   capacity: optional(
     object('Total capacity of the control and worker machines.', {

@@ -30,6 +30,9 @@ export type {
   OperationHolder,
   Outcome,
 } from './managed-cluster-status.ts'
+
+import { PolicySchema } from './rotation-policy.ts'
+
 export { MAX_BATCH } from './managed-cluster-status.ts'
 export type { NodeGroup, NodeSelector, NodeSettings, NodeType } from './node-group.ts'
 
@@ -130,14 +133,6 @@ const PaceSchema = object('Pacing between batches.', {
   ),
   consecutive: defaulted(count('How many times in a row each health check has to pass.', { minimum: 1 }), 1),
   bakeTime: optional(duration('Minimum time between batches.')),
-})
-
-const PolicySchema = object('When operations may proceed.', {
-  freeze: optional(
-    object('While set, nothing new starts; work in progress finishes.', {
-      reason: name('Reason for the freeze.', { maxLength: 1024 }),
-    }),
-  ),
 })
 
 const ManagedClusterSpecSchema = withRules(

@@ -126,6 +126,28 @@ export const NodeReason = {
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
 
+  // Triggers and automatic mode
+  /** A rotate trigger started an operation. */
+  TriggerAccepted: 'TriggerAccepted',
+  /** The trigger is for another cluster, names none, or has an unknown kind. */
+  TriggerIgnored: 'TriggerIgnored',
+  /** The trigger's data is invalid, or the cluster cannot be rotated as it asks. */
+  TriggerRefused: 'TriggerRefused',
+  /** Nodes differ from the target. */
+  Drifted: 'Drifted',
+  /** No maintenance window is open, or the open one closes within `nodeTimeout`. */
+  WindowClosed: 'WindowClosed',
+  /** No maintenance window lasts as long as `nodeTimeout`. */
+  WindowTooShort: 'WindowTooShort',
+  /** The policy has an unknown time zone or an unusable duration, so nothing starts automatically. */
+  PolicyInvalid: 'PolicyInvalid',
+  /** A cluster of an earlier wave is off target, unhealthy or baking. */
+  WaveWaiting: 'WaveWaiting',
+  /** A cluster of an earlier wave is frozen. */
+  WaveFrozen: 'WaveFrozen',
+  /** Automatic mode pauses after an operation that left drift behind. */
+  RetryBackoff: 'RetryBackoff',
+
   // The cluster
   /** Every machine runs and every node is Ready. */
   Healthy: 'Healthy',

@@ -1,3 +1,4 @@
+import type { ConfigMap } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { Informer } from '../../kube/informer.ts'
@@ -9,4 +10,6 @@ export interface NodeCaches {
   readonly clusters: Informer<ManagedCluster>
   /** Indexed: `BY_CLUSTER`. */
   readonly operations: Informer<NodeOperation>
+  /** Rotate and freeze triggers. */
+  readonly triggers: Informer<ConfigMap>
 }

@@ -15,6 +15,7 @@ import type {
 } from '../../core/nodes/preview/cluster-insight.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
 import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -109,7 +110,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),
-    freezes: [],
+    freezes: freezesFor(cluster, deps.caches.triggers.list()),
     problems: verdict.problems,
     clusterWide: verdict.clusterWide,
   })

@@ -113,7 +113,7 @@ async function withoutCluster(deps: NodeDeps, operation: NodeOperation): Promise
 
 /** An operation is reconciled when it, its cluster, a node, or a pod on a cordoned node changes. */
 function sources(deps: NodeDeps, controller: Controller): (() => void)[] {
-  const { clusters, operations } = deps.caches
+  const { clusters, operations, triggers } = deps.caches
   const openOf = (namespace: string | undefined, cluster: string): string[] =>
     operations
       .byIndex(BY_CLUSTER, cluster)
@@ -122,6 +122,8 @@ function sources(deps: NodeDeps, controller: Controller): (() => void)[] {
   return [
     enqueueOnChange(operations, controller),
     enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata.namespace, metadata.name)),
+    // An edit may move a freeze from one cluster to another.
+    enqueueOnChange(triggers, controller, () => operations.list().filter(isOpen).map(objectKey)),
     deps.sessions.on((cluster) => {
       const { namespace, name } = splitKey(cluster)
       for (const key of openOf(namespace, name)) controller.enqueueAfter(key, GATHER_MS)

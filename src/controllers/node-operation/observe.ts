@@ -4,10 +4,12 @@ import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
+import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { splitKey } from '../../kube/object-key.ts'
+import { listTriggers } from '../../kube/triggers.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
@@ -87,9 +89,13 @@ export async function observeOperation(
       ? facts.members
       : await drains.observe({ cluster, session, members: facts.members }, goingDown)
   const validation = await validateSettings(seen, { operation, cluster })
+  // Read last and past the cache: a lagging watch must not let another node start.
+  const triggers =
+    freshness === Freshness.Cached ? deps.caches.triggers.list() : await listTriggers(deps.client, cluster)
+  const freezes = freezesFor(cluster, triggers)
   return {
     ...seen,
-    observed: { ...facts, ...validation, members, cluster, operation, capabilities: capabilitiesOf(seen), freezes: [] },
+    observed: { ...facts, ...validation, members, cluster, operation, capabilities: capabilitiesOf(seen), freezes },
   }
 }
 

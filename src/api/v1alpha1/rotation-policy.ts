@@ -1,0 +1,115 @@
+/** `spec.policy` of a ManagedCluster, and the status fields that report on it. */
+import type { Static } from '@sinclair/typebox'
+import {
+  choice,
+  count,
+  duration,
+  list,
+  longCount,
+  name,
+  object,
+  optional,
+  text,
+  timestamp,
+  withRules,
+} from '../field.ts'
+
+export const WEEKDAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'] as const
+export const POLICY_MODES = ['Manual', 'Automatic'] as const
+export const MAX_LISTED_FREEZES = 16
+
+const TIME_OF_DAY = { pattern: '^([01][0-9]|2[0-3]):[0-5][0-9]$', maxLength: 5 }
+
+const WindowSchema = object('A weekly maintenance window, in local time.', {
+  days: optional(
+    list('The days on which it opens. Default: every day.', choice(WEEKDAYS, 'Weekday.'), { minItems: 1, maxItems: 7 }),
+  ),
+  start: text('Opening time, `HH:MM`.', TIME_OF_DAY),
+  end: text('Closing time, `HH:MM`. If it is not after `start`, the window closes on the next day.', TIME_OF_DAY),
+  timeZone: optional(name('IANA time zone, such as `Europe/Berlin`. Default: UTC.', { maxLength: 64 })),
+})
+
+const ExceptionSchema = withRules(
+  object('A period without maintenance.', {
+    start: timestamp('Its first instant, in RFC 3339 with an offset.'),
+    end: timestamp('When maintenance is allowed again.'),
+    reason: optional(name('Shown in the status while it applies.', { maxLength: 256 })),
+  }),
+  [
+    {
+      rule: 'self.start < self.end',
+      message: 'end must be after start',
+      reason: 'FieldValueInvalid',
+      fieldPath: '.end',
+    },
+  ],
+)
+
+export const PolicySchema = object('When operations start and may proceed.', {
+  freeze: optional(
+    object('While set, nothing new starts; work in progress finishes.', {
+      reason: name('Reason for the freeze.', { maxLength: 1024 }),
+    }),
+  ),
+  mode: optional(
+    choice(
+      POLICY_MODES,
+      '`Manual` (default): operations start on request only. `Automatic`: also when nodes drift from their settings, image, `version` or `maxNodeAge`.',
+    ),
+  ),
+  version: optional(
+    name('Automatic mode upgrades nodes that run an older Kubernetes version.', {
+      pattern: '^v?[0-9]+\\.[0-9]+\\.[0-9]+([-+][-+.0-9A-Za-z]+)?$',
+      maxLength: 64,
+    }),
+  ),
+  maxNodeAge: optional(duration('Automatic mode replaces nodes older than this.')),
+  windows: optional(
+    list(
+      'An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',
+      WindowSchema,
+      { maxItems: 32 },
+    ),
+  ),
+  exceptions: optional(list('Periods in which every window is closed.', ExceptionSchema, { maxItems: 64 })),
+  wave: optional(
+    count('Order among the clusters with the same `kobe.kunobi.ninja/fleet` label; lower waves go first. Default: 0.'),
+  ),
+  bakeTime: optional(
+    duration(
+      'How long an earlier wave must be on target and healthy before a later one starts. Between two clusters the longer value applies. Default: 1m.',
+    ),
+  ),
+})
+
+export const FreezesStatusSchema = list(
+  'The freeze objects of this cluster.',
+  object('One freeze object.', {
+    name: name('Name of the ConfigMap.', { maxLength: 253 }),
+    reason: text('Reason for the freeze.', { maxLength: 1024 }),
+  }),
+  { maxItems: MAX_LISTED_FREEZES },
+)
+
+export const PolicyStatusSchema = object('What the policy is doing. Present in automatic mode and in a fleet.', {
+  observedGeneration: longCount('The `metadata.generation` this was computed from.'),
+  reason: name('Stable reason code.', { maxLength: 64 }),
+  message: text('What has drifted, and what the next operation waits for.', { maxLength: 2048 }),
+  target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
+  targetSince: timestamp('When that target was first seen.'),
+  settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
+  nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
+  attempt: optional(
+    object('The latest automatic operation.', {
+      number: count('Sequence number, which is part of its name.'),
+      target: name('The target it was started for.', { maxLength: 64 }),
+      failures: count('Consecutive operations that failed or changed nothing.'),
+      retryAt: optional(timestamp('Set when it has ended: the earliest start of another for the same target.')),
+      result: optional(text('How it ended.', { maxLength: 1024 })),
+    }),
+  ),
+})
+
+export type RotationPolicy = Static<typeof PolicySchema>
+export type MaintenanceWindow = Static<typeof WindowSchema>
+export type PolicyStatus = Static<typeof PolicyStatusSchema>

@@ -1,0 +1,57 @@
+/**
+ * Freeze objects: ConfigMaps labelled `kobe.kunobi.ninja/trigger: freeze`. They are stored beside the ManagedCluster, so a
+ * remote cluster can be frozen while its own API is down.
+ */
+import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { Draft } from '../../../api/resource.ts'
+import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Freeze } from '../model.ts'
+
+const MAX_REASON = 1024
+
+export const triggerKind = ({ metadata }: ConfigMap): string | undefined => metadata.labels?.[Label.trigger]
+
+export const triggerCluster = ({ data }: ConfigMap): string | undefined => data?.['clusterName']?.trim() || undefined
+
+export const isTriggerFor = ({ metadata }: ManagedCluster, trigger: ConfigMap): boolean =>
+  trigger.metadata.namespace === metadata.namespace && triggerCluster(trigger) === metadata.name
+
+/** Other keys are not validated: a typo must not disarm an emergency stop. */
+export const freezeObjects = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>
+  triggers
+    .filter((trigger) => triggerKind(trigger) === 'freeze' && isTriggerFor(cluster, trigger))
+    .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
+
+export const freezesFor = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): Freeze[] =>
+  freezeObjects(cluster, triggers).map(({ metadata: { name }, data }) => ({
+    name,
+    reason: (data?.['reason']?.trim() || `ConfigMap ${name} exists`).slice(0, MAX_REASON),
+  }))
+
+export interface FreezeRequest extends Freeze {
+  readonly requestedBy?: string | undefined
+}
+
+/** Requested and implicit freezes have separate objects, so that neither overwrites the other's reason. */
+export function freezeName({ metadata: { name, uid } }: ManagedCluster, origin: 'freeze' | 'autofreeze'): string {
+  return `kobe-${origin}-${name.length > 200 ? uid : name}`
+}
+
+export function renderFreeze(
+  { metadata }: ManagedCluster,
+  { name, reason, requestedBy }: FreezeRequest,
+): Draft<ConfigMap> {
+  const { group, version, kind } = MANAGED_CLUSTERS
+  return {
+    metadata: {
+      name,
+      namespace: metadata.namespace ?? '',
+      labels: { [Label.trigger]: 'freeze', [Label.managedBy]: OPERATOR_NAME },
+      ownerReferences: [{ apiVersion: `${group}/${version}`, kind, name: metadata.name, uid: metadata.uid }],
+    },
+    data: omitUndefined({ clusterName: metadata.name, reason: reason.slice(0, MAX_REASON), requestedBy }),
+  }
+}
