@@ -943,6 +943,69 @@ spec:
                         required:
                           - name
                           - settings
+                    scale:
+                      description: What a Scale does, fixed when it acquired the cluster.
+                      type: object
+                      properties:
+                        group:
+                          description: The worker group.
+                          minLength: 1
+                          type: string
+                        from:
+                          description: Its size before.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        to:
+                          description: Its desired size.
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
+                        nodes:
+                          description: The nodes to remove, or the machines to create. Empty if a scaling group names its new machines.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 250
+                          type: array
+                          items:
+                            description: Name.
+                            minLength: 1
+                            type: string
+                        joined:
+                          description: New nodes that have become Ready.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 250
+                          type: array
+                          items:
+                            description: Node name.
+                            minLength: 1
+                            type: string
+                        removingSince:
+                          description: When the removal of machines began. From then on it cannot be cancelled.
+                          format: date-time
+                          type: string
+                        aborted:
+                          description: Why a scale-up was given up. Its machines that never joined are being removed.
+                          type: object
+                          properties:
+                            reason:
+                              description: Stable reason code.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                            message:
+                              description: Human-readable message.
+                              maxLength: 512
+                              type: string
+                          required:
+                            - reason
+                            - message
+                      required:
+                        - group
+                        - from
+                        - to
+                        - nodes
                     batch:
                       description: The current batch. Its nodes are claimed together before any is touched.
                       type: object
@@ -1013,6 +1076,12 @@ spec:
                               stopped:
                                 description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
                                 type: boolean
+                              upgrade:
+                                type: string
+                                enum:
+                                  - Cluster
+                                  - Node
+                                description: "Upgrades only: the step that may have been requested from the provider."
                               restoreCause:
                                 description: The provider error returned when the new settings failed.
                                 maxLength: 512
@@ -1321,6 +1390,21 @@ spec:
                       - ready
                       - outOfDate
                       - unavailable
+                version:
+                  description: Kubernetes version of the oldest kubelet.
+                  minLength: 1
+                  type: string
+                upgrade:
+                  description: An upgrade that is running or unfinished.
+                  type: object
+                  properties:
+                    version:
+                      description: Its target version.
+                      minLength: 1
+                      maxLength: 64
+                      type: string
+                  required:
+                    - version
                 capacity:
                   description: Total capacity of the control and worker machines.
                   type: object

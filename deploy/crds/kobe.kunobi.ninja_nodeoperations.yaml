@@ -154,8 +154,22 @@ spec:
                   minLength: 1
                   maxLength: 64
                   type: string
+                allowApiDowntime:
+                  description: "Upgrade: allow upgrading a control plane that is too small to stay available meanwhile."
+                  type: boolean
+                allowRemovedApis:
+                  description: "Upgrade: skip the check for API versions that the target no longer serves."
+                  type: boolean
+                allowNewTarget:
+                  description: "Upgrade: abandon the target of an unfinished upgrade for this version."
+                  type: boolean
+                group:
+                  description: "Scale: the worker group. Required with `size` if there are several."
+                  minLength: 1
+                  maxLength: 63
+                  type: string
                 size:
-                  description: "Scale: the desired number of workers."
+                  description: "Scale: the desired number of workers in the group."
                   format: int32
                   minimum: 1
                   maximum: 2147483647
@@ -212,6 +226,22 @@ spec:
                   message: "nodes is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
                   fieldPath: .nodes
+                - rule: has(self.group) == has(oldSelf.group) && (!has(self.group) || self.group == oldSelf.group)
+                  message: "group is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .group
+                - rule: has(self.allowApiDowntime) == has(oldSelf.allowApiDowntime) && (!has(self.allowApiDowntime) || self.allowApiDowntime == oldSelf.allowApiDowntime)
+                  message: "allowApiDowntime is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .allowApiDowntime
+                - rule: has(self.allowRemovedApis) == has(oldSelf.allowRemovedApis) && (!has(self.allowRemovedApis) || self.allowRemovedApis == oldSelf.allowRemovedApis)
+                  message: "allowRemovedApis is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .allowRemovedApis
+                - rule: has(self.allowNewTarget) == has(oldSelf.allowNewTarget) && (!has(self.allowNewTarget) || self.allowNewTarget == oldSelf.allowNewTarget)
+                  message: "allowNewTarget is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .allowNewTarget
                 - rule: self.cancel || !oldSelf.cancel
                   message: "cancel cannot be taken back: create another operation"
                   reason: FieldValueForbidden
@@ -252,6 +282,22 @@ spec:
                   message: version is only for an operation of type Upgrade
                   reason: FieldValueForbidden
                   fieldPath: .version
+                - rule: "!has(self.allowApiDowntime) || self.type == 'Upgrade'"
+                  message: allowApiDowntime is only for an operation of type Upgrade
+                  reason: FieldValueForbidden
+                  fieldPath: .allowApiDowntime
+                - rule: "!has(self.allowRemovedApis) || self.type == 'Upgrade'"
+                  message: allowRemovedApis is only for an operation of type Upgrade
+                  reason: FieldValueForbidden
+                  fieldPath: .allowRemovedApis
+                - rule: "!has(self.allowNewTarget) || self.type == 'Upgrade'"
+                  message: allowNewTarget is only for an operation of type Upgrade
+                  reason: FieldValueForbidden
+                  fieldPath: .allowNewTarget
+                - rule: "!has(self.group) || self.type == 'Scale'"
+                  message: group is only for an operation of type Scale
+                  reason: FieldValueForbidden
+                  fieldPath: .group
                 - rule: "!has(self.size) || self.type == 'Scale'"
                   message: size is only for an operation of type Scale
                   reason: FieldValueForbidden
@@ -391,6 +437,7 @@ spec:
                           - Changing
                           - Starting
                           - Restarting
+                          - Upgrading
                           - Verifying
                           - Uncordoning
                           - Restoring

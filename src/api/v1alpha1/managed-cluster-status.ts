@@ -18,6 +18,9 @@ const BatchNodeSchema = object('One node of the batch.', {
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
   stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
+  upgrade: optional(
+    choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
+  ),
   restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
   restoring: optional(flag('It failed to start with the new settings, so the previous ones are restored, once.')),
   failed: optional(
@@ -40,6 +43,25 @@ const GroupSettingsSchema = object('Settings of one group as they were when the 
   settings: NodeSettingsSchema,
 })
 
+const ScaleSchema = object('What a Scale does, fixed when it acquired the cluster.', {
+  group: name('The worker group.'),
+  from: count('Its size before.'),
+  to: count('Its desired size.'),
+  nodes: list(
+    'The nodes to remove, or the machines to create. Empty if a scaling group names its new machines.',
+    name('Name.'),
+    { maxItems: MAX_BATCH },
+  ),
+  joined: optional(list('New nodes that have become Ready.', name('Node name.'), { maxItems: MAX_BATCH })),
+  removingSince: optional(timestamp('When the removal of machines began. From then on it cannot be cancelled.')),
+  aborted: optional(
+    object('Why a scale-up was given up. Its machines that never joined are being removed.', {
+      reason: name('Stable reason code.', { maxLength: 64 }),
+      message: text('Human-readable message.', { maxLength: 512 }),
+    }),
+  ),
+})
+
 const HolderSchema = object('The operation that holds the cluster.', {
   name: name('Name of the NodeOperation.'),
   uid: name('UID of the NodeOperation.'),
@@ -55,6 +77,7 @@ const HolderSchema = object('The operation that holds the cluster.', {
       { maxItems: 64 },
     ),
   ),
+  scale: optional(ScaleSchema),
   batch: optional(BatchSchema),
   lastBatchAt: optional(timestamp('When the last batch was done; `bakeTime` runs from here.')),
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
@@ -115,6 +138,12 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   freezes: optional(FreezesStatusSchema),
   policy: optional(PolicyStatusSchema),
   groups: optional(keyedList('Observed state of the groups.', GroupStatusSchema, ['name'], { maxItems: 64 })),
+  version: optional(name('Kubernetes version of the oldest kubelet.')),
+  upgrade: optional(
+    object('An upgrade that is running or unfinished.', {
+      version: name('Its target version.', { maxLength: 64 }),
+    }),
+  ),
   capacity: optional(
     object('Total capacity of the control and worker machines.', {
       cpu: count('CPU cores.'),

@@ -53,6 +53,10 @@ const FIXED = [
   'version',
   'size',
   'nodes',
+  'group',
+  'allowApiDowntime',
+  'allowRemovedApis',
+  'allowNewTarget',
 ] as const
 
 const SIGNALS = { maxItems: 16 }
@@ -114,7 +118,13 @@ const NodeOperationSpecSchema = withRules(
     ),
     cancel: defaulted(flag('Stops the operation after the nodes in progress.'), false),
     version: optional(name('Upgrade: the Kubernetes version.', { maxLength: 64 })),
-    size: optional(count('Scale: the desired number of workers.', { minimum: 1 })),
+    allowApiDowntime: optional(
+      flag('Upgrade: allow upgrading a control plane that is too small to stay available meanwhile.'),
+    ),
+    allowRemovedApis: optional(flag('Upgrade: skip the check for API versions that the target no longer serves.')),
+    allowNewTarget: optional(flag('Upgrade: abandon the target of an unfinished upgrade for this version.')),
+    group: optional(name('Scale: the worker group. Required with `size` if there are several.', { maxLength: 63 })),
+    size: optional(count('Scale: the desired number of workers in the group.', { minimum: 1 })),
     nodes: optional(
       list('Scale: names of the workers to remove.', name('One name.', { maxLength: 253 }), {
         minItems: 1,
@@ -159,6 +169,10 @@ const NodeOperationSpecSchema = withRules(
     onlyFor('selector', ['Rollout']),
     onlyFor('restart', ['Rollout']),
     onlyFor('version', ['Upgrade']),
+    onlyFor('allowApiDowntime', ['Upgrade']),
+    onlyFor('allowRemovedApis', ['Upgrade']),
+    onlyFor('allowNewTarget', ['Upgrade']),
+    onlyFor('group', ['Scale']),
     onlyFor('size', ['Scale']),
     onlyFor('nodes', ['Scale']),
   ],
@@ -174,6 +188,7 @@ export const NODE_STEPS = [
   'Changing',
   'Starting',
   'Restarting',
+  'Upgrading',
   'Verifying',
   'Uncordoning',
   'Restoring',

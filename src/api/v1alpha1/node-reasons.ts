@@ -120,6 +120,22 @@ export const NodeReason = {
   /** Too many nodes were skipped to remember them all. */
   TooManySkipped: 'TooManySkipped',
 
+  // Scale and Upgrade
+  /** The size, group or node names of a Scale cannot be applied. */
+  ScaleRefused: 'ScaleRefused',
+  /** Workers are being added. */
+  ScalingUp: 'ScalingUp',
+  /** The target is not a full version, or is older than a node. */
+  VersionRefused: 'VersionRefused',
+  /** The upgrade would break the Kubernetes version skew policy. */
+  VersionSkew: 'VersionSkew',
+  /** An upgrade to another version has to be finished first. */
+  UpgradeUnfinished: 'UpgradeUnfinished',
+  /** The cluster uses API versions that the target no longer serves. */
+  RemovedApis: 'RemovedApis',
+  /** The provider is upgrading the node. */
+  Upgrading: 'Upgrading',
+
   // Ends
   /** Every selected node is done, or was skipped and is named. */
   Succeeded: 'Succeeded',

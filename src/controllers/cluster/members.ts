@@ -86,6 +86,7 @@ function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Invent
     createdAt: metadata.creationTimestamp,
     ready: hasReadyCondition(node),
     bootId: status?.nodeInfo?.bootID ?? '',
+    kubeletVersion: status?.nodeInfo?.kubeletVersion,
     ...ownership(node, cluster, now),
     doNotDisrupt: metadata.annotations?.[Annotation.doNotDisrupt] !== undefined || undefined,
     holdsOperator: metadata.name === ownNode || undefined,

@@ -167,6 +167,10 @@ async function callProvider(provider: Provider, target: ClusterTarget, action: M
       if (provider.reboot === undefined)
         throw new ProviderError('Refused', `provider ${provider.type} cannot restart machines in place`)
       return await provider.reboot(target, action.machineId, action.bootId)
+    case 'UpgradeCluster':
+      return await provider.clusterUpgradeStep(target, action.machineId, action.version)
+    case 'UpgradeMachine':
+      return await provider.upgradeMachine(target, action.machineId, action.version)
     case 'ApplySettings':
       return await provider.applySettings(target, action.machineId, action.settings)
     case 'TerminateMachine':

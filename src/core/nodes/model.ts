@@ -39,6 +39,9 @@ export interface MachineFacts {
   readonly dedicationGroups?: readonly string[]
   readonly cpu?: number
   readonly memoryMiB?: number
+  readonly kubernetesVersion?: string
+  /** The provider answered that the cluster-wide upgrade step on this machine has finished. */
+  readonly clusterStepDone?: boolean
   /** Why the machine requests a restart. */
   readonly restartRequired?: string
   /** Why the provider cannot tell whether it requests one. */
@@ -55,7 +58,14 @@ export interface MachineFacts {
   readonly undisturbed?: boolean
 }
 
-export type MachineRequestKind = 'StopMachine' | 'RebootMachine' | 'ApplySettings' | 'StartMachine' | 'TerminateMachine'
+export type MachineRequestKind =
+  | 'UpgradeCluster'
+  | 'UpgradeMachine'
+  | 'StopMachine'
+  | 'RebootMachine'
+  | 'ApplySettings'
+  | 'StartMachine'
+  | 'TerminateMachine'
 
 /** Why the last request for a machine failed. */
 export interface MachineFailure {
@@ -83,6 +93,7 @@ export interface NodeFacts {
   readonly createdAt?: string
   readonly ready: boolean
   readonly bootId: string
+  readonly kubeletVersion?: string
   readonly cordon: Cordon
   /** Boot ID in the mark of a run; absent: no mark. */
   readonly mark?: string
@@ -153,6 +164,8 @@ export interface Capabilities {
   /** Machines can be restarted in place. */
   readonly reboot?: boolean
   readonly replace: boolean
+  /** Machines can be upgraded in place. */
+  readonly upgrade?: boolean
   readonly changes: ReadonlySet<keyof Settings>
   /** How long a stop, a change and a start usually take, the boot included. Milliseconds; absent: not known. */
   readonly restartMs?: number

@@ -43,6 +43,9 @@ function takeEffect<W extends NodesWorld>(world: W, member: SimMember, action: M
       return changeMachine(checkApply(world, member, action.settings), name, {
         settings: { ...machine.settings, ...action.settings },
       })
+    case 'UpgradeCluster':
+    case 'UpgradeMachine':
+      throw new TypeError('the machines of this world have no versions')
     case 'TerminateMachine':
       return { ...world, members: world.members.filter((other) => other.name !== name) }
     default:

@@ -3,6 +3,7 @@
  * kept in memory only: after an operator restart the request is made once more.
  */
 
+import { isRecord } from '../../../base/is-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, MachineFailure } from '../../../core/nodes/model.ts'
 import type { MachineAction } from '../../../core/nodes/run/action.ts'
@@ -18,6 +19,7 @@ interface SentRequest {
   readonly attempts: number
   /** Monotonic; absent while the call is in flight. */
   readonly finishedAt?: number
+  readonly answer?: unknown
   /** During a retry: the error of the attempt before. */
   readonly error: ProviderError | undefined
 }
@@ -54,9 +56,9 @@ export class MachineRequests {
     const repeated = sameStatus(last?.action, action) ? last : undefined
     const request = { operationUid, action, attempts: (repeated?.attempts ?? 0) + 1, error: repeated?.error }
     this.#byMachine.set(action.machineId, request)
-    const finished = this.#calls.run(`${action.kind} ${action.node}`, call).then(({ error }) => {
+    const finished = this.#calls.run(`${action.kind} ${action.node}`, call).then(({ error, value: answer }) => {
       if (this.#byMachine.get(action.machineId) === request)
-        this.#byMachine.set(action.machineId, { ...request, error, finishedAt: this.#calls.clock.monotonic() })
+        this.#byMachine.set(action.machineId, { ...request, error, answer, finishedAt: this.#calls.clock.monotonic() })
       this.#onSent()
     })
     await this.#calls.within(BRIEF_WAIT_MS, finished)
@@ -76,6 +78,7 @@ export class MachineRequests {
       failure,
       undisturbed: isLongAgo(last.finishedAt),
       awaitingAnswer: last.finishedAt === undefined,
+      clusterStepDone: isClusterStepDone(last) || undefined,
       mayGoDown: this.#mayGoDown(last, failure),
     })
   }
@@ -92,6 +95,9 @@ export class MachineRequests {
     return last?.operationUid === operationUid ? last : undefined
   }
 }
+
+const isClusterStepDone = ({ action, answer }: SentRequest): boolean =>
+  action.kind === 'UpgradeCluster' && isRecord(answer) && answer['done'] === true
 
 function failureOf({ action, attempts, error }: SentRequest, listed: Machine['failure']): MachineFailure | undefined {
   const cause = error ?? listed

@@ -26,6 +26,8 @@ import { hasEnded } from '../run/operation-status.ts'
 import { isServing, isStopped } from '../run/run-facts.ts'
 import { note, POLL_MS } from '../run/step.ts'
 import { outOfDate } from '../settings/out-of-date.ts'
+import { unfinishedUpgrade } from '../upgrade/upgrade-record.ts'
+import { oldestKubelet } from '../upgrade/version.ts'
 import { OPERATION_STATES } from './cluster-state.ts'
 import { setCluster, stateOf } from './held-cluster.ts'
 
@@ -141,6 +143,7 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
   return omitUndefined({
     ...before,
     ...counted(observed),
+    upgrade: unfinishedUpgrade(observed),
     sameClusterAs: observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs,
     operation,
     observedGeneration: cluster.metadata.generation ?? before.observedGeneration,
@@ -161,8 +164,9 @@ const goneOperation = ({ name, uid }: OperationHolder, now: number) => ({
 })
 
 /** What could not be read stays as it was. */
-const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity'> =>
+const counted = (observed: ManagedClusterObserved): Pick<ManagedClusterStatus, 'groups' | 'capacity' | 'version'> =>
   omitUndefined({
+    version: oldestKubelet(observed.members),
     groups: observed.machinesKnown && observed.nodesKnown ? groupsOf(observed) : undefined,
     capacity: observed.machinesKnown ? capacityOf(observed.members) : undefined,
   })

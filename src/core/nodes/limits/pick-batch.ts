@@ -19,7 +19,7 @@ export interface Work {
 const TYPES = ['etcd', 'control', 'worker'] as const
 
 /** The groups in the order in which they are worked on. */
-export function orderedGroups({ spec }: RunFacts): NodeGroup[] {
+export function orderedGroups({ spec, holder }: RunFacts): NodeGroup[] {
   const left = new Set(spec.nodeGroups)
   const ordered: NodeGroup[] = []
   for (const entry of [...spec.order, ...TYPES]) {
@@ -29,6 +29,8 @@ export function orderedGroups({ spec }: RunFacts): NodeGroup[] {
       if (left.delete(group)) ordered.push(group)
     }
   }
+  // No kubelet may be newer than an API server, whatever `order` says.
+  if (holder.type === 'Upgrade') ordered.sort((a, b) => TYPES.indexOf(a.type) - TYPES.indexOf(b.type))
   return ordered
 }
 

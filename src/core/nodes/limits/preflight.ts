@@ -6,7 +6,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { hasNode, isRunning, type RunFacts } from '../run/run-facts.ts'
-import { holdsEtcd, quorumRisk } from './quorum.ts'
+import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
 
 export interface Problem {
   readonly reason: NodeReason
@@ -28,7 +28,10 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
   if (unreadable !== undefined) return [unreadable]
   const names = new Set(going.map(({ name }) => name))
   const others = members.filter((member) => !names.has(member.name) && !isLeftover(facts, member))
-  const question = { facts, going, names, others }
+  // A control plane that is too small can never pass the checks that protect its availability.
+  const { allowApiDowntime } = facts.observed.operation.spec
+  const guarded = allowApiDowntime ? going.filter(({ type }) => cannotLose(type, facts.counts) === undefined) : going
+  const question = { facts, going: guarded, names, others }
   return CHECKS.flatMap((check) => check(question) ?? [])
 }
 

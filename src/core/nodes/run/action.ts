@@ -37,6 +37,9 @@ export type NodeAction =
   | ({ readonly kind: 'StopMachine' } & OfMachine)
   /** Restarts the machine in place if it still runs this boot. */
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)
+  /** What an upgrade does once per cluster, on the first control node. */
+  | ({ readonly kind: 'UpgradeCluster'; readonly version: string } & OfMachine)
+  | ({ readonly kind: 'UpgradeMachine'; readonly version: string } & OfMachine)
   | ({ readonly kind: 'ApplySettings'; readonly settings: Settings } & OfMachine)
   | ({ readonly kind: 'StartMachine' } & OfMachine)
   /** Irreversible. */
@@ -51,7 +54,10 @@ export type MachineAction = Extract<NodeAction, OfMachine>
 export const isMachineAction = (action: NodeAction): action is MachineAction => 'machineId' in action
 
 export const takesNodeDown = (action: NodeAction | undefined): boolean =>
-  action?.kind === 'StopMachine' || action?.kind === 'RebootMachine'
+  action?.kind === 'StopMachine' ||
+  action?.kind === 'RebootMachine' ||
+  action?.kind === 'UpgradeCluster' ||
+  action?.kind === 'UpgradeMachine'
 
 export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => ({ node: name, uid, resourceVersion })
 

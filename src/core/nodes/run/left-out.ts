@@ -14,7 +14,7 @@ export interface LeftOut {
 /** Why a node with work is left out of the whole run. */
 export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
   const { operation } = facts.observed
-  const cannot = cannotLose(member.type, facts.counts)
+  const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
   const last = member.type === 'worker' && facts.counts.worker === 1 && !isStopped(member)
   if (last && !operation.spec.allowLastWorker)

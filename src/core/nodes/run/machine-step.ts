@@ -18,6 +18,8 @@ import type { MemberWithMachine, NextStep } from './step-view.ts'
 import { failStep, truncate } from './step-view.ts'
 
 const VERBS: Readonly<Record<MachineRequestKind, string>> = {
+  UpgradeCluster: 'upgrade the cluster from',
+  UpgradeMachine: 'upgrade',
   StopMachine: 'stop',
   RebootMachine: 'restart',
   ApplySettings: 'change',
@@ -28,9 +30,9 @@ const VERBS: Readonly<Record<MachineRequestKind, string>> = {
 export const describeFailure = ({ request = 'StartMachine', code, message }: MachineFailure): string =>
   `the provider could not ${VERBS[request]} the machine (${code}): ${message}`
 
-const isPermanent = ({ code }: MachineFailure): boolean => code === 'Refused' || code === 'InsufficientCapacity'
+export const isPermanent = ({ code }: MachineFailure): boolean => code === 'Refused' || code === 'InsufficientCapacity'
 
-function request(step: NodeStep, { failure, awaitingAnswer }: MachineFacts, action: MachineAction): NextStep {
+export function request(step: NodeStep, { failure, awaitingAnswer }: MachineFacts, action: MachineAction): NextStep {
   if (failure?.request === action.kind) return { step, action, waits: `retrying: ${describeFailure(failure)}` }
   return awaitingAnswer ? { step, action, waits: 'the provider has not answered yet' } : { step, action }
 }

@@ -83,7 +83,8 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Member)
   member.machine?.state === 'Running' &&
   !hasRestarted(entry, member) &&
   entry.restoring !== true &&
-  (isRestart(facts) ? entry.stopped !== true : differs(facts, member))
+  entry.upgrade === undefined &&
+  (isRestart(facts) || facts.holder.type !== 'Rollout' ? entry.stopped !== true : differs(facts, member))
 
 function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
   const { member } = on
@@ -97,7 +98,7 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine)
 }
 
 /** The mark comes first, so our cordon never exists without it. A node that someone else cordoned gets no mark. */
-function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined {
+export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   if (node.cordon === 'foreign') {
     if (node.mark === undefined) return undefined
     return { step: 'Marking', action: releaseNode(node) }
@@ -109,11 +110,14 @@ function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined 
   return undefined
 }
 
-function drainThenTakeDown(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
-  const { drain, name } = on.member
+const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep =>
+  drainStep(facts, on.member) ?? takeDown(facts, entry, on)
+
+/** Undefined once the node is drained. */
+export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | undefined {
   switch (drain?.outcome) {
     case 'Drained':
-      return takeDown(facts, entry, on)
+      return undefined
     case 'Failed':
       return failStep(NodeReason.DrainFailed, `drain: ${drain.message}`)
     case 'Skipped':

@@ -23,10 +23,10 @@ import { aboutNode, note, POLL_MS, type Step } from './step.ts'
 import type { StepView } from './step-view.ts'
 import { truncate } from './step-view.ts'
 
-export function planBatch(facts: RunFacts, batch: Batch): Step {
+export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const rival = rivalOperation(facts.observed)
   const views = batch.nodes
-    .map((entry) => withDeadline(facts, stepOf(facts, entry)))
+    .map((entry) => withDeadline(facts, nextStepOf(facts, entry)))
     .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
@@ -191,6 +191,8 @@ const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   DrainNode: NodeReason.Draining,
   StopMachine: NodeReason.Stopping,
   RebootMachine: NodeReason.Restarting,
+  UpgradeCluster: NodeReason.Upgrading,
+  UpgradeMachine: NodeReason.Upgrading,
   ApplySettings: NodeReason.Changing,
   StartMachine: NodeReason.Starting,
   ReleaseNode: NodeReason.Uncordoning,

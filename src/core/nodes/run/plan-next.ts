@@ -68,7 +68,7 @@ const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
 export const isCancelled = ({ operation }: NodesObserved): boolean =>
   operation.spec.cancel || operation.metadata.deletionTimestamp !== undefined
 
-const end = (facts: RunFacts, outcome: Outcome): Step => ({
+export const end = (facts: RunFacts, outcome: Outcome): Step => ({
   actions: [setOutcome(facts.observed.cluster, facts.holder, outcome)],
   reason: outcome.reason as NodeReason,
   message: outcome.message,
@@ -154,7 +154,7 @@ export function unlistedMachines({ observed, externalEtcd }: RunFacts): { readon
   ]
 }
 
-function frozen(
+export function frozen(
   facts: RunFacts,
   freezes: readonly { readonly reason: string }[],
   notes: NonNullable<Step['notes']>,
@@ -184,7 +184,7 @@ export const spent = ({ members, message }: BatchSelection): Problem[] =>
   members.length > 0 ? [] : [{ reason: NodeReason.BudgetSpent, message }]
 
 /** Nothing new starts; when it takes too long the run ends, and the next one picks up what is left. */
-function wait(facts: RunFacts, problems: readonly Problem[]): Step {
+export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const { cluster } = facts.observed
   const message = problems.map((problem) => problem.message).join('; ')
   const reason = problems[0]?.reason ?? NodeReason.NoData
@@ -201,7 +201,7 @@ function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   return end(facts, { phase: 'Failed', reason, message: text })
 }
 
-function claim(facts: RunFacts, pick: BatchSelection): Step {
+export function claim(facts: RunFacts, pick: BatchSelection): Step {
   const { holdSince: _over, ...rest } = facts.holder
   const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
   return {

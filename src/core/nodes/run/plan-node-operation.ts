@@ -14,6 +14,7 @@ import { requeueAt } from '../../requeue.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
+import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import type { NodeAction } from './action.ts'
 import { hasEnded, operationStatus } from './operation-status.ts'
 import { planBatch } from './plan-batch.ts'
@@ -67,6 +68,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.holder
   if (outcome !== undefined) return planRelease(facts, outcome)
+  if (type === 'Upgrade') return planUpgrade(facts)
   if (type !== 'Rollout') return planPower(facts)
   const storing = whileStoring(facts)
   if (storing !== undefined) return storing

@@ -149,6 +149,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
       finishedAt: formatTimestamp(facts.now),
     },
     lastError: error,
+    upgrade: facts.holder.type === 'Upgrade' && outcome.phase === 'Succeeded' ? undefined : status.upgrade,
   })
   return setCluster(cluster, next)
 }

@@ -12,6 +12,7 @@ import type {
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
 import { outOfDate } from '../settings/out-of-date.ts'
+import { isBehind } from '../upgrade/version.ts'
 import { restartReason } from './restart.ts'
 
 export interface RunFacts {
@@ -64,7 +65,9 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
 
 export const differs = (facts: RunFacts, member: Member): boolean =>
-  outOfDate(member.machine, wantedOf(facts, member)).length > 0
+  facts.holder.type === 'Upgrade'
+    ? isBehind(member, facts.observed.operation.spec.version ?? '')
+    : outOfDate(member.machine, wantedOf(facts, member)).length > 0
 
 const needsRestart = (facts: RunFacts, member: Member): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
@@ -96,6 +99,7 @@ export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<M
 
 /** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
 export function isWork(facts: RunFacts, member: Member): boolean {
+  if (facts.holder.type === 'Upgrade') return differs(facts, member)
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
   return isStopped(member) || needsRestart(facts, member)
 }

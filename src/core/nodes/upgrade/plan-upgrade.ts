@@ -1,0 +1,23 @@
+/** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with two more gates between batches. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { clusterProblem } from '../limits/health.ts'
+import { workOf } from '../limits/pick-batch.ts'
+import { planBatch } from '../run/plan-batch.ts'
+import { end, healthyLeftovers, isCancelled, planNext, wait } from '../run/plan-next.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { upgradeStepOf } from './upgrade-step.ts'
+
+export function planUpgrade(facts: RunFacts): Step {
+  if (facts.batch !== undefined) return planBatch(facts, facts.batch, upgradeStepOf)
+  if (isCancelled(facts.observed) || healthyLeftovers(facts).length > 0) return planNext(facts)
+  const { queue, leftOut } = workOf(facts)
+  const control = leftOut.find(({ name }) => facts.byName.get(name)?.type === 'control')
+  if (control !== undefined) {
+    const message = `control node ${control.name} cannot be upgraded, and no kubelet may be newer than its API server`
+    return end(facts, { phase: 'Failed', reason: NodeReason.VersionSkew, message })
+  }
+  // A node at the target version counts as done only if it is Ready.
+  const problem = queue.length === 0 ? clusterProblem(facts.observed) : undefined
+  return problem === undefined ? planNext(facts) : wait(facts, [problem])
+}

@@ -1,0 +1,20 @@
+/** `status.upgrade`: the target of an unfinished upgrade, which the next upgrade has to resume. */
+import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
+import { holderOf, stateOf } from '../cluster/held-cluster.ts'
+import type { ClusterFacts, Member } from '../model.ts'
+import { isBehind, sameVersion } from './version.ts'
+
+export const isPartlyUpgraded = (members: readonly Member[], target: string): boolean =>
+  members.some(({ node }) => sameVersion(node?.kubeletVersion, target)) &&
+  members.some((member) => isBehind(member, target))
+
+/** The record lapses once the cluster is healthy with all of its nodes at the target, or none: a typo must not block it. */
+export function unfinishedUpgrade(
+  observed: ClusterFacts & { readonly cluster: ManagedCluster },
+): ManagedClusterStatus['upgrade'] {
+  const { cluster, members, nodesKnown, machinesKnown } = observed
+  const record = cluster.status?.upgrade
+  if (record === undefined) return undefined
+  const isSettled = nodesKnown && machinesKnown && holderOf(cluster) === undefined && stateOf(cluster) === 'Running'
+  return isSettled && !isPartlyUpgraded(members, record.version) ? undefined : record
+}

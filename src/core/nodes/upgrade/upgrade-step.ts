@@ -1,0 +1,105 @@
+/**
+ * The next step of one node of an upgrade:
+ *
+ *   mark -> cordon -> drain -> cluster-wide step (first control node only) -> upgrade -> verify -> uncordon
+ *
+ * An upgrade need not change the machine's state or boot ID, so nothing observable shows that one is in progress. The stage is
+ * therefore stored in the batch before the provider is called.
+ */
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { missingData, preflight } from '../limits/preflight.ts'
+import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
+import type { Member, NodeFacts } from '../model.ts'
+import { releaseNode } from '../run/action.ts'
+import { describeFailure, isPermanent, request } from '../run/machine-step.ts'
+import { drainStep, isHeld, markAndCordon, stepOf } from '../run/node-step.ts'
+import { isServing, type RunFacts } from '../run/run-facts.ts'
+import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../run/step-view.ts'
+import { isAtVersion, withLeadingV } from './version.ts'
+
+interface UpgradingNode extends MemberWithMachine {
+  readonly node: NodeFacts
+  readonly version: string
+}
+
+export function upgradeStepOf(facts: RunFacts, entry: BatchNode): StepView {
+  const member = facts.byName.get(entry.name)
+  if (member?.machine === undefined) return stepOf(facts, entry)
+  const { machine, node } = member
+  const version = withLeadingV(facts.observed.operation.spec.version ?? '')
+  if (entry.failed !== undefined || entry.skipped !== undefined)
+    return releaseAfterFailure(entry, member, version) ?? stepOf(facts, entry)
+  if (node === undefined || machine.state !== 'Running') return { entry, member, ...whileAbsent(facts, entry, member) }
+  return { entry, member, ...nextStep(facts, entry, { member, machine, node, version }) }
+}
+
+function whileAbsent({ observed }: RunFacts, entry: BatchNode, { node, machine }: Member): NextStep {
+  const absence = node === undefined ? 'its Node is not registered' : `its machine is ${machine?.state}`
+  return {
+    step: entry.upgrade === undefined ? 'Claimed' : 'Upgrading',
+    waits: missingData(observed)?.message ?? absence,
+  }
+}
+
+/** A Ready node returns to service once the provider has finished with it, one way or the other. */
+function releaseAfterFailure(entry: BatchNode, member: Member, version: string): StepView | undefined {
+  const { node } = member
+  const isOver = entry.failed?.reason === NodeReason.ProviderRefused || isAtVersion(member, version)
+  if (!isOver || node === undefined || !isHeld(node) || !isServing(member)) return undefined
+  return { entry, member, step: 'Failed', action: releaseNode(node) }
+}
+
+function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextStep {
+  const { member, machine, node, version } = on
+  if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, on)
+  if (entry.upgrade === 'Cluster' && machine.clusterStepDone) return { step: 'Upgrading', change: { upgrade: 'Node' } }
+  const { failure } = machine
+  if (failure !== undefined && (isPermanent(failure) || failure.afterAccepting))
+    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  const preparation = markAndCordon(entry, node) ?? drainStep(facts, member)
+  if (entry.upgrade === undefined) return begin(facts, on, preparation)
+  return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)
+}
+
+function begin(facts: RunFacts, { member, version }: UpgradingNode, preparation: NextStep | undefined): NextStep {
+  const pending = preparation ?? paused(facts)
+  if (pending !== undefined) return { ...pending, beforeStop: true }
+  const isFirstControlNode =
+    member.type === 'control' &&
+    !facts.observed.members.some((other) => other.type === 'control' && isAtVersion(other, version))
+  return { step: 'Upgrading', change: { upgrade: isFirstControlNode ? 'Cluster' : 'Node' } }
+}
+
+/** The provider may be at work, so the node can be neither skipped nor given up with its batch. */
+function afterBeginning({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep {
+  const skipped = preparation.change?.skipped
+  return skipped === undefined ? preparation : failStep(NodeReason.DrainFailed, skipped)
+}
+
+/** The batch was sized to the budget, so the budget holds as long as every node outside the batch serves. */
+function paused(facts: RunFacts): NextStep | undefined {
+  const batch = [...facts.entries.keys()].flatMap((name) => facts.byName.get(name) ?? [])
+  const [problem] = preflight(facts, batch)
+  return problem && { step: 'Upgrading', waits: `paused: ${problem.message}` }
+}
+
+function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, version }: UpgradingNode): NextStep {
+  const isClusterStep = entry.upgrade === 'Cluster'
+  const kind = isClusterStep ? 'UpgradeCluster' : 'UpgradeMachine'
+  const recorded = machine.kubernetesVersion === undefined ? '' : ` and the provider ${machine.kubernetesVersion}`
+  const waits = isClusterStep
+    ? 'the cluster-wide step has not finished'
+    : `waiting for ${version}; its kubelet reports ${node.kubeletVersion}${recorded}`
+  const action = { kind, node: entry.name, machineId: machine.id, version } as const
+  return paused(facts) ?? { waits, ...request('Upgrading', machine, action) }
+}
+
+function verify(facts: RunFacts, { member, node }: UpgradingNode): NextStep {
+  const step = 'Verifying'
+  if (!node.ready) return { step, waits: 'it is not Ready yet' }
+  if (holdsEtcd(facts, member) && !etcdHealthy(facts, () => false)) return { step, waits: 'etcd is not healthy yet' }
+  if (member.type === 'control' && !facts.observed.serving.has(member.name))
+    return { step, waits: 'its API server does not answer yet' }
+  return isHeld(node) ? { step: 'Uncordoning', action: releaseNode(node) } : { step: 'Uncordoning', done: true }
+}

@@ -1,0 +1,52 @@
+/** Kubernetes versions. A leading `v` and build metadata (`+k3s1`) are ignored; everything else compares exactly. */
+import type { Member } from '../model.ts'
+
+export interface Version {
+  readonly major: number
+  readonly minor: number
+  readonly patch: number
+  readonly prerelease: string | undefined
+}
+
+const VERSION = /^v?(0|[1-9]\d{0,5})\.(0|[1-9]\d{0,5})\.(0|[1-9]\d{0,5})(?:-([0-9A-Za-z.-]+))?(?:\+[0-9A-Za-z.-]+)?$/
+
+export function parseVersion(text: string | undefined): Version | undefined {
+  const match = VERSION.exec(text ?? '')
+  if (match === null) return undefined
+  return { major: Number(match[1]), minor: Number(match[2]), patch: Number(match[3]), prerelease: match[4] }
+}
+
+/** The form that kubelets report and providers receive. */
+export const withLeadingV = (version: string): string => (version.startsWith('v') ? version : `v${version}`)
+
+/** Negative if `left` is older. What is not a version is older than every version. */
+export function compareVersions(left: string | undefined, right: string | undefined): number {
+  if (left === right) return 0
+  const [a, b] = [parseVersion(left), parseVersion(right)]
+  if (a === undefined || b === undefined) return Number(a !== undefined) - Number(b !== undefined)
+  return a.major - b.major || a.minor - b.minor || a.patch - b.patch || comparePrereleases(a.prerelease, b.prerelease)
+}
+
+function comparePrereleases(left: string | undefined, right: string | undefined): number {
+  if (left === undefined || right === undefined) return Number(left === undefined) - Number(right === undefined)
+  return left.localeCompare(right, 'en', { numeric: true })
+}
+
+export const sameVersion = (left: string | undefined, right: string | undefined): boolean =>
+  parseVersion(left) !== undefined && compareVersions(left, right) === 0
+
+/** The kubelet's version, and the provider's record if it keeps one. */
+function reportedVersions({ node, machine }: Member): (string | undefined)[] {
+  const recorded = machine?.kubernetesVersion
+  return recorded === undefined ? [node?.kubeletVersion] : [node?.kubeletVersion, recorded]
+}
+
+/** False for a machine without a Node, such as one of an external etcd. */
+export const isBehind = (member: Member, target: string): boolean =>
+  member.node !== undefined && reportedVersions(member).some((version) => compareVersions(version, target) < 0)
+
+export const isAtVersion = (member: Member, target: string): boolean =>
+  reportedVersions(member).every((version) => sameVersion(version, target))
+
+export const oldestKubelet = (members: readonly Member[]): string | undefined =>
+  [...new Set(members.flatMap(({ node }) => node?.kubeletVersion || []))].sort(compareVersions)[0]
