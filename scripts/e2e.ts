@@ -7,12 +7,17 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildJudges } from './assets/judges.ts'
+import { buildJudges, type JudgeName } from './assets/judges.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
 import { ensureShells } from './assets/shells.ts'
 
 const ROOT = join(import.meta.dirname, '..')
+const JUDGES: Readonly<Record<string, readonly JudgeName[]>> = {
+  judges: ['controller-runtime', 'fabric8', 'python'],
+  aws: ['moto'],
+  cloudstack: ['cs'],
+}
 const { values, positionals } = parseArgs({
   options: { host: { type: 'string', default: 'embedded' }, test: { type: 'string', short: 't', default: '' } },
   allowPositionals: true,
@@ -36,7 +41,7 @@ function main(host: string, names: readonly string[]): number {
   if ('skipped' in tools) console.log(`Tests that need the real kubectl are skipped: ${tools.skipped}`)
   const shells = ensureShells()
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
-  if (names.includes('judges') && buildJudges() !== 0) return 1
+  if (buildJudges(names.flatMap((name) => JUDGES[name] ?? [])) !== 0) return 1
   const files = names.map((name) => `test/e2e/${name}`)
   const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...only, ...files], {
     cwd: ROOT,

@@ -1,4 +1,4 @@
-/** Builds the client programs of test/judges into the shared cache, once for each machine and version of their sources. */
+/** Builds the programs of test/judges into the shared cache, once for each machine and version of their sources. */
 import { spawnSync } from 'node:child_process'
 import { createHash } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
@@ -16,6 +16,15 @@ interface Recipe {
 }
 
 const COPY_JARS = 'org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies'
+
+/** A program that runs with the packages of its requirements.txt. */
+const python = (args: (source: string) => readonly string[]): Recipe => ({
+  requires: [['python3', '-m', 'pip', '--version']],
+  build: (out) => [
+    ['python3', '-m', 'pip', 'install', '--quiet', '--no-compile', '--target', out, '-r', 'requirements.txt'],
+  ],
+  run: (out, source) => ['env', `PYTHONPATH=${out}`, 'python3', ...args(source)],
+})
 
 const RECIPES = {
   'controller-runtime': {
@@ -35,11 +44,9 @@ const RECIPES = {
     ],
     run: (out) => ['java', '-XX:TieredStopAtLevel=1', '-cp', [out, join(out, '*')].join(delimiter), 'Judge'],
   },
-  python: {
-    requires: [['python3', '-m', 'pip', '--version']],
-    build: (out) => [['python3', '-m', 'pip', 'install', '--quiet', '--target', out, '-r', 'requirements.txt']],
-    run: (out, source) => ['env', `PYTHONPATH=${out}`, 'python3', join(source, 'judge.py')],
-  },
+  python: python((source) => [join(source, 'judge.py')]),
+  moto: python(() => ['-m', 'moto.server']),
+  cs: python(() => ['-m', 'cs']),
 } satisfies Record<string, Recipe>
 
 export type JudgeName = keyof typeof RECIPES
@@ -60,8 +67,9 @@ export function judgeCommand(name: JudgeName): Command | undefined {
 }
 
 /** Returns the exit code. A missing tool chain skips its judge; a build that fails is an error. */
-export function buildJudges(): number {
-  const results = Object.entries<Recipe>(RECIPES).map(([name, recipe]) => {
+export function buildJudges(names = Object.keys(RECIPES) as readonly JudgeName[]): number {
+  const results = names.map((name) => {
+    const recipe: Recipe = RECIPES[name]
     if (existsSync(outputDir(name))) return true
     const missing = recipe.requires.find(([program, ...args]) => spawnSync(program, args).status !== 0)
     if (missing === undefined) return build(name, recipe)
