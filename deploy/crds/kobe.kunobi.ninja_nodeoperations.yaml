@@ -33,7 +33,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: The requested operation. Only `cancel` and `settingsStored` can be changed, and only to true.
+              description: The requested operation. Only `cancel`, `supersededBy` and `settingsStored` can be set later.
               type: object
               properties:
                 type:
@@ -141,6 +141,32 @@ spec:
                       maxLength: 63
                       pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
                       type: string
+                maxSurge:
+                  x-kubernetes-int-or-string: true
+                  anyOf:
+                    - type: integer
+                    - type: string
+                  minimum: 0
+                  pattern: ^(0|[1-9][0-9]{0,4}|([1-9]?[0-9]|100)%)$
+                  maxLength: 5
+                  description: "Replace: how many new nodes per group join before their predecessors are drained: a number or a percentage. With 0, `maxUnavailable` nodes are terminated first. Default: the value of `maxUnavailable`."
+                drainTimeout:
+                  description: "Replace: after this long, the remaining pods are deleted regardless of disruption budgets. Default: `drain` of the cluster applies."
+                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  maxLength: 64
+                  type: string
+                cordonAllOld:
+                  description: "Replace: cordon every outdated node from the start, not just the current batch."
+                  type: boolean
+                createdBefore:
+                  description: "Replace: also replace machines created before this instant."
+                  format: date-time
+                  type: string
+                supersededBy:
+                  description: The operation that takes over. This one ends as Superseded after the nodes in progress.
+                  minLength: 1
+                  maxLength: 253
+                  type: string
                 settingsStored:
                   description: While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.
                   type: boolean
@@ -150,7 +176,7 @@ spec:
                   type: boolean
                   default: false
                 version:
-                  description: "Upgrade: the Kubernetes version."
+                  description: "The Kubernetes version to upgrade to. Replace: also replace nodes that run an older one."
                   minLength: 1
                   maxLength: 64
                   type: string
@@ -186,6 +212,22 @@ spec:
                     maxLength: 253
                     type: string
               x-kubernetes-validations:
+                - rule: has(self.maxSurge) == has(oldSelf.maxSurge) && (!has(self.maxSurge) || self.maxSurge == oldSelf.maxSurge)
+                  message: "maxSurge is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .maxSurge
+                - rule: has(self.drainTimeout) == has(oldSelf.drainTimeout) && (!has(self.drainTimeout) || self.drainTimeout == oldSelf.drainTimeout)
+                  message: "drainTimeout is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .drainTimeout
+                - rule: has(self.cordonAllOld) == has(oldSelf.cordonAllOld) && (!has(self.cordonAllOld) || self.cordonAllOld == oldSelf.cordonAllOld)
+                  message: "cordonAllOld is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .cordonAllOld
+                - rule: has(self.createdBefore) == has(oldSelf.createdBefore) && (!has(self.createdBefore) || self.createdBefore == oldSelf.createdBefore)
+                  message: "createdBefore is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .createdBefore
                 - rule: has(self.type) == has(oldSelf.type) && (!has(self.type) || self.type == oldSelf.type)
                   message: "type is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
@@ -278,10 +320,26 @@ spec:
                   message: restart is only for an operation of type Rollout
                   reason: FieldValueForbidden
                   fieldPath: .restart
-                - rule: "!has(self.version) || self.type == 'Upgrade'"
-                  message: version is only for an operation of type Upgrade
+                - rule: self.type == 'Upgrade' || !has(self.version) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'
+                  message: version is only for an operation of type Upgrade, or with strategy Replace
                   reason: FieldValueForbidden
                   fieldPath: .version
+                - rule: "!has(self.maxSurge) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'"
+                  message: maxSurge is only for a Rollout with strategy Replace
+                  reason: FieldValueForbidden
+                  fieldPath: .maxSurge
+                - rule: "!has(self.drainTimeout) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'"
+                  message: drainTimeout is only for a Rollout with strategy Replace
+                  reason: FieldValueForbidden
+                  fieldPath: .drainTimeout
+                - rule: "!has(self.cordonAllOld) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'"
+                  message: cordonAllOld is only for a Rollout with strategy Replace
+                  reason: FieldValueForbidden
+                  fieldPath: .cordonAllOld
+                - rule: "!has(self.createdBefore) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'"
+                  message: createdBefore is only for a Rollout with strategy Replace
+                  reason: FieldValueForbidden
+                  fieldPath: .createdBefore
                 - rule: "!has(self.allowApiDowntime) || self.type == 'Upgrade'"
                   message: allowApiDowntime is only for an operation of type Upgrade
                   reason: FieldValueForbidden
@@ -430,6 +488,7 @@ spec:
                         type: string
                         enum:
                           - Claimed
+                          - Provisioning
                           - Marking
                           - Cordoning
                           - Draining
@@ -438,6 +497,8 @@ spec:
                           - Starting
                           - Restarting
                           - Upgrading
+                          - LeavingEtcd
+                          - Terminating
                           - Verifying
                           - Uncordoning
                           - Restoring

@@ -5,10 +5,10 @@ kind: ClusterRole
 metadata:
   name: kobe-nodes
 rules:
-  # Cordoned, marked, and seen coming back.
+  # Cordoned, marked, and seen coming back; deleted once their machine is terminated.
   - apiGroups: [""]
     resources: [nodes]
-    verbs: [list, watch, patch]
+    verbs: [list, watch, patch, delete]
   # Evicted; deleted only where an operation says that budgets do not count.
   - apiGroups: [""]
     resources: [pods]

@@ -23,6 +23,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases.ts'
+import { REPLACE_FIELDS } from './replace-fields.ts'
 
 export const STRATEGIES = ['Restart', 'Replace'] as const
 export type Strategy = (typeof STRATEGIES)[number]
@@ -42,7 +43,15 @@ const fixed = (field: string): Rule => ({
   fieldPath: `.${field}`,
 })
 
+const onlyForReplace = (field: string): Rule => ({
+  rule: `!has(self.${field}) || self.type == 'Rollout' && has(self.strategy) && self.strategy == 'Replace'`,
+  message: `${field} is only for a Rollout with strategy Replace`,
+  reason: 'FieldValueForbidden',
+  fieldPath: `.${field}`,
+})
+
 const FIXED = [
+  ...Object.keys(REPLACE_FIELDS),
   'type',
   'clusterRef',
   'strategy',
@@ -93,7 +102,7 @@ export const RestartSchema = object('Rollout: also restart nodes whose settings 
 export type RestartRequest = Static<typeof RestartSchema>
 
 const NodeOperationSpecSchema = withRules(
-  object('The requested operation. Only `cancel` and `settingsStored` can be changed, and only to true.', {
+  object('The requested operation. Only `cancel`, `supersededBy` and `settingsStored` can be set later.', {
     type: choice(OPERATION_TYPES, 'Operation type.'),
     clusterRef: object('The ManagedCluster, in the same namespace.', {
       name: name('Name of the ManagedCluster.', { maxLength: 253 }),
@@ -110,6 +119,12 @@ const NodeOperationSpecSchema = withRules(
     allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
     selector: optional(NodeSelectorSchema),
     restart: optional(RestartSchema),
+    ...REPLACE_FIELDS,
+    supersededBy: optional(
+      name('The operation that takes over. This one ends as Superseded after the nodes in progress.', {
+        maxLength: 253,
+      }),
+    ),
     settingsStored: defaulted(
       flag(
         'While false, the operation holds the cluster and waits for the requester to store the settings in the ManagedCluster. Cancelling it then leaves the cluster unchanged.',
@@ -117,7 +132,11 @@ const NodeOperationSpecSchema = withRules(
       true,
     ),
     cancel: defaulted(flag('Stops the operation after the nodes in progress.'), false),
-    version: optional(name('Upgrade: the Kubernetes version.', { maxLength: 64 })),
+    version: optional(
+      name('The Kubernetes version to upgrade to. Replace: also replace nodes that run an older one.', {
+        maxLength: 64,
+      }),
+    ),
     allowApiDowntime: optional(
       flag('Upgrade: allow upgrading a control plane that is too small to stay available meanwhile.'),
     ),
@@ -168,7 +187,12 @@ const NodeOperationSpecSchema = withRules(
     onlyFor('strategy', ['Rollout', 'Upgrade']),
     onlyFor('selector', ['Rollout']),
     onlyFor('restart', ['Rollout']),
-    onlyFor('version', ['Upgrade']),
+    {
+      ...onlyFor('version', ['Upgrade']),
+      rule: `self.type == 'Upgrade' || ${onlyForReplace('version').rule}`,
+      message: 'version is only for an operation of type Upgrade, or with strategy Replace',
+    },
+    ...Object.keys(REPLACE_FIELDS).map(onlyForReplace),
     onlyFor('allowApiDowntime', ['Upgrade']),
     onlyFor('allowRemovedApis', ['Upgrade']),
     onlyFor('allowNewTarget', ['Upgrade']),
@@ -181,6 +205,7 @@ const NodeOperationSpecSchema = withRules(
 /** The steps of a node in a batch, in order. */
 export const NODE_STEPS = [
   'Claimed',
+  'Provisioning',
   'Marking',
   'Cordoning',
   'Draining',
@@ -189,6 +214,8 @@ export const NODE_STEPS = [
   'Starting',
   'Restarting',
   'Upgrading',
+  'LeavingEtcd',
+  'Terminating',
   'Verifying',
   'Uncordoning',
   'Restoring',

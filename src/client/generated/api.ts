@@ -2336,6 +2336,7 @@ export interface Operations {
          */
         step?:
           | 'Claimed'
+          | 'Provisioning'
           | 'Marking'
           | 'Cordoning'
           | 'Draining'
@@ -2344,6 +2345,8 @@ export interface Operations {
           | 'Starting'
           | 'Restarting'
           | 'Upgrading'
+          | 'LeavingEtcd'
+          | 'Terminating'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -3281,6 +3284,7 @@ export interface Operations {
            */
           step:
             | 'Claimed'
+            | 'Provisioning'
             | 'Marking'
             | 'Cordoning'
             | 'Draining'
@@ -3289,6 +3293,8 @@ export interface Operations {
             | 'Starting'
             | 'Restarting'
             | 'Upgrading'
+            | 'LeavingEtcd'
+            | 'Terminating'
             | 'Verifying'
             | 'Uncordoning'
             | 'Restoring'
@@ -3612,6 +3618,7 @@ export interface Operations {
          */
         step:
           | 'Claimed'
+          | 'Provisioning'
           | 'Marking'
           | 'Cordoning'
           | 'Draining'
@@ -3620,6 +3627,8 @@ export interface Operations {
           | 'Starting'
           | 'Restarting'
           | 'Upgrading'
+          | 'LeavingEtcd'
+          | 'Terminating'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -3841,6 +3850,7 @@ export interface Operations {
          */
         step:
           | 'Claimed'
+          | 'Provisioning'
           | 'Marking'
           | 'Cordoning'
           | 'Draining'
@@ -3849,6 +3859,8 @@ export interface Operations {
           | 'Starting'
           | 'Restarting'
           | 'Upgrading'
+          | 'LeavingEtcd'
+          | 'Terminating'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'
@@ -4068,6 +4080,7 @@ export interface Operations {
            */
           step:
             | 'Claimed'
+            | 'Provisioning'
             | 'Marking'
             | 'Cordoning'
             | 'Draining'
@@ -4076,6 +4089,8 @@ export interface Operations {
             | 'Starting'
             | 'Restarting'
             | 'Upgrading'
+            | 'LeavingEtcd'
+            | 'Terminating'
             | 'Verifying'
             | 'Uncordoning'
             | 'Restoring'
@@ -4315,6 +4330,7 @@ export interface Operations {
          */
         step:
           | 'Claimed'
+          | 'Provisioning'
           | 'Marking'
           | 'Cordoning'
           | 'Draining'
@@ -4323,6 +4339,8 @@ export interface Operations {
           | 'Starting'
           | 'Restarting'
           | 'Upgrading'
+          | 'LeavingEtcd'
+          | 'Terminating'
           | 'Verifying'
           | 'Uncordoning'
           | 'Restoring'

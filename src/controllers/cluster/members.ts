@@ -61,7 +61,8 @@ function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMem
   for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const group =
       claimed.get(one.name) ??
-      cluster.spec.nodeGroups.find(({ type, selector }) => type === one.type && fits(selector, one))?.name
+      cluster.spec.nodeGroups.find(({ type, selector }) => type === one.type && fits(selector, one))?.name ??
+      groupBeforeJoining(cluster, one)
     if (group === undefined) rest.push(one)
     else members.push({ ...one, group })
   }
@@ -70,6 +71,13 @@ function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMem
     ungrouped: rest.map(({ name }) => name),
     ungroupedMachines: rest.filter(({ machine }) => machine !== undefined).map(({ name }) => name),
   }
+}
+
+/** A machine has no labels until its Node registers. Until then, the group that its provider reports stands in for them. */
+function groupBeforeJoining({ spec }: ManagedCluster, member: UngroupedMember): string | undefined {
+  if (member.node !== undefined) return undefined
+  const group = spec.nodeGroups.find(({ name, type }) => name === member.machine?.group && type === member.type)
+  return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
 }
 
 const typeOf = (node: Node): NodeType => (isControlNode(node) ? 'control' : 'worker')

@@ -78,6 +78,7 @@ export async function observeMembers(
   const freshWithinMs = options.freshMachines ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
   // The provider may be slow: nodes are read after it, so that they are current.
   const listed = await link?.machines(target, holderOf(cluster)?.uid, freshWithinMs)
+  const scalingGroups = link?.scalingGroups
   const { nodes, error: nodesError = error } = await readNodes(session, options)
   const machines = listed?.value ?? []
   const facts = omitUndefined<ObservedMembers['facts']>({
@@ -85,6 +86,8 @@ export async function observeMembers(
       cluster,
       omitUndefined({ machines, nodes: nodes ?? [], ownNode: deps.ownNode, now: deps.clock.now() }),
     ),
+    scalingGroups,
+    requestFailures: link?.requests.failures(holderOf(cluster)?.uid),
     nodesKnown: nodes !== undefined,
     nodesError,
     machinesKnown: listed?.value !== undefined,

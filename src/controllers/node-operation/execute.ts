@@ -10,21 +10,21 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { MachineAction, NodeAction } from '../../core/nodes/run/action.ts'
-import { isMachineAction, takesNodeDown } from '../../core/nodes/run/action.ts'
+import type { NodeAction } from '../../core/nodes/run/action.ts'
+import { isMachineAction, isProviderAction, requestKey, takesNodeDown } from '../../core/nodes/run/action.ts'
 import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
+import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
-import type { ClusterTarget, Provider } from '../../providers/provider.ts'
-import { ProviderError } from '../../providers/provider.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { forgetHistory } from '../cluster/history.ts'
 import { markAnnotation, renderMark } from '../cluster/node-mark.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { trimNode } from '../cluster/trim.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
+import { callProvider } from './call-provider.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
 import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
@@ -65,7 +65,7 @@ const isEnding = ({ observed: { operation } }: OperationView, { status }: NodeOp
 
 /** An action that is backing off costs no reads. */
 function waitMs({ drains }: Executor, { link, observed }: OperationView, action: NodeAction): number | undefined {
-  if (isMachineAction(action)) return link?.requests.waitMs(observed.operation.metadata.uid, action)
+  if (isProviderAction(action)) return link?.requests.waitMs(observed.operation.metadata.uid, action)
   return action.kind === 'DrainNode' ? drains.waitMs(action.node) : 0
 }
 
@@ -85,7 +85,10 @@ async function finalizer({ deps }: Executor, { observed }: OperationView, { kind
 }
 
 /** What an action is, whatever has become of the fences it carries. */
-const nameOf = (action: NodeAction): string => ('node' in action ? `${action.kind} ${action.node}` : action.kind)
+function nameOf(action: NodeAction): string {
+  if ('node' in action) return `${action.kind} ${action.node}`
+  return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
+}
 
 /** The stops of one plan count against the budget together, so one fresh read covers them all. */
 async function guarded(
@@ -134,7 +137,7 @@ async function actAll(executor: Executor, view: OperationView, actions: readonly
 async function act(executor: Executor, view: OperationView, action: Exclude<Guarded, Of<'DrainNode'>>): Promise<void> {
   const { link, target, observed } = view
   const { uid } = observed.operation.metadata
-  if (isMachineAction(action))
+  if (isProviderAction(action))
     return await link?.requests.send(uid, action, () => callProvider(link.provider, target, action))
   switch (action.kind) {
     case 'SetCluster':
@@ -150,31 +153,10 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
       })
     case 'ReleaseNode':
       return await patchNode(view, action, released(view, action))
+    case 'DeleteNode':
+      return await deleteNode(view, action)
     case 'DeleteCluster':
       return await deleteCluster(executor.deps, view, action)
-    default:
-      return assertNever(action)
-  }
-}
-
-async function callProvider(provider: Provider, target: ClusterTarget, action: MachineAction): Promise<unknown> {
-  switch (action.kind) {
-    case 'StopMachine':
-      return await provider.stop(target, action.machineId)
-    case 'StartMachine':
-      return await provider.start(target, action.machineId)
-    case 'RebootMachine':
-      if (provider.reboot === undefined)
-        throw new ProviderError('Refused', `provider ${provider.type} cannot restart machines in place`)
-      return await provider.reboot(target, action.machineId, action.bootId)
-    case 'UpgradeCluster':
-      return await provider.clusterUpgradeStep(target, action.machineId, action.version)
-    case 'UpgradeMachine':
-      return await provider.upgradeMachine(target, action.machineId, action.version)
-    case 'ApplySettings':
-      return await provider.applySettings(target, action.machineId, action.settings)
-    case 'TerminateMachine':
-      return await provider.terminate(target, action.machineId)
     default:
       return assertNever(action)
   }
@@ -197,6 +179,15 @@ async function deleteCluster(deps: NodeDeps, { observed }: OperationView, action
   const { uid } = cluster.metadata
   const preconditions = { uid, resourceVersion: action.resourceVersion }
   await deps.client.delete(MANAGED_CLUSTERS, refOf(cluster), preconditions)
+}
+
+async function deleteNode(view: OperationView, { node, uid, resourceVersion }: Of<'DeleteNode'>): Promise<void> {
+  try {
+    await sessionOf(view).client.delete(NODES, { name: node }, { uid, resourceVersion })
+  } catch (error) {
+    // A cloud controller manager also deletes the Nodes of terminated machines.
+    if (!isKubeError(error, 'NotFound')) throw error
+  }
 }
 
 interface NodeChange {

@@ -34,6 +34,8 @@ export interface MachineFacts {
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
+  /** Epoch milliseconds. */
+  readonly createdAt?: number
   readonly settings: Settings
   /** Groups that dedicate hosts to an account: kept on every change, never compared. */
   readonly dedicationGroups?: readonly string[]
@@ -59,6 +61,9 @@ export interface MachineFacts {
 }
 
 export type MachineRequestKind =
+  | 'CreateMachine'
+  | 'UpdateGroup'
+  | 'RemoveEtcdMember'
   | 'UpgradeCluster'
   | 'UpgradeMachine'
   | 'StopMachine'
@@ -78,6 +83,18 @@ export interface MachineFailure {
   readonly attempts?: number
   /** The provider accepted the request and reported the failure later. */
   readonly afterAccepting?: boolean
+}
+
+/** A group that launches its own machines. Fits `ScalingGroup` of the provider interface. */
+export interface ScalingGroupFacts {
+  readonly name: string
+  readonly size: number
+  readonly minSize?: number
+  readonly maxSize?: number
+  /** What the next machine is launched with. */
+  readonly settings: Settings
+  /** Why it is below its size. */
+  readonly failure?: MachineFailure
 }
 
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
@@ -164,6 +181,10 @@ export interface Capabilities {
   /** Machines can be restarted in place. */
   readonly reboot?: boolean
   readonly replace: boolean
+  /** Machines come from groups that keep their own size. */
+  readonly scalingGroups?: boolean
+  /** Members can be removed from etcd, and new machines join it. */
+  readonly etcdMembership?: boolean
   /** Machines can be upgraded in place. */
   readonly upgrade?: boolean
   readonly changes: ReadonlySet<keyof Settings>
@@ -185,6 +206,10 @@ export type ProviderProblems = ReadonlyMap<string, readonly ProviderProblem[]>
 /** The cluster as it is, without what anybody wants of it. */
 export interface ClusterFacts {
   readonly members: readonly Member[]
+  /** Read together with the machines; empty for a provider without them. */
+  readonly scalingGroups?: readonly ScalingGroupFacts[] | undefined
+  /** This operation's failed requests, by `requestKey`. */
+  readonly requestFailures?: ReadonlyMap<string, MachineFailure> | undefined
   /** Names of nodes and machines that fit no group. */
   readonly ungrouped: readonly string[]
   /** Those of them that are machines. Absent: none. */

@@ -41,6 +41,10 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
       return drain(held, action)
     case 'DeleteCluster':
       return deleteCluster(held, action.resourceVersion)
+    case 'CreateMachine':
+    case 'UpdateGroup':
+    case 'DeleteNode':
+      throw new Error(`a restart must not plan ${action.kind}`)
     default:
       return assertNever(action)
   }

@@ -48,6 +48,8 @@ function takeEffect<W extends NodesWorld>(world: W, member: SimMember, action: M
       throw new TypeError('the machines of this world have no versions')
     case 'TerminateMachine':
       return { ...world, members: world.members.filter((other) => other.name !== name) }
+    case 'RemoveEtcdMember':
+      throw new Error(`a restart must not plan ${action.kind}`)
     default:
       return assertNever(action)
   }

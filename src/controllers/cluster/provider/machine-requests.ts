@@ -6,8 +6,8 @@
 import { isRecord } from '../../../base/is-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, MachineFailure } from '../../../core/nodes/model.ts'
-import type { MachineAction } from '../../../core/nodes/run/action.ts'
-import { takesNodeDown } from '../../../core/nodes/run/action.ts'
+import type { ProviderAction } from '../../../core/nodes/run/action.ts'
+import { requestKey, takesNodeDown } from '../../../core/nodes/run/action.ts'
 import { PROVIDER_PATIENCE_MS } from '../../../core/nodes/run/run-facts.ts'
 import { sameStatus } from '../../../core/status-equality.ts'
 import type { Machine, ProviderError } from '../../../providers/provider.ts'
@@ -15,7 +15,7 @@ import { BRIEF_WAIT_MS, CALL_TIMEOUT_MS, type ProviderCalls, retryDelayMs } from
 
 interface SentRequest {
   readonly operationUid: string
-  readonly action: MachineAction
+  readonly action: ProviderAction
   readonly attempts: number
   /** Monotonic; absent while the call is in flight. */
   readonly finishedAt?: number
@@ -28,20 +28,20 @@ const MAX_RETRY_DELAY_MS = 30_000
 
 export class MachineRequests {
   readonly #calls: ProviderCalls
-  readonly #onSent: () => void
+  readonly #onSent: (action: ProviderAction) => void
   /** An earlier operator may have sent requests until then. */
   readonly #createdAt: number
-  readonly #byMachine = new Map<string, SentRequest>()
+  readonly #byKey = new Map<string, SentRequest>()
 
-  constructor(calls: ProviderCalls, onSent: () => void) {
+  constructor(calls: ProviderCalls, onSent: (action: ProviderAction) => void) {
     this.#calls = calls
     this.#onSent = onSent
     this.#createdAt = calls.clock.monotonic()
   }
 
   /** Time until the action may be sent. Accepted requests back off too: a provider may accept one and do nothing. */
-  waitMs(operationUid: string, action: MachineAction): number {
-    const last = this.#last(operationUid, action.machineId)
+  waitMs(operationUid: string, action: ProviderAction): number {
+    const last = this.#last(operationUid, requestKey(action))
     let notBefore = this.#calls.throttledUntil
     if (last !== undefined) {
       if (last.finishedAt === undefined) return CALL_TIMEOUT_MS
@@ -51,16 +51,19 @@ export class MachineRequests {
     return Math.max(0, notBefore - this.#calls.clock.monotonic())
   }
 
-  async send(operationUid: string, action: MachineAction, call: () => Promise<unknown>): Promise<void> {
-    const last = this.#last(operationUid, action.machineId)
+  async send(operationUid: string, action: ProviderAction, call: () => Promise<unknown>): Promise<void> {
+    const last = this.#last(operationUid, requestKey(action))
+    for (const [key, earlier] of this.#byKey) if (earlier.operationUid !== operationUid) this.#byKey.delete(key)
     const repeated = sameStatus(last?.action, action) ? last : undefined
     const request = { operationUid, action, attempts: (repeated?.attempts ?? 0) + 1, error: repeated?.error }
-    this.#byMachine.set(action.machineId, request)
-    const finished = this.#calls.run(`${action.kind} ${action.node}`, call).then(({ error, value: answer }) => {
-      if (this.#byMachine.get(action.machineId) === request)
-        this.#byMachine.set(action.machineId, { ...request, error, answer, finishedAt: this.#calls.clock.monotonic() })
-      this.#onSent()
-    })
+    this.#byKey.set(requestKey(action), request)
+    const finished = this.#calls
+      .run(`${action.kind} ${'node' in action ? action.node : requestKey(action)}`, call)
+      .then(({ error, value: answer }) => {
+        if (this.#byKey.get(requestKey(action)) === request)
+          this.#byKey.set(requestKey(action), { ...request, error, answer, finishedAt: this.#calls.clock.monotonic() })
+        this.#onSent(action)
+      })
     await this.#calls.within(BRIEF_WAIT_MS, finished)
   }
 
@@ -70,7 +73,9 @@ export class MachineRequests {
 
     const { failure: listed, ...rest } = machine
     const isLongAgo = (time?: number): boolean => time !== undefined && listedAt - time >= PROVIDER_PATIENCE_MS
-    if (last === undefined) return { ...rest, undisturbed: isLongAgo(this.#createdAt) }
+    // Unlike a failed request, state Error does not go away with another try.
+    const fatal = machine.state === 'Error' ? listed : undefined
+    if (last === undefined) return omitUndefined({ ...rest, failure: fatal, undisturbed: isLongAgo(this.#createdAt) })
     const isListCurrent = last.finishedAt !== undefined && listedAt >= last.finishedAt
     const failure = failureOf(last, isListCurrent ? listed : undefined)
     return omitUndefined({
@@ -83,6 +88,16 @@ export class MachineRequests {
     })
   }
 
+  /** By `requestKey`. Includes requests for groups, and for machines that do not exist. */
+  failures(operationUid: string | undefined): ReadonlyMap<string, MachineFailure> {
+    const failures = new Map<string, MachineFailure>()
+    for (const [key, request] of this.#byKey) {
+      const failure = request.operationUid === operationUid ? failureOf(request, undefined) : undefined
+      if (failure !== undefined) failures.set(key, failure)
+    }
+    return failures
+  }
+
   #mayGoDown({ action, finishedAt }: SentRequest, failure: MachineFailure | undefined): boolean {
     if (!takesNodeDown(action)) return false
     if (finishedAt === undefined) return true
@@ -90,8 +105,8 @@ export class MachineRequests {
     return !hadNoEffect && this.#calls.clock.monotonic() - finishedAt < CALL_TIMEOUT_MS
   }
 
-  #last(operationUid: string | undefined, machineId: string): SentRequest | undefined {
-    const last = this.#byMachine.get(machineId)
+  #last(operationUid: string | undefined, key: string): SentRequest | undefined {
+    const last = this.#byKey.get(key)
     return last?.operationUid === operationUid ? last : undefined
   }
 }

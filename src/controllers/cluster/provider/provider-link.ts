@@ -6,7 +6,7 @@ import { requeueAt } from '../../../core/requeue.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { objectKey } from '../../../kube/object-key.ts'
-import type { ClusterTarget, Machine, Provider } from '../../../providers/provider.ts'
+import type { ClusterTarget, Machine, Provider, ScalingGroup } from '../../../providers/provider.ts'
 import type { ReadPolicy } from './cached-read.ts'
 import { CachedRead } from './cached-read.ts'
 import { MachineRequests } from './machine-requests.ts'
@@ -19,14 +19,24 @@ const ETCD: ReadPolicy = { name: 'etcdHealth', stableMs: 30_000, changingMs: 20_
 /** Not polled while all serve: it matters only before a control node goes down, and is read fresh then. */
 const SERVING: ReadPolicy = { name: 'serves', stableMs: Number.POSITIVE_INFINITY, changingMs: 30_000 }
 
+interface Inventory {
+  readonly machines: readonly Machine[]
+  readonly groups: readonly ScalingGroup[]
+}
+
+const isAtRest = ({ machines, groups }: Inventory): boolean =>
+  machines.every(({ state, restartUnknown }) => state === 'Running' && restartUnknown === undefined) &&
+  groups.every(({ name, size }) => machines.filter(({ group }) => group === name).length === size)
+
 export class ProviderLink {
   readonly provider: Provider
   readonly calls: ProviderCalls
   readonly requests: MachineRequests
-  readonly #machines: CachedRead<readonly Machine[]>
+  readonly #machines: CachedRead<Inventory>
   readonly #etcd: CachedRead<EtcdFacts>
   readonly #serving: CachedRead<ReadonlySet<string>>
   #hadApi = false
+  #inventory: Inventory = { machines: [], groups: [] }
 
   constructor(provider: Provider, calls: ProviderCalls) {
     this.provider = provider
@@ -34,7 +44,10 @@ export class ProviderLink {
     this.#machines = new CachedRead(calls, MACHINES)
     this.#etcd = new CachedRead(calls, ETCD)
     this.#serving = new CachedRead(calls, SERVING)
-    this.requests = new MachineRequests(calls, () => this.#machines.invalidate())
+    this.requests = new MachineRequests(calls, ({ kind }) => {
+      this.#machines.invalidate()
+      if (kind === 'RemoveEtcdMember') this.#etcd.invalidate()
+    })
   }
 
   /** For how long the machines have been unreadable. */
@@ -59,22 +72,48 @@ export class ProviderLink {
     if (target.api !== undefined && !this.#hadApi) this.#machines.invalidate()
     this.#hadApi = target.api !== undefined
     const result = await this.#machines.get({
-      load: () => this.provider.listMachines(target),
-      isStable: (machines) =>
-        machines.every(({ state, restartUnknown }) => state === 'Running' && restartUnknown === undefined),
+      load: () => this.#list(target),
+      isStable: isAtRest,
       freshWithinMs,
     })
     if (result.error !== undefined) return result
+    this.#inventory = result.value
     return {
-      value: result.value.map((machine) => this.requests.describe(operationUid, machine, this.#machines.readAt)),
+      value: result.value.machines.map((machine) =>
+        this.requests.describe(operationUid, machine, this.#machines.readAt),
+      ),
     }
+  }
+
+  /** As of the last call of `machines`. */
+  get scalingGroups(): readonly ScalingGroup[] {
+    return this.#inventory.groups
+  }
+
+  async #list(target: ClusterTarget): Promise<Inventory> {
+    const { provider } = this
+    // Groups first: a size that already reflects a termination must not be paired with a list that does not.
+    const groups = provider.capabilities(target.config).scalingGroups ? await provider.listGroups?.(target) : undefined
+    return { machines: await provider.listMachines(target), groups: groups ?? [] }
+  }
+
+  /** A member is about to join or leave. */
+  #isEtcdChanging({ members }: EtcdFacts): boolean {
+    const { machines } = this.#inventory
+    const host = machines.some(({ type }) => type === 'etcd') ? 'etcd' : 'control'
+    const hosts = machines.filter(({ type }) => type === host)
+    if (hosts.length === 0 || members.length === 0) return false
+    return (
+      hosts.length !== members.length ||
+      hosts.some(({ id }) => !members.some(({ machineId, voter }) => voter && machineId === id))
+    )
   }
 
   /** `isReady` asks the API server about its etcd. */
   etcd(target: ClusterTarget, isReady: () => Promise<boolean>, freshWithinMs?: number): Promise<CallResult<EtcdFacts>> {
     return this.#etcd.get({
       load: async () => ({ ...(await this.provider.etcdHealth(target)), ready: await isReady() }),
-      isStable: ({ members, ready }) => ready && members.every(({ healthy }) => healthy),
+      isStable: (etcd) => etcd.ready && etcd.members.every(({ healthy }) => healthy) && !this.#isEtcdChanging(etcd),
       freshWithinMs,
     })
   }

@@ -7,7 +7,8 @@
  * that is not right now.
  */
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeFacts, Settings } from '../model.ts'
+import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
+import type { ClusterFacts, MachineFailure, NodeFacts, Settings } from '../model.ts'
 
 interface OfNode {
   readonly node: string
@@ -19,6 +20,16 @@ interface OfMachine {
   /** Name of the member. */
   readonly node: string
   readonly machineId: string
+}
+
+/** Fits `MachineRequest` of the provider interface. */
+export interface NewMachine {
+  readonly name: string
+  readonly type: NodeType
+  readonly group: string
+  readonly settings: Settings
+  readonly zone?: string
+  readonly kubernetesVersion?: string
 }
 
 export type NodeAction =
@@ -42,8 +53,18 @@ export type NodeAction =
   | ({ readonly kind: 'UpgradeMachine'; readonly version: string } & OfMachine)
   | ({ readonly kind: 'ApplySettings'; readonly settings: Settings } & OfMachine)
   | ({ readonly kind: 'StartMachine' } & OfMachine)
-  /** Irreversible. */
-  | ({ readonly kind: 'TerminateMachine' } & OfMachine)
+  /** Irreversible. A scaling group that is larger than `shrinkTo` does not replace the machine. */
+  | ({ readonly kind: 'TerminateMachine'; readonly shrinkTo?: number } & OfMachine)
+  | ({ readonly kind: 'RemoveEtcdMember' } & OfMachine)
+  /** Idempotent by the name of the machine. */
+  | { readonly kind: 'CreateMachine'; readonly machine: NewMachine }
+  /** Sets the launch settings or the absolute size of a scaling group. Never terminates a machine. */
+  | {
+      readonly kind: 'UpdateGroup'
+      readonly group: string
+      readonly update: { readonly size?: number; readonly settings?: Settings }
+    }
+  | ({ readonly kind: 'DeleteNode' } & OfNode)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
   /** One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. */
@@ -53,11 +74,33 @@ export type MachineAction = Extract<NodeAction, OfMachine>
 
 export const isMachineAction = (action: NodeAction): action is MachineAction => 'machineId' in action
 
-export const takesNodeDown = (action: NodeAction | undefined): boolean =>
-  action?.kind === 'StopMachine' ||
-  action?.kind === 'RebootMachine' ||
-  action?.kind === 'UpgradeCluster' ||
-  action?.kind === 'UpgradeMachine'
+export type ProviderAction = MachineAction | Extract<NodeAction, { kind: 'CreateMachine' | 'UpdateGroup' }>
+
+export const isProviderAction = (action: NodeAction): action is ProviderAction =>
+  isMachineAction(action) || action.kind === 'CreateMachine' || action.kind === 'UpdateGroup'
+
+/** What a request is about. Requests with the same key are sent one at a time. */
+export function requestKey(action: ProviderAction): string {
+  if (isMachineAction(action)) return action.machineId
+  return action.kind === 'CreateMachine' ? `machine/${action.machine.name}` : `group/${action.group}`
+}
+
+/** Why this request failed the last time it was sent. */
+export function lastFailure({ requestFailures }: ClusterFacts, action: ProviderAction): MachineFailure | undefined {
+  const failure = requestFailures?.get(requestKey(action))
+  return failure?.request === action.kind ? failure : undefined
+}
+
+const TAKE_DOWN: ReadonlySet<NodeAction['kind'] | undefined> = new Set([
+  'StopMachine',
+  'RebootMachine',
+  'RemoveEtcdMember',
+  'UpgradeCluster',
+  'UpgradeMachine',
+  'TerminateMachine',
+])
+
+export const takesNodeDown = (action: NodeAction | undefined): boolean => TAKE_DOWN.has(action?.kind)
 
 export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => ({ node: name, uid, resourceVersion })
 

@@ -25,6 +25,9 @@ const VERBS: Readonly<Record<MachineRequestKind, string>> = {
   ApplySettings: 'change',
   StartMachine: 'start',
   TerminateMachine: 'terminate',
+  CreateMachine: 'create',
+  UpdateGroup: 'update the scaling group of',
+  RemoveEtcdMember: 'remove the etcd member of',
 }
 
 export const describeFailure = ({ request = 'StartMachine', code, message }: MachineFailure): string =>
