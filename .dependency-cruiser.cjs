@@ -42,7 +42,14 @@ module.exports = {
       'controllers',
       'controllers/ see core, kube and the adapter interfaces, never a concrete adapter.',
       '^src/controllers/',
-      ['^src/api/', '^src/core/', '^src/kube/', '^src/backends/backend\\.ts$', '^src/providers/provider\\.ts$'],
+      [
+        '^src/api/',
+        '^src/core/',
+        '^src/kube/',
+        '^src/net/',
+        '^src/backends/backend\\.ts$',
+        '^src/providers/provider\\.ts$',
+      ],
     ),
     only(
       'simulated-world',

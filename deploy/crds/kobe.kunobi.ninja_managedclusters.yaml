@@ -799,6 +799,142 @@ spec:
                       maxLength: 64
                       type: string
                   default: {}
+                notifications:
+                  description: Who is notified when an operation starts, freezes, resumes or ends.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 8
+                  type: array
+                  items:
+                    description: One receiver.
+                    type: object
+                    properties:
+                      name:
+                        description: Name, for Events and metrics.
+                        minLength: 1
+                        pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                        maxLength: 63
+                        type: string
+                      type:
+                        type: string
+                        enum:
+                          - webhook
+                          - slack
+                          - pagerDuty
+                        description: Message format.
+                      events:
+                        description: "Events to send. Default: all, and `AutoFrozen` and `Failed` for `pagerDuty`, whose alert is always resolved by `Resumed` and `Succeeded`."
+                        x-kubernetes-list-type: atomic
+                        minItems: 1
+                        maxItems: 16
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - Started
+                            - Frozen
+                            - AutoFrozen
+                            - Resumed
+                            - Succeeded
+                            - Failed
+                            - Refused
+                            - Cancelled
+                            - Superseded
+                          description: An event.
+                      url:
+                        description: "The URL, if it is not secret. Default for `pagerDuty`: https://events.pagerduty.com/v2/enqueue."
+                        minLength: 1
+                        maxLength: 2048
+                        pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
+                        type: string
+                      urlSecretRef:
+                        description: Secret with the URL. Required for `slack`, whose URL is a credential.
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the Secret, in the namespace of the ManagedCluster.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          key:
+                            description: Key in it.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                            default: url
+                        required:
+                          - name
+                      routingKeySecretRef:
+                        description: "`pagerDuty`: Secret with the integration key."
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the Secret, in the namespace of the ManagedCluster.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          key:
+                            description: Key in it.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                            default: routingKey
+                        required:
+                          - name
+                      signingSecretRef:
+                        description: "`webhook`: Secret with a `whsec_` secret to sign requests with."
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the Secret, in the namespace of the ManagedCluster.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          key:
+                            description: Key in it.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                            default: secret
+                        required:
+                          - name
+                      caSecretRef:
+                        description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the Secret, in the namespace of the ManagedCluster.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                          key:
+                            description: Key in it.
+                            minLength: 1
+                            maxLength: 253
+                            type: string
+                            default: ca.crt
+                        required:
+                          - name
+                    x-kubernetes-validations:
+                      - rule: "!has(self.url) || !has(self.urlSecretRef)"
+                        message: set only one of url and urlSecretRef
+                        reason: FieldValueInvalid
+                      - rule: self.type != 'webhook' || has(self.url) || has(self.urlSecretRef)
+                        message: type webhook needs url or urlSecretRef
+                        reason: FieldValueInvalid
+                      - rule: self.type != 'slack' || has(self.urlSecretRef)
+                        message: "type slack needs urlSecretRef: its URL is a credential"
+                        reason: FieldValueInvalid
+                      - rule: (self.type == 'pagerDuty') == has(self.routingKeySecretRef)
+                        message: type pagerDuty needs routingKeySecretRef, and no other type takes it
+                        reason: FieldValueInvalid
+                      - rule: self.type == 'webhook' || !has(self.signingSecretRef)
+                        message: signingSecretRef is only for type webhook
+                        reason: FieldValueInvalid
+                    required:
+                      - name
+                      - type
               x-kubernetes-validations:
                 - rule: self.order.all(o, o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
                   message: order names the types etcd, control and worker, and groups of nodeGroups

@@ -29,7 +29,12 @@ export function createNodeMetrics(registry: Registry, onScrape: () => void = () 
     ...counters,
     ...histograms,
     checks,
-    initCluster(cluster: string, checkTypes: readonly string[]): void {
+    initCluster(cluster: string, checkTypes: readonly string[], receivers: readonly string[] = []): void {
+      initSeries(counters.notifications, {
+        cluster: [cluster],
+        receiver: receivers,
+        result: ['sent', 'failed', 'rejected'],
+      })
       initSeries(counters.ended, { cluster: [cluster], type: OPERATION_TYPES, phase: OPERATION_OUTCOMES })
       initSeries(counters.evictions, { cluster: [cluster], result: ['accepted', 'refused', 'failed'] })
       initSeries(counters.frozenSeconds, { cluster: [cluster] })
@@ -79,6 +84,11 @@ function clusterCounters({ counter }: MetricMakers, onScrape: () => void) {
       'kobe_node_evictions_total',
       'Requests of drains for the end of a pod: `accepted`, `refused` (429) or `failed`.',
       ['cluster', 'result'],
+    ),
+    notifications: counter(
+      'kobe_notifications_total',
+      'Delivery attempts: `sent`, `failed` (retried) or `rejected` (dropped).',
+      ['cluster', 'receiver', 'result'],
     ),
     frozenSeconds: counter(
       'kobe_node_operation_frozen_seconds_total',

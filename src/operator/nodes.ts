@@ -17,6 +17,7 @@ import { type ClosableClient, createSessions } from '../controllers/cluster/sess
 import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
+import { createNotificationController } from '../controllers/notifications/controller.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import { KubeconfigError } from '../kube/connection.ts'
@@ -25,6 +26,7 @@ import { createFallbackClient, type FallbackOptions } from '../kube/fallback-cli
 import { createInformer } from '../kube/informer.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import type { Log } from '../kube/log.ts'
+import { proxyFor } from '../net/proxy.ts'
 import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { ownWritesOf } from './caches.ts'
@@ -105,12 +107,17 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
       checked: (result) => meter.checked(result),
     }),
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
+    proxyFor: (url: URL) => proxyFor(url, processEnv()),
     random: Math.random,
     ownNode,
   })
 }
 
-const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [createClusterController, createOperationController]
+const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [
+  createClusterController,
+  createOperationController,
+  createNotificationController,
+]
 
 /** Runs until the signal aborts, then waits for reconciles in progress and closes all connections. */
 export async function runNodeControllers(deps: NodeDeps, signal: AbortSignal): Promise<void> {

@@ -31,6 +31,7 @@ export type {
   Outcome,
 } from './managed-cluster-status.ts'
 
+import { NotificationsSchema } from './notifications.ts'
 import { PolicySchema } from './rotation-policy.ts'
 
 export { MAX_BATCH } from './managed-cluster-status.ts'
@@ -153,6 +154,7 @@ const ManagedClusterSpecSchema = withRules(
       ['etcd', 'control', 'worker'],
     ),
     policy: defaulted(PolicySchema, {}),
+    notifications: optional(NotificationsSchema),
   }),
   [
     {

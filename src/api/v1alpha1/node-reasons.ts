@@ -28,6 +28,12 @@ export const NodeReason = {
   /** The state has no operation and is left alone, because an older operator may be running one. */
   LeftAlone: 'LeftAlone',
 
+  // Notifications
+  /** A notification could not be delivered and will be retried. */
+  NotificationFailed: 'NotificationFailed',
+  /** A notification was rejected, expired or displaced by newer ones. */
+  NotificationDropped: 'NotificationDropped',
+
   // What is done next
   /** A batch was claimed. */
   BatchClaimed: 'BatchClaimed',

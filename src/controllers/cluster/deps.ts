@@ -31,6 +31,8 @@ export interface NodeDeps {
   readonly health: HealthMonitor
   /** Name of the Node that this process runs on: it goes last. */
   readonly ownNode?: string
+  /** The HTTP proxy for notifications to this URL, if any. */
+  readonly proxyFor: (url: URL) => URL | undefined
   readonly clock: Clock
   readonly log: Log
   readonly recorder: EventRecorder

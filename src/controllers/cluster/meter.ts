@@ -11,6 +11,7 @@ import { CLUSTER_STATES, OPERATION_PHASES } from '../../api/v1alpha1/node-phases
 import type { EvictionAnswer } from '../../core/drain/model.ts'
 import { groupBudget } from '../../core/nodes/limits/budget.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
+import type { SendResult } from '../../core/notifications/plan-outbox.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Informer } from '../../kube/informer.ts'
 import type { Log } from '../../kube/log.ts'
@@ -28,6 +29,7 @@ export interface NodeMeter {
   /** By the name of the ManagedCluster. */
   evicted(cluster: string, answer: EvictionAnswer['answer']): void
   checked(result: CheckResult): void
+  notified(cluster: string, receiver: string, result: SendResult['state']): void
 }
 
 interface NodeMeterOptions {
@@ -95,6 +97,10 @@ class Meter implements NodeMeter {
     this.#metrics.evictions.inc({ cluster, result: EVICTIONS[answer] ?? 'failed' })
   }
 
+  notified(cluster: string, receiver: string, result: SendResult['state']): void {
+    this.#metrics.notifications.inc({ cluster, receiver, result })
+  }
+
   checked({ cluster, check, type, passed, seconds }: CheckResult): void {
     this.#metrics.checkPassing.set({ cluster, check }, passed ? 1 : 0)
     this.#metrics.checks.inc({ type, result: passed ? 'passed' : 'failed' })
@@ -110,6 +116,7 @@ class Meter implements NodeMeter {
     this.#metrics.initCluster(
       cluster,
       object.spec.healthChecks.map(({ type }) => type),
+      object.spec.notifications?.map(({ name }) => name),
     )
   }
 

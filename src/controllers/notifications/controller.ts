@@ -1,0 +1,104 @@
+/** Records the transitions of a cluster's operations and sends them in the background: a slow receiver delays nothing else. */
+
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { Receiver } from '../../api/v1alpha1/notifications.ts'
+import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import type { ClusterRef } from '../../core/notifications/payloads.ts'
+import { type Attempt, type Outbox, planOutbox, type Send } from '../../core/notifications/plan-outbox.ts'
+import { findTransitions } from '../../core/notifications/transitions.ts'
+import type { Plan } from '../../core/plan.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { keyOf, splitKey } from '../../kube/object-key.ts'
+import { BY_CLUSTER } from '../cluster/caches.ts'
+import type { NodeDeps } from '../cluster/deps.ts'
+import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
+import { enqueueOnChange } from '../engine/sources.ts'
+import { withSources } from '../engine/with-sources.ts'
+import { createNotePublisher } from '../note-publisher.ts'
+import { getOutboxMap, parseOutbox, storeOutbox } from './outbox-store.ts'
+import { sendNotification } from './send.ts'
+
+export function createNotificationController(deps: NodeDeps): Controller {
+  const { client, clock, log, caches } = deps
+  const notes = createNotePublisher(deps.recorder, log)
+  const attemptsByCluster = new Map<string, Map<string, Attempt>>()
+  const metrics = deps.metrics('notifications')
+  const controller = createController({ name: 'notifications', clock, log, metrics, reconcile })
+
+  async function reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult> {
+    const { namespace = '', name } = splitKey(key)
+    const cluster = caches.clusters.get(namespace, name)
+    if (cluster === undefined) return forget(key)
+    const { notifications: receivers = [] } = cluster.spec
+    if (receivers.length === 0 && !attemptsByCluster.has(key)) return {}
+    const ref = { namespace, name, uid: cluster.metadata.uid }
+    if (receivers.length === 0) {
+      await storeOutbox(client, ref, await getOutboxMap(client, ref), undefined)
+      return forget(key)
+    }
+    const attempts = attemptsByCluster.get(key) ?? new Map<string, Attempt>()
+    attemptsByCluster.set(key, attempts)
+    const plan = await updateOutbox(deps, ref, receivers, attempts)
+    notes.publish(cluster, plan.notes)
+    for (const send of plan.actions) deliver(ref, send, attempts, signal)
+    return { requeueAfterMs: plan.requeueAfterMs }
+  }
+
+  function deliver(cluster: ClusterRef, send: Send, attempts: Map<string, Attempt>, signal: AbortSignal): void {
+    const { id } = send.notification
+    attempts.set(send.receiver.name, { id })
+    sendNotification(deps, cluster, send, signal)
+      .then((result) => {
+        attempts.set(send.receiver.name, { id, result })
+        controller.enqueue(keyOf(cluster.namespace, cluster.name))
+        deps.meter.notified(cluster.name, send.receiver.name, result.state)
+      })
+      .catch((err: unknown) => log.error({ err, cluster: cluster.name }, 'cannot record a notification attempt'))
+  }
+
+  function forget(key: string): ReconcileResult {
+    attemptsByCluster.delete(key)
+    notes.forget(key)
+    return {}
+  }
+
+  return withSources(controller, () => [
+    enqueueOnChange(caches.clusters, controller),
+    enqueueOnChange(caches.operations, controller, ({ metadata, spec }) => [
+      keyOf(metadata.namespace, spec.clusterRef.name),
+    ]),
+  ])
+}
+
+async function updateOutbox(
+  deps: NodeDeps,
+  cluster: ClusterRef,
+  receivers: readonly Receiver[],
+  attempts: Map<string, Attempt>,
+): Promise<Plan<Send, Outbox>> {
+  const stored = await getOutboxMap(deps.client, cluster)
+  const outbox = parseOutbox(stored)
+  const operations = await observeOperations(deps, cluster, outbox)
+  const plan = planOutbox({ receivers, operations, outbox, attempts }, deps.clock.now())
+  // Listed before the write: a result that arrives during it belongs to the next pass.
+  const finished = [...attempts].filter(([, { result }]) => result !== undefined)
+  await storeOutbox(deps.client, cluster, stored, plan.status)
+  for (const [receiver] of finished) attempts.delete(receiver)
+  return plan
+}
+
+/** A change is confirmed with the API server: the cache of a new leader can be older than the outbox. */
+async function observeOperations(
+  { client, caches, clock }: NodeDeps,
+  { namespace, name }: ClusterRef,
+  outbox: Outbox | undefined,
+): Promise<readonly NodeOperation[]> {
+  const cached = caches.operations.byIndex(BY_CLUSTER, name)
+  const seen = outbox?.seen ?? []
+  if (JSON.stringify(findTransitions(seen, cached, clock.now()).seen) === JSON.stringify(seen)) return cached
+  const names = new Set([...cached.map(({ metadata }) => metadata), ...seen].map((operation) => operation.name))
+  const live = await Promise.all(
+    [...names].map((one) => getIfPresent(client, NODE_OPERATIONS, { namespace, name: one })),
+  )
+  return live.flatMap((operation) => (operation?.spec.clusterRef.name === name ? [operation] : []))
+}

@@ -1,0 +1,99 @@
+/** One delivery attempt. Errors name Secrets and status codes, never a URL or a response body: both can hold credentials. */
+import { PAGERDUTY_URL, type Receiver } from '../../api/v1alpha1/notifications.ts'
+import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
+import { type ClusterRef, payloadFor } from '../../core/notifications/payloads.ts'
+import type { Send, SendResult } from '../../core/notifications/plan-outbox.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { retryAfterSeconds } from '../../kube/http-request.ts'
+import { PostError, type PostResponse, post } from '../../net/post.ts'
+import { signatureHeaders } from '../../net/webhook-signature.ts'
+import { UnusableSecret } from '../cluster/health/check.ts'
+import { secretReader } from '../cluster/health/secret.ts'
+
+export interface SendDeps {
+  readonly client: KubeClient
+  readonly clock: Clock
+  readonly proxyFor: (url: URL) => URL | undefined
+}
+
+interface Endpoint {
+  readonly url: URL
+  readonly routingKey: string | undefined
+  readonly signingKeys: readonly string[] | undefined
+  readonly ca: string | undefined
+}
+
+const TIMEOUT_SECONDS = 15
+const MAX_RESPONSE_BYTES = 2 ** 20
+/** These blame the message. A 401 or 404 blames the configuration, which can still be fixed. */
+const REJECTIONS = [400, 413, 422]
+
+/** Never throws. */
+export async function sendNotification(
+  deps: SendDeps,
+  cluster: ClusterRef,
+  { receiver, notification }: Send,
+  stop: AbortSignal,
+): Promise<SendResult> {
+  const timeout = AbortSignal.timeout(TIMEOUT_SECONDS * 1000)
+  try {
+    const { url, routingKey, signingKeys, ca } = await readEndpoint(deps.client, cluster.namespace, receiver)
+    const body = JSON.stringify({ ...payloadFor(receiver.type, cluster, notification), routing_key: routingKey })
+    const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
+    const response = await post(url.href, {
+      body,
+      headers: { 'content-type': 'application/json', ...signature },
+      signal: AbortSignal.any([stop, timeout]),
+      maxResponseBytes: MAX_RESPONSE_BYTES,
+      proxy: deps.proxyFor(url),
+      ca,
+    })
+    return resultOf(response)
+  } catch (error) {
+    if (timeout.aborted) return { state: 'failed', error: `no answer within ${TIMEOUT_SECONDS} s` }
+    if (error instanceof PostError) return { state: 'failed', error: `no answer (${error.message})` }
+    return { state: 'failed', error: error instanceof Error ? error.message : String(error) }
+  }
+}
+
+function resultOf({ status, headers }: PostResponse): SendResult {
+  if (status < 300) return { state: 'sent' }
+  return {
+    state: REJECTIONS.includes(status) ? 'rejected' : 'failed',
+    error: `the receiver answered HTTP ${status}`,
+    retryAfterMs: (retryAfterSeconds(headers['retry-after']) ?? 0) * 1000,
+  }
+}
+
+/** Read for each attempt, so that a corrected Secret takes effect. */
+async function readEndpoint(client: KubeClient, namespace: string, receiver: Receiver): Promise<Endpoint> {
+  async function read<T>(
+    ref: Receiver['urlSecretRef'],
+    expected: string,
+    parse: (text: string) => T | undefined,
+  ): Promise<T | undefined> {
+    if (ref === undefined) return undefined
+    const value = parse((await secretReader(client)({ namespace, name: ref.name }, ref.key)).trim())
+    if (value === undefined) throw new UnusableSecret(`key ${ref.key} of Secret ${ref.name} must hold ${expected}`)
+    return value
+  }
+  const secretUrl = await read(receiver.urlSecretRef, 'an http(s) URL without user and password', parseWebUrl)
+  return {
+    url: secretUrl ?? new URL(receiver.url ?? PAGERDUTY_URL),
+    routingKey: await read(
+      receiver.routingKeySecretRef,
+      'a 32-character integration key',
+      (text) => /^\w{32}$/.exec(text)?.[0],
+    ),
+    signingKeys: await read(receiver.signingSecretRef, WEBHOOK_SECRET_FORMAT, parseWebhookSecret),
+    ca: await read(receiver.caSecretRef, 'PEM certificates', (text) =>
+      text.includes('BEGIN CERTIFICATE') ? text : undefined,
+    ),
+  }
+}
+
+function parseWebUrl(text: string): URL | undefined {
+  const url = URL.parse(text)
+  return url !== null && /^https?:$/.test(url.protocol) && url.username === '' ? url : undefined
+}

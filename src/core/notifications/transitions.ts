@@ -1,0 +1,117 @@
+/** Which notifications follow from the difference between the operations last seen and those present now. */
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { OperationOutcome } from '../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import type { NotificationEvent } from '../../api/v1alpha1/notifications.ts'
+import { hasEnded } from '../nodes/run/operation-status.ts'
+
+export interface OperationRef {
+  readonly name: string
+  readonly uid: string
+  readonly type: string
+}
+
+export interface Notification {
+  /** Stays the same across retries. */
+  readonly id: string
+  readonly event: NotificationEvent
+  readonly time: string
+  readonly operation: OperationRef
+  readonly reason: string
+  readonly message: string
+}
+
+export interface SeenOperation extends OperationRef {
+  readonly lastEvent: NotificationEvent
+  readonly eventCount: number
+  readonly ended: boolean
+}
+
+export interface Transitions {
+  readonly seen: readonly SeenOperation[]
+  readonly notifications: readonly Notification[]
+}
+
+const MAX_MESSAGE_LENGTH = 1_000
+
+/** Without `seen`, notifications have just been configured: operations that ended earlier are not reported. */
+export function findTransitions(
+  seen: readonly SeenOperation[] | undefined,
+  operations: readonly NodeOperation[],
+  now: number,
+): Transitions {
+  const previous = new Map(seen?.map((entry) => [entry.uid, entry]))
+  const present = new Set(operations.map(({ metadata }) => metadata.uid))
+  const deleted = [...previous.values()].filter(({ uid, ended }) => !ended && !present.has(uid))
+  const changes = operations.toSorted(byEnd).map((operation) => {
+    const change = transitionsOf(operation, previous.get(operation.metadata.uid), now)
+    return seen === undefined && hasEnded(operation) ? { ...change, notifications: [] } : change
+  })
+  return {
+    seen: changes.flatMap((change) => change.seen),
+    notifications: [
+      ...deleted.map((entry) => deletionOf(entry, now)),
+      ...changes.flatMap((change) => change.notifications),
+    ],
+  }
+}
+
+/** The end of an operation is reported before the start of its successor. */
+function byEnd(a: NodeOperation, b: NodeOperation): number {
+  const key = ({ status, metadata }: NodeOperation): string => `${status?.finishedAt ?? 'open'} ${metadata.uid}`
+  return key(a) < key(b) ? -1 : 1
+}
+
+function transitionsOf(operation: NodeOperation, before: SeenOperation | undefined, now: number): Transitions {
+  const { metadata, spec, status } = operation
+  const ready = findCondition(status?.conditions, ConditionType.Ready)
+  const events = eventsSince(operation, before?.lastEvent, ready?.reason)
+  const lastEvent = events.at(-1)
+  if (lastEvent === undefined) return { seen: before === undefined ? [] : [before], notifications: [] }
+  const ref = { name: metadata.name, uid: metadata.uid, type: spec.type }
+  const count = before?.eventCount ?? 0
+  const notifications = events.map((event, index) => ({
+    id: `${ref.uid}-${count + index}`,
+    event,
+    time: (event === 'Started' ? status?.startedAt : status?.finishedAt) ?? formatTimestamp(now),
+    operation: ref,
+    ...(event === 'Started'
+      ? { reason: NodeReason.Entered, message: 'the operation has started' }
+      : { reason: ready?.reason ?? event, message: (status?.message ?? event).slice(0, MAX_MESSAGE_LENGTH) }),
+  }))
+  return { seen: [{ ...ref, lastEvent, eventCount: count + events.length, ended: hasEnded(operation) }], notifications }
+}
+
+function eventsSince(
+  { status }: NodeOperation,
+  last: NotificationEvent | undefined,
+  reason: string | undefined,
+): NotificationEvent[] {
+  const phase = status?.phase ?? 'Pending'
+  if (phase === 'Pending') return []
+  const hasStarted = status?.startedAt !== undefined
+  const start: NotificationEvent[] = last === undefined && hasStarted ? ['Started'] : []
+  if (phase === 'Running') return last === 'Frozen' || last === 'AutoFrozen' ? ['Resumed'] : start
+  const event = eventOf(phase, reason, hasStarted)
+  return event === last ? [] : [...start, event]
+}
+
+function eventOf(
+  phase: OperationOutcome | 'Frozen',
+  reason: string | undefined,
+  hasStarted: boolean,
+): NotificationEvent {
+  if (phase === 'Frozen' && reason !== NodeReason.Frozen) return 'AutoFrozen'
+  return phase === 'Failed' && !hasStarted ? 'Refused' : phase
+}
+
+const deletionOf = ({ name, uid, type, eventCount }: SeenOperation, now: number): Notification => ({
+  id: `${uid}-${eventCount}`,
+  event: 'Cancelled',
+  time: formatTimestamp(now),
+  operation: { name, uid, type },
+  reason: NodeReason.OperationGone,
+  message: 'the operation was deleted',
+})
