@@ -1,3 +1,4 @@
+// biome-ignore-all lint/style/noExcessiveLinesPerFile: users copy it as one file
 /**
  * A server for Kobe's webhook provider (docs/reference/webhook-protocol.md). It needs Node.js 24 and nothing else: copy it.
  *
@@ -63,6 +64,7 @@ interface Machine {
   id: string
   name: string
   state: string
+  kubernetesVersion?: string
   settings?: Settings
   failure?: { code: Code; message: string } | undefined
 }
@@ -73,14 +75,18 @@ interface Request {
   action: string
   machineId?: string
   type?: string
+  kubernetesVersion?: string
   settings?: Settings
-  machine?: { name: string; type: string; group: string; zone?: string; settings: Settings }
+  machine?: { name: string; type: string; group: string; zone?: string; kubernetesVersion?: string; settings: Settings }
 }
 
 const options = readOptions()
-/** Both by machine name. */
+/** All by machine name. */
 const jobs = new Map<string, { action: string; machine: Machine }>()
 const failures = new Map<string, Machine['failure']>()
+const failedCreations = new Map<string, Machine>()
+/** By action, machine and version: true, or why it failed. */
+const upgrades = new Map<string, true | Failure>()
 const seenIds = new Set<string>()
 
 function readOptions() {
@@ -134,7 +140,7 @@ function verify(headers: http.IncomingHttpHeaders, body: string): void {
 /** No shell is involved: values reach the driver as arguments and environment variables. */
 function drive(
   args: string[],
-  { machine, type, settings = machine?.settings }: Partial<Request> = {},
+  { machine, type, kubernetesVersion, settings = machine?.settings }: Partial<Request> = {},
   timeout = READ_TIMEOUT_MS,
 ): Promise<string> {
   const variables = {
@@ -147,6 +153,7 @@ function drive(
     KOBE_ROOT_DISK_GB: settings?.rootDiskSizeGB?.toString(),
     KOBE_AFFINITY_GROUPS: settings?.affinityGroups && JSON.stringify(settings.affinityGroups),
     KOBE_IMAGE: settings?.image,
+    KOBE_KUBERNETES_VERSION: kubernetesVersion ?? machine?.kubernetesVersion,
   }
   return new Promise((done, fail) => {
     execFile(options.driver, args, { env: variables, timeout, maxBuffer: 2 ** 24 }, (error, stdout, stderr) => {
@@ -168,6 +175,11 @@ async function list(): Promise<Machine[]> {
   const runningBefore = [...jobs]
   const listed: Machine[] = jsonLines(await drive(['list']))
   const running = new Map([...runningBefore, ...jobs])
+  for (const [name, machine] of failedCreations) {
+    const leftover = listed.find((one) => one.name === name)
+    if (leftover === undefined) listed.push({ ...machine, state: 'Error' })
+    else leftover.state = 'Error'
+  }
   const idle = listed.filter(({ name }) => !running.has(name))
   return [
     ...idle.map((machine) => ({ ...machine, failure: failures.get(machine.name) ?? machine.failure })),
@@ -182,7 +194,7 @@ async function find(key: 'id' | 'name', value: string | undefined): Promise<Mach
 }
 
 /** One job per machine at a time. `machine` is what lists show while it runs. */
-async function runJob(request: Request, machine: Machine): Promise<Machine> {
+async function runJob(request: Request, machine: Machine, onEnd?: (failure?: Failure) => void): Promise<Machine> {
   const { action } = request
   const { id, name } = machine
   const running = jobs.get(name)
@@ -192,7 +204,9 @@ async function runJob(request: Request, machine: Machine): Promise<Machine> {
   failures.delete(name)
   jobs.set(name, { action, machine: { ...machine, failure: undefined } })
   const job = drive([action, id], request, JOB_TIMEOUT_MS)
+    .then(() => onEnd?.())
     .catch((error: Failure) => {
+      onEnd?.(error)
       log(`${action} ${name} failed: ${error.message}`)
       const code = Object.values(EXIT_CODES).includes(error.code) ? error.code : 'Transient'
       failures.set(name, { code: code === 'NotImplemented' ? 'Refused' : code, message: error.message })
@@ -227,7 +241,51 @@ async function create(request: Request): Promise<Machine> {
   const { machine } = request
   if (machine === undefined) throw new Failure('BadRequest', 'machine is missing')
   const existing = (await list()).find(({ name }) => name === machine.name)
-  return existing ?? (await runJob(request, { ...machine, id: machine.name, state: 'Creating' }))
+  if (existing !== undefined) return existing
+  const creating = { ...machine, id: machine.name, state: 'Creating' }
+  // It stays in the list until it is terminated, or Kobe would never learn why it did not come.
+  return await runJob(request, creating, (failure) => {
+    if (failure !== undefined && failure.code !== 'Throttled') failedCreations.set(machine.name, creating)
+  })
+}
+
+async function terminate(request: Request): Promise<Machine> {
+  const { name } = await find('id', request.machineId)
+  failedCreations.delete(name)
+  return await runJob(request, { ...(await find('name', name)), state: 'Terminating' })
+}
+
+const upgradeKey = ({ action, machineId, kubernetesVersion }: Request) => `${action} ${machineId} ${kubernetesVersion}`
+
+/** Kobe repeats the request until it sees the result; the driver runs again only after a failure. */
+async function upgrade(request: Request): Promise<Machine> {
+  const machine = await find('id', request.machineId)
+  if (upgrades.get(upgradeKey(request)) === true) return machine
+  if (machine.state !== 'Running') throw new Failure('Conflict', `${machine.name} is ${machine.state}`)
+  return await runJob(request, machine, (failure) => upgrades.set(upgradeKey(request), failure ?? true))
+}
+
+/** A failure is reported once; the request after that tries again. */
+async function upgradeCluster(request: Request): Promise<{ done: boolean }> {
+  const key = upgradeKey(request)
+  try {
+    if (!upgrades.has(key)) await upgrade(request)
+    const result = upgrades.get(key)
+    if (result instanceof Failure) throw result
+    return { done: result === true }
+  } catch (error) {
+    if (upgrades.get(key) === error) upgrades.delete(key)
+    throw error
+  }
+}
+
+/** The machine may be gone already, so it is looked up in etcd. */
+async function removeEtcdMember({ action, machineId = '' }: Request): Promise<object> {
+  const { etcd }: { etcd: { machineId?: string }[] } = JSON.parse(await drive(['health']))
+  if (!etcd.some((member) => member.machineId === machineId)) return {}
+  log(`${action} ${machineId}`)
+  await drive([action, machineId])
+  return {}
 }
 
 const ACTIONS = new Map<string, (request: Request) => Promise<object>>([
@@ -237,12 +295,12 @@ const ACTIONS = new Map<string, (request: Request) => Promise<object>>([
   ['change', async (request) => ({ machine: await change(request) })],
   ['create', async (request) => ({ machine: await create(request) })],
   ['terminate', async (request) => ({ machine: await terminate(request) })],
+  ['removeEtcdMember', removeEtcdMember],
+  ['upgrade', async (request) => ({ machine: await upgrade(request) })],
+  ['upgradeCluster', upgradeCluster],
   ['validate', async (request) => ({ problems: jsonLines(await drive(['validate'], request)) })],
   ['health', async () => JSON.parse(await drive(['health']))],
 ])
-
-const terminate = async (request: Request): Promise<Machine> =>
-  await runJob(request, { ...(await find('id', request.machineId)), state: 'Terminating' })
 
 async function handle(incoming: http.IncomingMessage): Promise<object> {
   if (incoming.method !== 'POST' || !(Number(incoming.headers['content-length']) <= MAX_REQUEST_BYTES))

@@ -180,9 +180,15 @@ spec:
                           type: string
                           default: 15s
                         allowTerminate:
-                          description: Whether machines may be created and terminated. A Destroy needs it.
+                          description: Whether machines may be created and terminated. Replacing, scaling and a Destroy need it.
                           type: boolean
                           default: false
+                        allowUpgrade:
+                          description: "Whether the service implements `upgrade` and `upgradeCluster`. Default: false."
+                          type: boolean
+                        etcdMembership:
+                          description: "Whether the service implements `removeEtcdMember` and joins new machines to etcd, so that control and etcd machines can be replaced. Implies `controlPlaneHealth: Webhook`. Default: false."
+                          type: boolean
                         controlPlaneHealth:
                           type: string
                           enum:

@@ -6,6 +6,8 @@
  *                   |                                              |
  *                   +-> Error (no room)                            +-> Stopped with a failure (no room)
  *   any state -> Terminating -> gone
+ *
+ * A running machine has two more jobs: its etcd member is promoted from learner to voter, and it is upgraded.
  */
 
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -28,11 +30,15 @@ export interface MachineRecord {
   readonly state: MachineState
   /** When it came into this state. Epoch milliseconds. */
   readonly since: number
+  readonly createdAt?: number
   readonly settings: MachineSettings
   readonly dedicationGroups?: readonly string[]
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly version?: string
+  readonly upgradingTo?: string
+  /** Absent: a voter, if the machine hosts etcd. */
+  readonly etcd?: 'learner' | 'removed'
   readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
 }
 
@@ -42,6 +48,8 @@ export interface LifeTimes {
   /** From a request to start until the machine runs; its kubelet takes longer. Milliseconds. */
   readonly startMs: number
   readonly createMs: number
+  /** How long a new etcd member is a learner. Default: `startMs`. */
+  readonly learnerMs?: number
 }
 
 /** What goes wrong, and for whom. */
@@ -50,7 +58,12 @@ export interface LifeTroubles {
   isStuck(name: string): boolean
   /** There is no room for it with what it has now. */
   hasNoRoom(name: string, record: MachineRecord): boolean
+  failsUpgrade?(name: string): boolean
 }
+
+/** Faults select machines by name, offering, image or zone. */
+export const isListed = (list: ReadonlySet<string>, name: string, { settings, zone }: MachineRecord): boolean =>
+  [name, settings.offering, settings.image, zone].some((key) => key !== undefined && list.has(key))
 
 export function machineFrom(name: string, record: MachineRecord): Machine {
   const { id, type, group, node, zone, state, settings, cpu, memoryMiB, version, failure } = record
@@ -66,6 +79,7 @@ export function machineFrom(name: string, record: MachineRecord): Machine {
     zone,
     cpu,
     memoryMiB,
+    createdAt: record.createdAt,
     kubernetesVersion: version,
     failure,
   })
@@ -117,21 +131,25 @@ export function requestTermination(record: MachineRecord, now: number): MachineR
 }
 
 /** @throws ProviderError Conflict while it does not run */
-export function requestVersion(record: MachineRecord, version: string): MachineRecord {
-  if (record.version === version) return record
+export function requestVersion(record: MachineRecord, version: string, now: number): MachineRecord {
+  if (record.version === version || record.upgradingTo === version) return record
   if (record.state !== 'Running') {
     throw new ProviderError('Conflict', `${record.id} is ${record.state}: only a running machine is upgraded`)
   }
-  return { ...record, version }
+  return { ...into(record, 'Running', now), upgradingTo: version }
 }
 
-export function newRecord({ name, type, group, settings, zone }: MachineRequest, now: number): MachineRecord {
+export function newRecord(request: MachineRequest, now: number, clusterVersion?: string): MachineRecord {
+  const { name, type, group, settings, zone, kubernetesVersion = clusterVersion } = request
   return omitUndefined({
     id: `m-${name}`,
     type,
     group,
     state: 'Creating',
     since: now,
+    createdAt: now,
+    version: kubernetesVersion,
+    etcd: type === 'worker' ? undefined : 'learner',
     settings,
     cpu: 4,
     memoryMiB: 16_384,
@@ -147,6 +165,9 @@ function refuseWhile(record: MachineRecord, states: readonly MachineState[], wha
 
 const NO_ROOM = { code: 'InsufficientCapacity', message: 'there is no room for a machine of this size now' } as const
 
+export const launchFailure = ({ zone }: MachineRecord): NonNullable<Machine['failure']> =>
+  zone === undefined ? NO_ROOM : { ...NO_ROOM, message: `zone ${zone} has no capacity for a new machine` }
+
 /** When the job of the machine ends by itself; undefined when it has none. Epoch milliseconds. */
 export function dueAt(record: MachineRecord, times: LifeTimes): number | undefined {
   switch (record.state) {
@@ -157,6 +178,9 @@ export function dueAt(record: MachineRecord, times: LifeTimes): number | undefin
       return record.since + times.startMs
     case 'Creating':
       return record.since + times.createMs
+    case 'Running':
+      if (record.etcd === 'learner') return record.since + (times.learnerMs ?? times.startMs)
+      return record.upgradingTo === undefined ? undefined : record.since + times.startMs
     default:
       return undefined
   }
@@ -179,9 +203,19 @@ export function advance(
         : into(record, 'Running', now)
     case 'Creating':
       return troubles.hasNoRoom(name, record)
-        ? { ...into(record, 'Error', now), failure: NO_ROOM }
+        ? { ...into(record, 'Error', now), failure: launchFailure(record) }
         : into(record, 'Running', now)
+    case 'Running':
+      return finishRunningJob(name, record, troubles)
     default:
       return undefined
   }
+}
+
+function finishRunningJob(name: string, record: MachineRecord, troubles: LifeTroubles): MachineRecord {
+  const { etcd, ...voter } = record
+  if (etcd === 'learner') return voter
+  const { upgradingTo: version, ...idle } = record
+  if (!troubles.failsUpgrade?.(name)) return omitUndefined({ ...idle, version })
+  return { ...idle, failure: { code: 'Refused', message: `the upgrade of ${name} to ${version} failed` } }
 }

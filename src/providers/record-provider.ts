@@ -2,6 +2,8 @@
  * A provider over machine records, wherever they are kept. The fake keeps them in memory, the simulated one in a ConfigMap;
  * what a call means is the same for both.
  */
+import { isRecord } from '../base/is-record.ts'
+import { type CloudChange, type CloudState, clusterVersion, type Records } from './cloud-state.ts'
 import {
   type LifeTroubles,
   type MachineRecord,
@@ -15,21 +17,21 @@ import {
 } from './machine-life.ts'
 import {
   type ClusterTarget,
-  type EtcdHealth,
   type Machine,
+  type MachineRequest,
   type MachineSettings,
   type MachineType,
   type Provider,
   type ProviderCapabilities,
   ProviderError,
   type SettingsProblem,
+  type TerminateOptions,
 } from './provider.ts'
-
-export type Records = ReadonlyMap<string, MachineRecord>
+import { etcdMembers, loseMember, removeMember } from './record-etcd.ts'
+import { leaveGroup, listGroups, updateGroup } from './record-groups.ts'
 
 /** What a cloud knows of itself beside its machines. */
-export interface CloudFacts {
-  readonly records: Records
+export interface CloudFacts extends CloudState {
   readonly troubles: Pick<LifeTroubles, 'hasNoRoom'>
   /** Offerings whose disks have a fixed size. */
   readonly fixedDiskOfferings: ReadonlySet<string>
@@ -43,16 +45,14 @@ export interface CloudFacts {
 export interface RecordStore {
   /** @throws ProviderError Throttled, Transient */
   read(cluster: ClusterTarget): Promise<CloudFacts>
-  /** Applies `change` to what is there now and keeps the result; undefined removes the machine. */
-  update(
-    cluster: ClusterTarget,
-    change: (records: Records, now: number) => ReadonlyMap<string, MachineRecord | undefined>,
-  ): Promise<CloudFacts>
+  /** Applies `change` to what is there now and keeps the result. */
+  update(cluster: ClusterTarget, change: (state: CloudState, now: number) => CloudChange): Promise<CloudFacts>
 }
 
 const CAPABILITIES: ProviderCapabilities = {
   restart: true,
   replace: true,
+  etcdMembership: true,
   changes: new Set(['offering', 'rootDiskSizeGB', 'affinityGroups']),
   upgrade: true,
   restartMs: 5_000,
@@ -66,49 +66,101 @@ export function createRecordProvider(type: string, store: RecordStore): Provider
   ): Promise<Machine> => {
     let name = ''
     const { records } = await store.update(cluster, (present, now) => {
-      const [found, record] = byId(present, id)
+      const [found, record] = byId(present.records, id)
       name = found
-      return new Map([[found, change(record, now)]])
+      return { records: new Map([[found, change(record, now)]]) }
     })
     return machineOf(records, name)
   }
   return {
     type,
-    capabilities: () => CAPABILITIES,
+    capabilities: (config) => ({ ...CAPABILITIES, scalingGroups: hasScalingGroups(config) }),
     listMachines: async (cluster) => machinesOf((await store.read(cluster)).records),
     stop: (cluster, id) => changeOne(cluster, id, requestStop),
     start: (cluster, id) => changeOne(cluster, id, requestStart),
     applySettings: (cluster, id, settings) =>
       changeOne(cluster, id, (record) => requestSettings(record, changeable(settings))),
-    terminate: (cluster, id) => terminate(store, cluster, id),
-    createMachines: async (cluster, requests) => {
-      const { records } = await store.update(
-        cluster,
-        (present, now) =>
-          new Map(requests.filter(({ name }) => !present.has(name)).map((one) => [one.name, newRecord(one, now)])),
-      )
-      return requests.map(({ name }) => machineOf(records, name))
+    terminate: (cluster, id, options = {}) => terminate(store, cluster, id, options),
+    createMachines: (cluster, requests) => createMachines(store, cluster, requests),
+    listGroups: async (cluster) => {
+      const facts = await store.read(cluster)
+      return listGroups(facts, facts.troubles)
     },
-    upgradeMachine: (cluster, id, version) => changeOne(cluster, id, (record) => requestVersion(record, version)),
-    clusterUpgradeStep: async (cluster, id, version) => {
-      const machine = await changeOne(cluster, id, (record) => requestVersion(record, version))
-      return { done: machine.kubernetesVersion === version }
+    updateGroup: async (cluster, name, update) => {
+      if (!hasScalingGroups(cluster.config)) throw new ProviderError('Refused', 'this cluster has no scaling groups')
+      await store.update(cluster, (state) => updateGroup(state, name, update))
     },
-    etcdHealth: async (cluster) => etcdOf(await store.read(cluster)),
-    serves: async (cluster, id) => {
-      const { records, apiDown } = await store.read(cluster)
-      return [...records].some(([name, one]) => one.id === id && one.state === 'Running' && !apiDown.has(name))
-    },
+    upgradeMachine: (cluster, id, version) =>
+      changeOne(cluster, id, (record, now) => requestVersion(record, version, now)),
+    ...controlPlaneCalls(store),
     clusterSettings: async (cluster) => (await store.read(cluster)).clusterSettings,
     validateSettings: async (cluster, machineType, settings) =>
       problemsOf(await store.read(cluster), machineType, settings),
   }
 }
 
-async function terminate(store: RecordStore, cluster: ClusterTarget, id: string): Promise<Machine | undefined> {
-  const { records } = await store.update(cluster, (present, now) => {
-    const found = [...present].filter(([, record]) => record.id === id)
-    return new Map(found.map(([name, record]) => [name, requestTermination(record, now)]))
+const hasScalingGroups = ({ simulated }: ClusterTarget['config']): boolean =>
+  isRecord(simulated) && simulated['scalingGroups'] === true
+
+function controlPlaneCalls(
+  store: RecordStore,
+): Pick<Provider, 'clusterUpgradeStep' | 'etcdHealth' | 'removeEtcdMember' | 'serves'> {
+  return {
+    async clusterUpgradeStep(cluster, id, version) {
+      await store.update(cluster, ({ records }) => {
+        const [name, { state }] = byId(records, id)
+        if (state !== 'Running') throw new ProviderError('Conflict', `${name} is ${state}`)
+        return { cluster: { version } }
+      })
+      return { done: true }
+    },
+    async etcdHealth(cluster) {
+      const facts = await store.read(cluster)
+      return { members: etcdMembers(facts, facts.etcdDown) }
+    },
+    async removeEtcdMember(cluster, id) {
+      await store.update(cluster, (state) => removeMember(state, id))
+    },
+    async serves(cluster, id) {
+      const { records, apiDown } = await store.read(cluster)
+      // With stacked etcd an API server talks only to its local member, and only a voter answers.
+      return [...records].some(
+        ([name, one]) => one.id === id && one.state === 'Running' && one.etcd === undefined && !apiDown.has(name),
+      )
+    },
+  }
+}
+
+async function createMachines(
+  store: RecordStore,
+  cluster: ClusterTarget,
+  requests: readonly MachineRequest[],
+): Promise<readonly Machine[]> {
+  if (hasScalingGroups(cluster.config)) throw new ProviderError('Refused', 'scaling groups launch their own machines')
+  const { records } = await store.update(cluster, (state, now) => {
+    const missing = requests.filter(({ name }) => !state.records.has(name))
+    return { records: new Map(missing.map((one) => [one.name, newRecord(one, now, clusterVersion(state))])) }
+  })
+  return requests.map(({ name }) => machineOf(records, name))
+}
+
+async function terminate(
+  store: RecordStore,
+  cluster: ClusterTarget,
+  id: string,
+  options: TerminateOptions,
+): Promise<Machine | undefined> {
+  const { records } = await store.update(cluster, (state, now) => {
+    const found = [...state.records].find(([, record]) => record.id === id && record.state !== 'Terminating')
+    if (found === undefined) return {}
+    const [name, record] = found
+    return {
+      records: new Map([[name, requestTermination(record, now)]]),
+      cluster: {
+        ...loseMember(state, id),
+        ...(hasScalingGroups(cluster.config) && leaveGroup(state, record, options)),
+      },
+    }
   })
   return machinesOf(records).find((machine) => machine.id === id)
 }
@@ -134,17 +186,6 @@ function changeable(settings: MachineSettings): MachineSettings {
   const { image, ...rest } = settings
   if (image !== undefined) throw new ProviderError('Refused', 'the image of a machine is chosen when it is made')
   return rest
-}
-
-/** The members of an external etcd, or the control machines of a stacked one. */
-function etcdOf({ records, etcdDown }: CloudFacts): EtcdHealth {
-  const external = [...records].filter(([, { type }]) => type === 'etcd')
-  const hosts = external.length > 0 ? external : [...records].filter(([, { type }]) => type === 'control')
-  const members = hosts.map(([name, { id, state }]) => {
-    const healthy = state === 'Running' && !etcdDown.has(name)
-    return { name, machineId: id, healthy, voter: true, message: healthy ? 'healthy' : `${name} does not answer` }
-  })
-  return { members }
 }
 
 function problemsOf(

@@ -7,8 +7,10 @@ import { MANAGED_CLUSTERS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
+import type { Records } from '../providers/cloud-state.ts'
 import type { MachineRecord } from '../providers/machine-life.ts'
-import { dataOf } from '../providers/simulated/machine-map.ts'
+import { CLUSTER_RECORD, dataOf, recordsOf } from '../providers/simulated/machine-map.ts'
+import { nodeSpecOf } from '../providers/simulated/node-power.ts'
 import type { NodeSpec } from '../simulated-world/node-spec.ts'
 import { createIfMissing } from './seed.ts'
 
@@ -31,18 +33,18 @@ const numbered = (prefix: string, count: number): string[] =>
 const ZONES = ['a', 'b', 'c'] as const
 const zoneOf = (name: string): string => ZONES[(Number(name.split('-').at(-1)) - 1) % ZONES.length] ?? 'a'
 
-/** Control nodes take no ordinary pods. */
-export function demoNodes({ control, workers }: DemoSize): readonly NodeSpec[] {
-  const taint = { key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }
-  return [
-    ...numbered('control', control).map((name) => ({
-      name,
-      zone: zoneOf(name),
-      labels: { 'node-role.kubernetes.io/control-plane': '' },
-      taints: [taint],
-    })),
-    ...numbered('worker', workers).map((name) => ({ name, zone: zoneOf(name) })),
-  ]
+const nodesOf = (machines: Records): readonly NodeSpec[] =>
+  [...machines.values()].flatMap((machine) =>
+    machine.node === undefined || machine.state !== 'Running' ? [] : nodeSpecOf(machine.node, machine),
+  )
+
+export const demoNodes = (size: DemoSize): readonly NodeSpec[] => nodesOf(demoMachines(size))
+
+/** The Nodes to start with. Those that were replaced or scaled away before a restart do not come back. */
+export async function currentDemoNodes(client: KubeClient, namespace: string): Promise<readonly NodeSpec[]> {
+  const cluster = await getIfPresent(client, MANAGED_CLUSTERS, { name: DEMO_CLUSTER, namespace })
+  const machines = cluster && (await getIfPresent(client, CONFIG_MAPS, { name: DEMO_CONFIG_MAP, namespace }))
+  return machines === undefined ? demoNodes(DEMO_SIZE) : nodesOf(recordsOf(machines))
 }
 
 export function demoMachines({ control, workers, etcd }: DemoSize): ReadonlyMap<string, MachineRecord> {
@@ -55,7 +57,7 @@ export function demoMachines({ control, workers, etcd }: DemoSize): ReadonlyMap<
       zone: zoneOf(name),
       state: 'Running',
       since: 0,
-      settings: { offering: 'small', rootDiskSizeGB: 20, affinityGroups: [] },
+      settings: { offering: 'small', rootDiskSizeGB: 20, affinityGroups: [], image: 'v1' },
       cpu: 4,
       memoryMiB: 16_384,
       node: type === 'etcd' ? undefined : name,
@@ -148,5 +150,7 @@ async function seedMachines(client: KubeClient, namespace: string, size: DemoSiz
   const ref = { name: DEMO_CONFIG_MAP, namespace }
   const cluster = await getIfPresent(client, MANAGED_CLUSTERS, { name: DEMO_CLUSTER, namespace })
   await createIfMissing(client, CONFIG_MAPS, { metadata: ref, data })
-  if (cluster === undefined) await client.replace(CONFIG_MAPS, { ...(await client.get(CONFIG_MAPS, ref)), data })
+  if (cluster !== undefined) return
+  const body = { metadata: { annotations: { [CLUSTER_RECORD]: null } } }
+  await client.replace(CONFIG_MAPS, { ...(await client.patch(CONFIG_MAPS, ref, { type: 'merge', body })), data })
 }

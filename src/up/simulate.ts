@@ -28,9 +28,9 @@ async function startWorld(client: KubeClient, nodes: number | readonly NodeSpec[
 
 /** Nodes, workloads, machines with the cloud that moves them, and the ManagedCluster. */
 async function startNodesDemo(client: KubeClient, namespace: string, log: Log): Promise<Simulation> {
-  const { DEMO_CONFIG_MAP, DEMO_SIZE, demoNodes, seedDemo } = await import('./demo-nodes.ts')
+  const { DEMO_CONFIG_MAP, currentDemoNodes, seedDemo } = await import('./demo-nodes.ts')
   const { startSimulatedCloud } = await import('../providers/simulated/cloud.ts')
-  const world = await startWorld(client, demoNodes(DEMO_SIZE), log)
+  const world = await startWorld(client, await currentDemoNodes(client, namespace), log)
   await seedDemo(client, namespace)
   const cloud = await startSimulatedCloud({
     client,

@@ -27,7 +27,7 @@ export interface ProviderHarness {
   close(): Promise<void>
 }
 
-const CAPABILITIES = ['restart', 'replace', 'upgrade', 'reboot'] as const
+const CAPABILITIES = ['restart', 'replace', 'upgrade', 'reboot', 'etcdMembership'] as const
 type Capability = (typeof CAPABILITIES)[number]
 
 const deadlineMs = 55_000
@@ -46,7 +46,7 @@ const request = (name: string, changes: Partial<MachineRequest> = {}): MachineRe
 export function providerContract(
   title: string,
   createHarness: () => Promise<ProviderHarness>,
-  capabilities: readonly Capability[] = ['restart', 'replace', 'upgrade'],
+  capabilities: readonly Capability[] = ['restart', 'replace', 'upgrade', 'etcdMembership'],
 ): void {
   const can = (capability: Capability): boolean => capabilities.includes(capability)
   const testWith = (capability: Capability, name: string, body: () => Promise<void>): void => {
@@ -81,6 +81,9 @@ export function providerContract(
       await provider.stop(cluster, id)
       return await until(id, 'Stopped')
     }
+    const members = () => expect.poll(async () => (await provider.etcdHealth(cluster)).members, { timeout: deadlineMs })
+    const terminated = (id: string) =>
+      untilTrue(async () => (await provider.terminate(cluster, id)) === undefined, `${id} is gone`, deadlineMs)
     const codeOf = async (call: Promise<unknown>): Promise<string> =>
       call.then(
         () => 'no error',
@@ -142,9 +145,31 @@ export function providerContract(
       const machine = await running('w1')
       expect(machine).toMatchObject({ name: 'w1', type: 'worker', group: 'workers', zone: 'z1', nodeName: 'w1' })
       expect(machine.settings).toEqual({ offering: 'small', rootDiskSizeGB: 20, affinityGroups: ['a'] })
+      expect(machine.createdAt).toBeGreaterThan(Date.now() - 600_000)
       const [again] = await provider.createMachines(cluster, [request('w1', { zone: 'z2' })])
       expect(again).toEqual(machine)
       expect(await all()).toHaveLength(1)
+    })
+
+    testWith('replace', 'a machine without room fails with the reason, and its name can be used again', async () => {
+      await harness.full(cluster, 'small', true)
+      const thrown = await codeOf(provider.createMachines(cluster, [request('w1')]))
+      const code = thrown === 'no error' ? (await until((await all())[0]!.id, 'Error')).failure?.code : thrown
+      expect(code).toBe('InsufficientCapacity')
+      for (const { id } of await all()) await terminated(id)
+      await harness.full(cluster, 'small', false)
+      expect((await running('w1')).failure).toBeUndefined()
+    })
+
+    testWith('etcdMembership', 'an etcd member outlives its machine until it is removed', async () => {
+      const ids: string[] = []
+      for (const name of ['c1', 'c2', 'c3']) ids.push((await running(name, { type: 'control', group: 'control' })).id)
+      await members().toMatchObject(ids.map((machineId) => ({ machineId, voter: true })))
+      await terminated(ids[2]!)
+      await members().toMatchObject([{ healthy: true }, { healthy: true }, { machineId: ids[2], healthy: false }])
+      for (const id of [ids[2]!, ids[1]!, ids[1]!, 'none']) await provider.removeEtcdMember!(cluster, id)
+      await terminated(ids[1]!)
+      await members().toMatchObject([{ machineId: ids[0], healthy: true }])
     })
 
     test('clusters do not see each other’s machines', async () => {
@@ -178,7 +203,7 @@ export function providerContract(
       await until(id, 'Running')
       expect((await provider.start(cluster, id)).state).toBe('Running')
       await provider.terminate(cluster, id)
-      await untilTrue(async () => (await provider.terminate(cluster, id)) === undefined, 'it is gone', deadlineMs)
+      await terminated(id)
       expect(await provider.terminate(cluster, id)).toBeUndefined()
       expect(await all()).toEqual([])
     })
@@ -259,9 +284,7 @@ export function providerContract(
 
     test('stacked etcd and the API are served by the control machines', async () => {
       const first = await running('c1', { type: 'control', group: 'control' })
-      expect(await provider.etcdHealth(cluster)).toMatchObject({
-        members: [{ machineId: first.id, healthy: true, voter: true }],
-      })
+      await members().toMatchObject([{ machineId: first.id, healthy: true, voter: true }])
       expect(await provider.serves(cluster, first.id)).toBe(true)
       expect(await provider.serves(cluster, 'none')).toBe(false)
     })
@@ -273,6 +296,7 @@ export function providerContract(
         const first = await running('c1', { type: 'control', group: 'control' })
         const external = await running('e1', { type: 'etcd', group: 'etcd' })
         expect(external.nodeName).toBeUndefined()
+        await members().toMatchObject([{ machineId: external.id, voter: true }])
         await provider.stop(cluster, external.id)
         await until(external.id, 'Stopped')
         expect(await provider.etcdHealth(cluster)).toMatchObject({

@@ -1,10 +1,11 @@
 import { systemClock } from '../../src/kube/clock.ts'
 import type { ClusterTarget, Provider } from '../../src/providers/provider.ts'
 import { ProviderError } from '../../src/providers/provider.ts'
-import { providerContract } from '../contract/provider-contract.ts'
+import { type ProviderHarness, providerContract } from '../contract/provider-contract.ts'
+import { scalingGroupContract, withScalingGroups } from '../contract/scaling-group-contract.ts'
 import { createFakeCloud, createFakeProvider, type FakeCloud } from './fake-provider.ts'
 
-providerContract('fake', async () => {
+async function createHarness(): Promise<ProviderHarness> {
   const clouds = new Map<string, FakeCloud>()
   const of = ({ name }: ClusterTarget): FakeCloud => {
     const cloud = clouds.get(name) ?? createFakeCloud()
@@ -36,4 +37,7 @@ providerContract('fake', async () => {
     },
     close: async () => clouds.clear(),
   }
-})
+}
+
+providerContract('fake', createHarness)
+scalingGroupContract('fake', async () => withScalingGroups(await createHarness()))

@@ -1,20 +1,24 @@
 /**
  * A provider in memory, for tests of what uses a provider. It keeps the rules of the interface (it passes the same contract
- * suite as the others) and can be told to be slow, full, throttled or stuck.
+ * suite as the others) and can be told to be slow, full, throttled or stuck. `simulated: {scalingGroups: true}` in the
+ * cluster's provider settings turns on scaling groups.
  */
 import type { Clock } from '../../src/kube/clock.ts'
-import { advance, type LifeTimes, type MachineRecord } from '../../src/providers/machine-life.ts'
+import type { CloudChange, ClusterRecord } from '../../src/providers/cloud-state.ts'
+import { advance, isListed, type LifeTimes, type MachineRecord } from '../../src/providers/machine-life.ts'
 import type { ClusterTarget, Provider } from '../../src/providers/provider.ts'
+import { launchMissing } from '../../src/providers/record-groups.ts'
 import { type CloudFacts, createRecordProvider, type RecordStore } from '../../src/providers/record-provider.ts'
 
 /** What outlives a provider, as a cloud does; tests write to it. */
 export interface FakeCloud {
   readonly machines: Map<string, MachineRecord>
+  cluster: ClusterRecord
   /** Names. */
   readonly stuck: Set<string>
   readonly etcdDown: Set<string>
   readonly apiDown: Set<string>
-  /** Names, or offerings. */
+  /** Names, offerings, images or zones. */
   readonly noRoom: Set<string>
   readonly fixedDiskOfferings: Set<string>
   /** Thrown by the next calls, first to last. */
@@ -26,6 +30,7 @@ export interface FakeCloud {
 export function createFakeCloud(machines: Readonly<Record<string, MachineRecord>> = {}): FakeCloud {
   return {
     machines: new Map(Object.entries(machines)),
+    cluster: {},
     stuck: new Set(),
     etcdDown: new Set(),
     apiDown: new Set(),
@@ -51,11 +56,15 @@ export function createFakeProvider({ clock, cloud, type = 'fake', times = {} }: 
 function createStore(clock: Clock, cloud: FakeCloud, times: LifeTimes): RecordStore {
   const troubles = {
     isStuck: (name: string) => cloud.stuck.has(name),
-    hasNoRoom: (name: string, { settings }: MachineRecord) =>
-      cloud.noRoom.has(name) || cloud.noRoom.has(settings.offering ?? ''),
+    hasNoRoom: (name: string, record: MachineRecord) => isListed(cloud.noRoom, name, record),
   }
   const facts = (): CloudFacts => ({ ...cloud, records: new Map(cloud.machines), troubles })
+  const apply = ({ records, cluster }: CloudChange): void => {
+    for (const [name, record] of records ?? []) keep(cloud, name, record)
+    cloud.cluster = { ...cloud.cluster, ...cluster }
+  }
   const settle = (): void => {
+    apply(launchMissing({ records: cloud.machines, cluster: cloud.cluster }, troubles, clock.now()))
     for (const [name, record] of cloud.machines)
       keep(cloud, name, advance(name, record, { times, troubles, now: clock.now() }))
   }
@@ -72,7 +81,7 @@ function createStore(clock: Clock, cloud: FakeCloud, times: LifeTimes): RecordSt
     },
     async update(cluster, change) {
       begin('update', cluster)
-      for (const [name, record] of change(new Map(cloud.machines), clock.now())) keep(cloud, name, record)
+      apply(change(facts(), clock.now()))
       return facts()
     },
   }

@@ -55,7 +55,16 @@ export const WebhookSettingsSchema = object(
       secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
     ),
     timeout: defaulted(duration('Timeout for each request.'), '15s'),
-    allowTerminate: defaulted(flag('Whether machines may be created and terminated. A Destroy needs it.'), false),
+    allowTerminate: defaulted(
+      flag('Whether machines may be created and terminated. Replacing, scaling and a Destroy need it.'),
+      false,
+    ),
+    allowUpgrade: optional(flag('Whether the service implements `upgrade` and `upgradeCluster`. Default: false.')),
+    etcdMembership: optional(
+      flag(
+        'Whether the service implements `removeEtcdMember` and joins new machines to etcd, so that control and etcd machines can be replaced. Implies `controlPlaneHealth: Webhook`. Default: false.',
+      ),
+    ),
     controlPlaneHealth: defaulted(
       choice(
         ['StaticPods', 'Webhook'] as const,

@@ -5,6 +5,7 @@
  *   Starting     its Node gets power; the kubelet boots with a new boot ID    -> Running
  *   Creating     a Node is made                                              -> Running
  *   Terminating  its Node is deleted                                         -> gone
+ *   upgrading    its Node reports the new kubelet version
  *
  * The Node is changed before the record: a crash in between repeats a change that is made already. Machines without a Node,
  * such as those of an external etcd, only have their record. All state is in the ConfigMap and the Nodes.
@@ -15,8 +16,9 @@ import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { createInformer } from '../../kube/informer.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
-import { advance, dueAt, type MachineRecord } from '../machine-life.ts'
-import { recordsOf, updateMachineMap } from './machine-map.ts'
+import { advance, dueAt, isListed, type MachineRecord } from '../machine-life.ts'
+import { launchMissing } from '../record-groups.ts'
+import { recordsOf, stateOf, updateMachineMap } from './machine-map.ts'
 import { createNodePower, NOT_YET, type NodePower } from './node-power.ts'
 import { type CloudScript, scriptOf } from './script.ts'
 
@@ -89,6 +91,8 @@ async function pass(on: Pass, configMap: ConfigMap): Promise<number | undefined>
     if (wait !== undefined) waits.push(wait)
   }
   if (changes.size > 0) await write(on.client, on.ref, changes)
+  const launch = (present: ConfigMap) => launchMissing(stateOf(present), scriptOf(present), on.clock.now())
+  if (launch(configMap).records !== undefined) await updateMachineMap(on.client, on.ref, launch)
   return waits.length === 0 ? undefined : Math.max(1, Math.min(...waits))
 }
 
@@ -117,8 +121,9 @@ async function carryOut(power: NodePower, script: CloudScript, { name, record, t
   if (record.node === undefined) return undefined
   if (to === undefined) return await power.remove(record.node)
   if (to.state === 'Stopped' && record.state === 'Stopping') return await power.off(record.node)
-  if (to.state !== 'Running') return undefined
-  return await power.on(record.node, { neverReady: script.neverReturns.has(name), machine: to })
+  if (to.version !== undefined && to.version !== record.version) return await power.upgrade(record.node, to.version)
+  if (to.state !== 'Running' || record.state === 'Running') return undefined
+  return await power.on(record.node, { neverReady: isListed(script.neverReturns, name, to), machine: to })
 }
 
 /** Only where the record is still the one that was carried out: a request that came in between is for the next pass. */
@@ -128,6 +133,6 @@ async function write(client: KubeClient, ref: ObjectRef, changes: Changes): Prom
     const unchanged = [...changes].filter(
       ([name, { from }]) => JSON.stringify(records.get(name)) === JSON.stringify(from),
     )
-    return new Map(unchanged.map(([name, { to }]) => [name, to]))
+    return { records: new Map(unchanged.map(([name, { to }]) => [name, to])) }
   })
 }

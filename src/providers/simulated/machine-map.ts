@@ -2,8 +2,11 @@
 import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { CloudChange, CloudState, ClusterRecord, Records } from '../cloud-state.ts'
 import type { MachineRecord } from '../machine-life.ts'
-import type { Records } from '../record-provider.ts'
+
+/** Holds the ClusterRecord as JSON. */
+export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'
 
 /** Writers meet on one object: the cloud and the provider of one operator, seldom more. */
 const MOST_ATTEMPTS = 20
@@ -16,7 +19,13 @@ export function dataOf(records: Records): Record<string, string> {
   return Object.fromEntries([...records].map(([name, record]) => [name, JSON.stringify(record)]))
 }
 
-export type RecordChanges = ReadonlyMap<string, MachineRecord | undefined>
+const clusterRecordOf = ({ metadata }: ConfigMap): ClusterRecord =>
+  JSON.parse(metadata.annotations?.[CLUSTER_RECORD] ?? '{}')
+
+export const stateOf = (configMap: ConfigMap): CloudState => ({
+  records: recordsOf(configMap),
+  cluster: clusterRecordOf(configMap),
+})
 
 /**
  * Writes what `change` makes of the records that are there now; nothing when it changes nothing. Returns the map afterwards.
@@ -25,15 +34,20 @@ export type RecordChanges = ReadonlyMap<string, MachineRecord | undefined>
 export async function updateMachineMap(
   client: KubeClient,
   ref: ObjectRef,
-  change: (configMap: ConfigMap) => RecordChanges,
+  change: (configMap: ConfigMap) => CloudChange,
 ): Promise<ConfigMap> {
   for (let attempt = 1; ; attempt++) {
     const present = await client.get(CONFIG_MAPS, ref)
-    const data = changedData(present, change(present))
-    if (data === undefined) return present
+    const { records, cluster } = change(present)
+    const data = changedData(present, records)
+    const annotations = changedAnnotations(present, cluster)
+    if ((data ?? annotations) === undefined) return present
     const { resourceVersion, uid } = present.metadata
     try {
-      return await client.patch(CONFIG_MAPS, ref, { type: 'merge', body: { metadata: { resourceVersion, uid }, data } })
+      return await client.patch(CONFIG_MAPS, ref, {
+        type: 'merge',
+        body: { metadata: { resourceVersion, uid, annotations }, data },
+      })
     } catch (error) {
       if (!isKubeError(error, 'Conflict') || attempt >= MOST_ATTEMPTS) throw error
     }
@@ -41,10 +55,19 @@ export async function updateMachineMap(
 }
 
 /** A merge patch of the keys that differ; undefined when none does. */
-function changedData({ data = {} }: ConfigMap, changes: RecordChanges): Record<string, string | null> | undefined {
+function changedData(
+  { data = {} }: ConfigMap,
+  changes: CloudChange['records'] = new Map(),
+): Record<string, string | null> | undefined {
   const texts = [...changes].map(
     ([name, record]) => [name, record === undefined ? null : JSON.stringify(record)] as const,
   )
   const differing = texts.filter(([name, text]) => (data[name] ?? null) !== text)
   return differing.length === 0 ? undefined : Object.fromEntries(differing)
+}
+
+function changedAnnotations(configMap: ConfigMap, change?: ClusterRecord): Record<string, string> | undefined {
+  const present = clusterRecordOf(configMap)
+  const text = JSON.stringify({ ...present, ...change })
+  return text === JSON.stringify(present) ? undefined : { [CLUSTER_RECORD]: text }
 }

@@ -1,9 +1,10 @@
 /** Power of simulated Nodes, by the annotations that the simulated kubelet obeys. */
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../../simulated-world/annotations.ts'
 import { NODES } from '../../simulated-world/kinds.ts'
-import { renderNode } from '../../simulated-world/node-spec.ts'
+import { type NodeSpec, renderNode } from '../../simulated-world/node-spec.ts'
 import type { MachineRecord } from '../machine-life.ts'
 
 /** Requested, but not done yet. */
@@ -13,6 +14,7 @@ export interface NodePower {
   off(node: string): Promise<typeof NOT_YET | undefined>
   /** Makes the Node when there is none. */
   on(node: string, how: { readonly neverReady: boolean; readonly machine: MachineRecord }): Promise<void>
+  upgrade(node: string, kubeletVersion: string): Promise<void>
   remove(node: string): Promise<void>
 }
 
@@ -33,7 +35,13 @@ export function createNodePower(client: KubeClient): NodePower {
     async on(node, { neverReady, machine }) {
       const annotations = { [NODE_ANNOTATIONS.power]: 'on', [NODE_ANNOTATIONS.neverReady]: neverReady ? 'true' : null }
       const present = await unlessGone(() => annotate(node, annotations))
-      if (present === undefined) await client.create(NODES, renderNode(specOf(node, machine)))
+      if (present !== undefined) return
+      const script = neverReady ? { [NODE_ANNOTATIONS.neverReady]: 'true' } : {}
+      await client.create(NODES, renderNode({ ...nodeSpecOf(node, machine), annotations: script }))
+    },
+    async upgrade(node, kubeletVersion) {
+      const body = { status: { nodeInfo: { kubeletVersion } } }
+      await unlessGone(() => client.patch(NODES, { name: node }, { type: 'merge', body }, { subresource: 'status' }))
     },
     async remove(node) {
       await unlessGone(() => client.delete(NODES, { name: node }))
@@ -41,13 +49,13 @@ export function createNodePower(client: KubeClient): NodePower {
   }
 }
 
-function specOf(name: string, { type, zone, version }: MachineRecord) {
-  return {
-    name,
-    labels: type === 'control' ? { 'node-role.kubernetes.io/control-plane': '' } : {},
-    ...(zone === undefined ? {} : { zone }),
-    ...(version === undefined ? {} : { kubeletVersion: version }),
-  }
+const CONTROL_PLANE = 'node-role.kubernetes.io/control-plane'
+
+/** Control nodes take no ordinary pods. */
+export function nodeSpecOf(name: string, { type, zone, version }: MachineRecord): NodeSpec {
+  const spec = omitUndefined<NodeSpec>({ name, zone, kubeletVersion: version })
+  if (type !== 'control') return spec
+  return { ...spec, labels: { [CONTROL_PLANE]: '' }, taints: [{ key: CONTROL_PLANE, effect: 'NoSchedule' }] }
 }
 
 async function unlessGone<T>(call: () => Promise<T>): Promise<T | undefined> {

@@ -6,7 +6,7 @@
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs } from '../../simulated-world/annotations.ts'
-import type { LifeTimes, LifeTroubles, MachineRecord } from '../machine-life.ts'
+import { isListed, type LifeTimes, type LifeTroubles, type MachineRecord } from '../machine-life.ts'
 import type { MachineSettings } from '../provider.ts'
 import { ProviderError } from '../provider.ts'
 
@@ -19,11 +19,15 @@ export const CLOUD_ANNOTATIONS = {
   startTime: `${PREFIX}/start-time`,
   /** From a request until a new machine has power. Duration, default 1s. */
   createTime: `${PREFIX}/create-time`,
+  /** How long a new etcd member is a learner. Duration, default 300ms. */
+  learnerTime: `${PREFIX}/learner-time`,
+  /** Names: their upgrade fails. */
+  failUpgrade: `${PREFIX}/fail-upgrade`,
   /** Names, separated by commas: their jobs never end. */
   stuck: `${PREFIX}/stuck`,
-  /** Names or offerings: starting one finds no room. */
+  /** Names, offerings, images or zones: starting or creating one finds no room. */
   noRoom: `${PREFIX}/no-room`,
-  /** Names: they have power, and their Node never becomes Ready again. */
+  /** Names, offerings, images or zones: they have power, and their Node never becomes Ready. */
   neverReturns: `${PREFIX}/never-returns`,
   /** Offerings whose disks cannot be resized. */
   fixedDisks: `${PREFIX}/fixed-disks`,
@@ -45,7 +49,7 @@ export const CLOUD_ANNOTATIONS = {
   refuseStop: `${PREFIX}/refuse-stop`,
   /** Names or offerings: starting them is refused. */
   refuseStart: `${PREFIX}/refuse-start`,
-  /** Like `no-room`, but the start call itself fails. */
+  /** Like `no-room`, but the call itself fails. */
   noRoomAtOnce: `${PREFIX}/no-room-at-once`,
   /** Names: they exist, but are missing from the list of machines. */
   unlisted: `${PREFIX}/unlisted`,
@@ -64,7 +68,7 @@ export interface CloudScript extends LifeTroubles {
   readonly answerMs: number
   readonly unlisted: ReadonlySet<string>
   /** The error for a request that would take a machine from one record to the other. */
-  refusal(name: string, from: MachineRecord, to: MachineRecord): ProviderError | undefined
+  refusal(name: string, from: MachineRecord | undefined, to: MachineRecord): ProviderError | undefined
 }
 
 export function scriptOf(configMap: KubeObject): CloudScript {
@@ -78,9 +82,11 @@ export function scriptOf(configMap: KubeObject): CloudScript {
       stopMs: ms(CLOUD_ANNOTATIONS.stopTime, 300),
       startMs: ms(CLOUD_ANNOTATIONS.startTime, 300),
       createMs: ms(CLOUD_ANNOTATIONS.createTime, 1_000),
+      learnerMs: ms(CLOUD_ANNOTATIONS.learnerTime, 300),
     },
     isStuck: (name) => stuck.has(name),
-    hasNoRoom: (name, { settings }) => noRoom.has(name) || noRoom.has(settings.offering ?? ''),
+    hasNoRoom: (name, record) => isListed(noRoom, name, record),
+    failsUpgrade: (name: string) => names(CLOUD_ANNOTATIONS.failUpgrade).has(name),
     neverReturns: names(CLOUD_ANNOTATIONS.neverReturns),
     fixedDiskOfferings: names(CLOUD_ANNOTATIONS.fixedDisks),
     clusterSettings: clusterOffering === undefined ? undefined : { offering: clusterOffering },
@@ -100,15 +106,15 @@ export function scriptOf(configMap: KubeObject): CloudScript {
 function refusalOf(
   configMap: KubeObject,
   name: string,
-  from: MachineRecord,
+  from: MachineRecord | undefined,
   to: MachineRecord,
 ): ProviderError | undefined {
   const { offering = 'none' } = to.settings
-  const enters = (state: string): boolean => to.state === state && from.state !== state
+  const enters = (state: string): boolean => to.state === state && from?.state !== state
   const rules = [
     [
       CLOUD_ANNOTATIONS.refuseChange,
-      to.settings !== from.settings,
+      from !== undefined && to.settings !== from.settings,
       'Refused',
       `${name} may not have offering ${offering}`,
     ],
@@ -116,14 +122,14 @@ function refusalOf(
     [CLOUD_ANNOTATIONS.refuseStart, enters('Starting'), 'Refused', `the quota for offering ${offering} is used up`],
     [
       CLOUD_ANNOTATIONS.noRoomAtOnce,
-      enters('Starting'),
+      enters('Starting') || enters('Creating'),
       'InsufficientCapacity',
       `no host has room for offering ${offering}`,
     ],
   ] as const
   for (const [annotation, applies, code, message] of rules) {
     const listed = namesIn(annotationOf(configMap, annotation))
-    if (applies && (listed.has(name) || listed.has(offering))) return new ProviderError(code, message)
+    if (applies && isListed(listed, name, to)) return new ProviderError(code, message)
   }
   return undefined
 }

@@ -7,11 +7,10 @@ import { CONFIG_MAPS } from '../../api/core-resources.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import type { CloudChange, CloudState } from '../cloud-state.ts'
 import { type ClusterTarget, type Provider, ProviderError } from '../provider.ts'
-import type { Records } from '../record-provider.ts'
 import { type CloudFacts, createRecordProvider, type RecordStore } from '../record-provider.ts'
-import type { RecordChanges } from './machine-map.ts'
-import { recordsOf, updateMachineMap } from './machine-map.ts'
+import { stateOf, updateMachineMap } from './machine-map.ts'
 import { scriptOf } from './script.ts'
 
 interface SimulatedProviderOptions {
@@ -38,7 +37,7 @@ export function createSimulatedProvider({ client, clock }: SimulatedProviderOpti
       asProviderErrors(cluster, async (ref) => {
         const write = () =>
           updateMachineMap(client, ref, (present) =>
-            admitted(answering(present), (records) => change(records, clock.now())),
+            admitted(answering(present), (state) => change(state, clock.now())),
           )
         return await answer(await inTurn(`${ref.namespace}/${ref.name}`, write))
       }),
@@ -76,14 +75,13 @@ function answering(configMap: ConfigMap): ConfigMap {
 }
 
 /** @throws ProviderError if the script refuses one of the changes */
-function admitted(configMap: ConfigMap, change: (records: Records) => RecordChanges): RecordChanges {
+function admitted(configMap: ConfigMap, change: (state: CloudState) => CloudChange): CloudChange {
   const script = scriptOf(configMap)
-  if (!Number.isFinite(script.answerMs)) return new Map()
-  const records = recordsOf(configMap)
-  const changes = change(records)
-  for (const [name, to] of changes) {
-    const from = records.get(name)
-    const refusal = from && to && script.refusal(name, from, to)
+  if (!Number.isFinite(script.answerMs)) return {}
+  const state = stateOf(configMap)
+  const changes = change(state)
+  for (const [name, to] of changes.records ?? []) {
+    const refusal = to && script.refusal(name, state.records.get(name), to)
     if (refusal !== undefined) throw refusal
   }
   return changes
@@ -91,8 +89,9 @@ function admitted(configMap: ConfigMap, change: (records: Records) => RecordChan
 
 function factsOf(configMap: ConfigMap): CloudFacts {
   const script = scriptOf(configMap)
-  const records = new Map([...recordsOf(configMap)].filter(([name]) => !script.unlisted.has(name)))
-  return { ...script, records, troubles: script }
+  const state = stateOf(configMap)
+  const records = new Map([...state.records].filter(([name]) => !script.unlisted.has(name)))
+  return { ...script, ...state, records, troubles: script }
 }
 
 async function asProviderErrors<T>(cluster: ClusterTarget, call: (ref: ObjectRef) => Promise<T>): Promise<T> {

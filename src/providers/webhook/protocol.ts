@@ -17,7 +17,8 @@ export const PROTOCOL_VERSION = 1
 
 export type WebhookRequest =
   | { readonly action: 'list' | 'health' }
-  | { readonly action: 'stop' | 'start' | 'terminate'; readonly machineId: string }
+  | { readonly action: 'stop' | 'start' | 'terminate' | 'removeEtcdMember'; readonly machineId: string }
+  | { readonly action: 'upgrade' | 'upgradeCluster'; readonly machineId: string; readonly kubernetesVersion: string }
   | { readonly action: 'change'; readonly machineId: string; readonly settings: MachineSettings }
   | { readonly action: 'create'; readonly machine: MachineRequest }
   | { readonly action: 'validate'; readonly type: MachineType; readonly settings: MachineSettings }
@@ -53,6 +54,8 @@ const MachineSchema = Type.Object({
     },
     { default: {} },
   ),
+  createdAt: Optional(Type.String()),
+  kubernetesVersion: Optional(Name),
   cpu: Optional(Count),
   memoryMiB: Optional(Count),
   restartRequired: Optional(Type.String()),
@@ -80,6 +83,7 @@ export const invalidResponse = (problem: string): ProviderError =>
 
 export const parseList = parser(Type.Object({ machines: Type.Array(MachineSchema) }))
 export const parseMachine = parser(Type.Object({ machine: MachineSchema }))
+export const parseDone = parser(Type.Object({ done: Type.Boolean() }))
 export const parseHealth = parser(
   Type.Object({
     etcd: Type.Array(

@@ -1,6 +1,7 @@
 /** Machines behind the user's own HTTP service. */
 import type { Node } from '../../api/core-resources.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
+import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
 import {
@@ -10,6 +11,7 @@ import {
   type Machine,
   type MachineSettings,
   type Provider,
+  type ProviderCapabilities,
   ProviderError,
   type SettingsProblem,
 } from '../provider.ts'
@@ -17,6 +19,7 @@ import { callWebhook, type WebhookDeps, webhookSettings } from './call-webhook.t
 import {
   invalidResponse,
   oneLine,
+  parseDone,
   parseHealth,
   parseList,
   parseMachine,
@@ -30,16 +33,10 @@ const CHANGEABLE = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 export function createWebhookProvider(deps: WebhookDeps): Provider {
   const act = async (cluster: ClusterTarget, request: WebhookRequest): Promise<Machine> =>
     toMachine(parseMachine(await callWebhook(deps, cluster, request)).machine, nodesByName(cluster))
-  const noUpgrades = () => Promise.reject(new ProviderError('Refused', 'provider webhook does not upgrade machines'))
   const reads = createReads(deps)
   return {
     type: 'webhook',
-    capabilities: (config) => ({
-      restart: true,
-      replace: webhookSettings(config).allowTerminate,
-      changes: new Set(CHANGEABLE),
-      upgrade: false,
-    }),
+    capabilities,
     ...reads,
     stop: (cluster, machineId) => act(cluster, { action: 'stop', machineId }),
     start: (cluster, machineId) => act(cluster, { action: 'start', machineId }),
@@ -48,36 +45,43 @@ export function createWebhookProvider(deps: WebhookDeps): Provider {
       return await act(cluster, { action: 'change', machineId, settings })
     },
     async terminate(cluster, machineId) {
-      requireAllowTerminate(cluster)
+      requireOptIn(cluster, 'allowTerminate')
       return await act(cluster, { action: 'terminate', machineId }).catch((error: unknown) => {
         if (isProviderError(error, 'NotFound')) return undefined
         throw error
       })
     },
     async createMachines(cluster, requests) {
-      requireAllowTerminate(cluster)
+      requireOptIn(cluster, 'allowTerminate')
       return await Promise.all(requests.map((machine) => act(cluster, { action: 'create', machine })))
     },
-    upgradeMachine: noUpgrades,
-    clusterUpgradeStep: noUpgrades,
+    async removeEtcdMember(cluster, machineId) {
+      requireOptIn(cluster, 'etcdMembership')
+      await callWebhook(deps, cluster, { action: 'removeEtcdMember', machineId })
+    },
+    async upgradeMachine(cluster, machineId, kubernetesVersion) {
+      requireOptIn(cluster, 'allowUpgrade')
+      return await act(cluster, { action: 'upgrade', machineId, kubernetesVersion })
+    },
+    async clusterUpgradeStep(cluster, machineId, kubernetesVersion) {
+      requireOptIn(cluster, 'allowUpgrade')
+      return parseDone(await callWebhook(deps, cluster, { action: 'upgradeCluster', machineId, kubernetesVersion }))
+    },
     async validateSettings(cluster, type, settings) {
       const [machines, response] = await Promise.all([
         reads.listMachines(cluster),
         callWebhook(deps, cluster, { action: 'validate', type, settings }),
       ])
-      const reported = parseProblems(response).problems.map((problem) => ({
-        ...problem,
-        message: oneLine(problem.message),
-      }))
-      return [
-        ...evidentProblems(
-          machines.filter((machine) => machine.type === type),
-          settings,
-        ),
-        ...reported,
-      ]
+      const ofType = machines.filter((machine) => machine.type === type)
+      const reported = parseProblems(response).problems.map((one) => ({ ...one, message: oneLine(one.message) }))
+      return [...evidentProblems(ofType, settings), ...reported]
     },
   }
+}
+
+function capabilities(config: ClusterTarget['config']): ProviderCapabilities {
+  const { allowTerminate, allowUpgrade = false, etcdMembership = false } = webhookSettings(config)
+  return { restart: true, replace: allowTerminate, etcdMembership, changes: new Set(CHANGEABLE), upgrade: allowUpgrade }
 }
 
 function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves'> {
@@ -130,11 +134,21 @@ function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHe
   }
 }
 
-const reportsHealth = ({ config }: ClusterTarget): boolean => webhookSettings(config).controlPlaneHealth === 'Webhook'
+/** Static pods cannot tell a learner from a voter, nor show a member whose machine is gone. */
+function reportsHealth({ config }: ClusterTarget): boolean {
+  const { controlPlaneHealth, etcdMembership = false } = webhookSettings(config)
+  return controlPlaneHealth === 'Webhook' || etcdMembership
+}
 
-function requireAllowTerminate({ config }: ClusterTarget): void {
-  if (!webhookSettings(config).allowTerminate)
-    throw new ProviderError('Refused', 'set provider.webhook.allowTerminate to create and terminate machines')
+const OPT_INS = {
+  allowTerminate: 'create and terminate machines',
+  allowUpgrade: 'upgrade machines',
+  etcdMembership: 'remove etcd members',
+} as const
+
+function requireOptIn({ config }: ClusterTarget, setting: keyof typeof OPT_INS): void {
+  if (!webhookSettings(config)[setting])
+    throw new ProviderError('Refused', `set provider.webhook.${setting} to ${OPT_INS[setting]}`)
 }
 
 const nodesByName = ({ api }: ClusterTarget): ReadonlyMap<string, Node> =>
@@ -157,10 +171,19 @@ function toMachine(wire: WireMachine, nodes: ReadonlyMap<string, Node>): Machine
     cpu,
     memoryMiB,
     nodeName: type === 'etcd' ? undefined : nodeName,
+    createdAt: creationTime(wire),
+    kubernetesVersion: wire.kubernetesVersion ?? node?.status?.nodeInfo?.kubeletVersion,
     dedicationGroups: [],
     restartRequired: restartRequired ? oneLine(restartRequired) : undefined,
     failure: failure && { code: failure.code, message: oneLine(failure.message) },
   })
+}
+
+function creationTime({ name, createdAt }: WireMachine): number | undefined {
+  if (createdAt === undefined) return undefined
+  const time = parseTimestamp(createdAt)
+  if (time === undefined) throw invalidResponse(`createdAt of ${oneLine(name)} is not an RFC 3339 time`)
+  return time
 }
 
 /** Otherwise one node would be drained and another one stopped. */

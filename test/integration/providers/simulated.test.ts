@@ -8,7 +8,8 @@ import { type SimulatedCloud, startSimulatedCloud } from '../../../src/providers
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { createSimulatedProvider } from '../../../src/providers/simulated/simulated-provider.ts'
 import { type SimulatedWorld, startSimulatedWorld } from '../../../src/simulated-world/world.ts'
-import { providerContract } from '../../contract/provider-contract.ts'
+import { type ProviderHarness, providerContract } from '../../contract/provider-contract.ts'
+import { scalingGroupContract, withScalingGroups } from '../../contract/scaling-group-contract.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
 import { FAST } from '../simulated-world/sim.ts'
@@ -32,6 +33,7 @@ async function createWorld(): Promise<World> {
         [CLOUD_ANNOTATIONS.stopTime]: '20ms',
         [CLOUD_ANNOTATIONS.startTime]: '20ms',
         [CLOUD_ANNOTATIONS.createTime]: '20ms',
+        [CLOUD_ANNOTATIONS.learnerTime]: '20ms',
       }
       await client.create(NAMESPACES, { metadata: { name } })
       await client.create(CONFIG_MAPS, { metadata: { name: 'machines', namespace: name, annotations } })
@@ -55,7 +57,7 @@ async function createWorld(): Promise<World> {
   }
 }
 
-providerContract('simulated', async () => {
+async function createHarness(): Promise<ProviderHarness> {
   const world = await createWorld()
   return {
     open: () => createSimulatedProvider({ client: world.client, clock: systemClock }),
@@ -66,7 +68,10 @@ providerContract('simulated', async () => {
       world.script(cluster, { [CLOUD_ANNOTATIONS.throttled]: isThrottled ? 'true' : null }),
     close: () => world.close(),
   }
-})
+}
+
+providerContract('simulated', createHarness)
+scalingGroupContract('simulated', async () => withScalingGroups(await createHarness()))
 
 describe('machines under simulated nodes', () => {
   let world: World
@@ -103,6 +108,69 @@ describe('machines under simulated nodes', () => {
     await provider().start(cluster, 'm-w1')
     const after = await until('w1', 'True')
     expect(after.bootId).not.toBe(before.bootId)
+  })
+
+  const machine = async (id: string) => (await provider().listMachines(cluster)).find((one) => one.id === id)
+  const fault = async (name: keyof typeof CLOUD_ANNOTATIONS, value: string) => {
+    await world.script(cluster, { [CLOUD_ANNOTATIONS[name]]: value })
+    return () => world.script(cluster, { [CLOUD_ANNOTATIONS[name]]: null })
+  }
+  const POLL = { timeout: 20_000 }
+
+  test('an upgrade changes the kubelet version, unless fail-upgrade names the machine', async () => {
+    const kubelet = async () => (await world.client.get(NODES, { name: 'w1' })).status?.nodeInfo?.kubeletVersion
+    const repair = await fault('failUpgrade', 'w1')
+    await provider().upgradeMachine(cluster, 'm-w1', 'v1.37.0')
+    await expect.poll(() => machine('m-w1'), POLL).toMatchObject({ failure: { code: 'Refused' } })
+    expect(await kubelet()).toBe('v1.36.3')
+    await repair()
+    await provider().upgradeMachine(cluster, 'm-w1', 'v1.37.0')
+    await expect.poll(() => machine('m-w1'), POLL).toMatchObject({ kubernetesVersion: 'v1.37.0' })
+    expect(await kubelet()).toBe('v1.37.0')
+  })
+
+  test('a new control node is tainted, and its etcd member is a learner before it votes', async () => {
+    const promote = await fault('learnerTime', '1h')
+    await provider().createMachines(cluster, [{ name: 'c1', type: 'control', group: 'control', settings: {} }])
+    await state('m-c1', 'Running')
+    expect(JSON.stringify((await world.client.get(NODES, { name: 'c1' })).spec)).toContain('control-plane')
+    expect(await provider().etcdHealth(cluster)).toMatchObject({ members: [{ voter: false }] })
+    await promote()
+    await expect.poll(() => provider().etcdHealth(cluster), POLL).toMatchObject({ members: [{ voter: true }] })
+    await expect(provider().removeEtcdMember?.(cluster, 'm-c1')).rejects.toThrow('last voting member')
+  })
+
+  test('unlisted hides a machine without touching it', async () => {
+    const before = await machine('m-w1')
+    const repair = await fault('unlisted', 'w1')
+    expect(await provider().listMachines(cluster)).toMatchObject([{ name: 'c1' }])
+    await repair()
+    expect(await machine('m-w1')).toEqual(before)
+  })
+
+  test('answer-time delays the answer, not the effect', async () => {
+    const repair = await fault('answerTime', '1h')
+    const waiting = Promise.withResolvers<number>()
+    const elapsed = Promise.withResolvers<void>()
+    const after = (ms: number) => {
+      waiting.resolve(ms)
+      return elapsed.promise
+    }
+    const slow = createSimulatedProvider({ client: world.client, clock: { ...systemClock, after } })
+    const answer = slow.stop(cluster, 'm-w1')
+    expect(await waiting.promise).toBe(3_600_000)
+    await repair()
+    await state('m-w1', 'Stopped')
+    expect(await Promise.race([answer, 'pending'])).toBe('pending')
+    elapsed.resolve()
+    expect((await answer).state).toBe('Stopping')
+  })
+
+  test.each(['w1', 'small'])('refuse-start=%s leaves the machine stopped', async (value) => {
+    const repair = await fault('refuseStart', value)
+    await expect(provider().start(cluster, 'm-w1')).rejects.toMatchObject({ code: 'Refused' })
+    expect((await machine('m-w1'))?.state).toBe('Stopped')
+    await repair()
   })
 
   test('a machine that never returns runs, and its Node does not become Ready', async () => {

@@ -34,6 +34,8 @@ async function target(url: string, secret: string, settings: object = {}): Promi
     url,
     secretRef: await storeSecret(secret),
     allowTerminate: true,
+    allowUpgrade: true,
+    etcdMembership: true,
     controlPlaneHealth: 'Webhook',
     ...settings,
   }
@@ -63,17 +65,13 @@ async function scripted(answer: ScriptedAnswer, settings?: object) {
 const toggle = async ({ uid }: ClusterTarget, file: string, isOn: boolean) =>
   isOn ? writeFileSync(join(uid, file), '') : rmSync(join(uid, file))
 
-providerContract(
-  'webhook',
-  async () => ({
-    open,
-    cluster: async () => (await reference()).cluster,
-    full: (cluster, offering, isFull) => toggle(cluster, `full-${offering}`, isFull),
-    throttle: (cluster, isThrottled) => toggle(cluster, 'throttled', isThrottled),
-    close: async () => undefined,
-  }),
-  ['restart', 'replace'],
-)
+providerContract('webhook', async () => ({
+  open,
+  cluster: async () => (await reference()).cluster,
+  full: (cluster, offering, isFull) => toggle(cluster, `full-${offering}`, isFull),
+  throttle: (cluster, isThrottled) => toggle(cluster, 'throttled', isThrottled),
+  close: async () => undefined,
+}))
 
 test('the signature is the one that the library standardwebhooks 1.4.2 computes', () => {
   const headers = signatureHeaders([btoa('k'.repeat(32))], 'msg-1', 1_800_000_000_000, '{"version":1,"action":"list"}')
@@ -114,6 +112,19 @@ describe('the reference server', () => {
     const failure = { code: 'InsufficientCapacity', message: 'no host has room for $(echo small)' }
     await machines().toMatchObject([{ state: 'Stopped', failure }])
     expect(readFileSync(join(cluster.uid, 'calls'), 'utf8')).toBe('create w1\nstop w1\nstart w1\n')
+  })
+
+  test('reports a failed cluster upgrade once, and does not repeat one that worked', async () => {
+    const { cluster } = await reference()
+    const settings = { offering: 'small', rootDiskSizeGB: 20, affinityGroups: [] }
+    await provider.createMachines(cluster, [{ name: 'c1', type: 'control', group: 'g', zone: 'z', settings }])
+    const step = () => provider.clusterUpgradeStep(cluster, 'c1', 'v1.37.0').catch((error: unknown) => error)
+    await toggle(cluster, 'broken', true)
+    await expect.poll(step, { timeout: 20_000 }).toMatchObject({ code: 'Refused' })
+    await toggle(cluster, 'broken', false)
+    await expect.poll(step, { timeout: 20_000 }).toEqual({ done: true })
+    expect(await step()).toEqual({ done: true })
+    expect(readFileSync(join(cluster.uid, 'calls'), 'utf8').match(/upgradeCluster/g)).toHaveLength(2)
   })
 
   test('serves https, which is trusted only with its CA', async () => {
@@ -182,6 +193,7 @@ describe('other servers', () => {
     played.addNode('w1', 'control')
     const made = await scripted(json(200, { machines: [{ ...vm, type: 'worker' }] }), {
       controlPlaneHealth: 'StaticPods',
+      etcdMembership: false,
     })
     const cluster = { ...made.cluster, api: played.api }
     expect(await provider.listMachines(cluster)).toMatchObject([{ type: 'control' }])
