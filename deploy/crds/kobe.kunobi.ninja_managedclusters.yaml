@@ -209,14 +209,37 @@ spec:
                           maxLength: 253
                           type: string
                           default: machines
+                        scalingGroups:
+                          description: Groups launch and name their own machines, like Auto Scaling groups.
+                          type: boolean
                     cloudstack:
                       type: object
                       description: Settings of the CloudStack provider.
                       x-kubernetes-preserve-unknown-fields: true
                     awsAutoScaling:
-                      type: object
-                      description: Settings of the provider for AWS Auto Scaling groups.
+                      description: "Instances of EC2 Auto Scaling groups: docs/guides/aws.md."
                       x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                      properties:
+                        region:
+                          description: Required. Such as `eu-west-1`.
+                          type: string
+                        groupNames:
+                          type: object
+                          description: Required. The name of the Auto Scaling group, by the name of its node group.
+                          additionalProperties:
+                            type: string
+                        credentialsSecretRef:
+                          description: "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Default: the operator's own credentials."
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            name:
+                              description: Required. Name of the Secret.
+                              type: string
+                        endpoint:
+                          description: One URL for both the Auto Scaling and the EC2 API, such as that of an emulator.
+                          type: string
                     clusterApi:
                       type: object
                       description: Settings of the Cluster API provider.

@@ -16,6 +16,7 @@ import {
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
+import { AwsSettingsSchema } from './aws-settings.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema } from './node-group.ts'
@@ -75,10 +76,11 @@ const ProviderSchema = withRules(
     simulated: optional(
       object('Simulated machines, stored in a ConfigMap, behind simulated nodes.', {
         configMap: defaulted(name('Name of the ConfigMap that holds them.', { maxLength: 253 }), 'machines'),
+        scalingGroups: optional(flag('Groups launch and name their own machines, like Auto Scaling groups.')),
       }),
     ),
     cloudstack: optional(anyObject('Settings of the CloudStack provider.')),
-    awsAutoScaling: optional(anyObject('Settings of the provider for AWS Auto Scaling groups.')),
+    awsAutoScaling: optional(AwsSettingsSchema),
     clusterApi: optional(anyObject('Settings of the Cluster API provider.')),
   }),
   [

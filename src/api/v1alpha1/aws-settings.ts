@@ -1,0 +1,73 @@
+/** `spec.provider.awsAutoScaling` of a ManagedCluster. */
+import type { Static } from '@sinclair/typebox'
+import { isRecord } from '../../base/is-record.ts'
+import { object, optional, stringMap, text } from '../field.ts'
+
+/** Keys of the credentials Secret. */
+export const AWS_SECRET_KEYS = {
+  accessKeyId: 'AWS_ACCESS_KEY_ID',
+  secretAccessKey: 'AWS_SECRET_ACCESS_KEY',
+  sessionToken: 'AWS_SESSION_TOKEN',
+} as const
+
+/** Stored blocks may have any shape, so the schema requires and prunes nothing: `awsSettingsProblem` does the checking. */
+const KEEP_UNKNOWN = { 'x-kubernetes-preserve-unknown-fields': true }
+
+export const AwsSettingsSchema = object(
+  'Instances of EC2 Auto Scaling groups: docs/guides/aws.md.',
+  {
+    region: optional(text('Required. Such as `eu-west-1`.')),
+    groupNames: optional(stringMap('Required. The name of the Auto Scaling group, by the name of its node group.')),
+    credentialsSecretRef: optional(
+      object(
+        "Secret with `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and optionally `AWS_SESSION_TOKEN`. Default: the operator's own credentials.",
+        { name: optional(text('Required. Name of the Secret.')) },
+        KEEP_UNKNOWN,
+      ),
+    ),
+    endpoint: optional(text('One URL for both the Auto Scaling and the EC2 API, such as that of an emulator.')),
+  },
+  KEEP_UNKNOWN,
+)
+
+export type AwsSettings = Static<typeof AwsSettingsSchema> & {
+  region: string
+  groupNames: Record<string, string>
+  credentialsSecretRef?: { name: string }
+}
+
+/** The most names that one DescribeAutoScalingGroups request takes by default. */
+const MAX_GROUPS = 50
+
+const matches = (value: unknown, pattern: RegExp): boolean => typeof value === 'string' && pattern.test(value)
+
+/** The first reason why `block` is not valid AwsSettings. */
+export function awsSettingsProblem(block: unknown): { readonly field: string; readonly message: string } | undefined {
+  const { region, groupNames, credentialsSecretRef: ref, endpoint, ...rest } = isRecord(block) ? block : {}
+  const names = isRecord(groupNames) ? Object.values(groupNames) : []
+  const checks = [
+    // A misspelt credentialsSecretRef would otherwise select the operator's own account.
+    ...Object.keys(rest).map((key) => [key, false, 'is not a known field'] as const),
+    ['region', matches(region, /^[a-z]+(-[a-z]+)+-\d+$/), 'must be a region such as eu-west-1 (--aws-region)'],
+    [
+      'groupNames',
+      names.length > 0 && names.length <= MAX_GROUPS && names.every((one) => matches(one, /^.{1,255}$/)),
+      `must name the Auto Scaling groups of 1 to ${MAX_GROUPS} node groups (--aws-group workers=NAME)`,
+    ],
+    ['groupNames', new Set(names).size === names.length, 'names an Auto Scaling group twice'],
+    [
+      'credentialsSecretRef.name',
+      ref === undefined || (isRecord(ref) && matches(ref['name'], /^[a-z0-9][-.a-z0-9]*$/)),
+      'must name a Secret',
+    ],
+    [
+      'endpoint',
+      endpoint === undefined || (matches(endpoint, /^https?:\/\/[^@]+$/) && URL.canParse(String(endpoint))),
+      'must be an http or https URL without a password',
+    ],
+  ] as const
+  const failed = checks.find(([, isValid]) => !isValid)
+  if (failed === undefined) return undefined
+  const field = `provider.awsAutoScaling.${failed[0]}`
+  return { field, message: `${field} ${failed[2]}` }
+}
