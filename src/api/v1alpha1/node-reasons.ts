@@ -139,6 +139,8 @@ export const NodeReason = {
   UpgradeUnfinished: 'UpgradeUnfinished',
   /** The cluster uses API versions that the target no longer serves. */
   RemovedApis: 'RemovedApis',
+  /** The control plane is too small to stay available during an upgrade. */
+  ApiDowntime: 'ApiDowntime',
   /** The provider is upgrading the node. */
   Upgrading: 'Upgrading',
 

@@ -54,7 +54,9 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function howToResume({ type, cluster, restart, uid }: OperationView): string {
+function howToResume({ type, cluster, restart, uid, version }: OperationView): string {
+  if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
+  if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`
   if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
   const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
   return `\`kobe ${command} ${cluster}\` resumes it`
@@ -73,7 +75,7 @@ function judged(operation: OperationView): ExitCode {
   }
   throw new UserError(`${type} ${name} of ${cluster} is ${phase}`, {
     why: message,
-    fix: type === 'Rollout' ? again : undefined,
+    fix: type === 'Rollout' || type === 'Upgrade' ? again : undefined,
     exitCode: EXIT.operationCancelled,
   })
 }

@@ -48,6 +48,8 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['State', cluster.state],
     ['Problem', cluster.conditions?.find(({ type, reason }) => type === 'Ready' && !FINE.has(reason))?.message],
     ['Provider', cluster.provider],
+    ['Version', cluster.version],
+    ['Upgrading to', cluster.upgradingTo],
     ['Same as', cluster.sameClusterAs?.join(', ')],
     ['Operation', operationText(cluster)],
     ['Last one', last === undefined ? undefined : `${last.name}: ${last.phase}, ${last.endedAt}`],

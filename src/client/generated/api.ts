@@ -1674,6 +1674,14 @@ export interface Operations {
           maxUnavailable: number | string
         }[]
         /**
+         * Kubernetes version of the oldest kubelet.
+         */
+        version?: string
+        /**
+         * Target of an upgrade that is running or unfinished.
+         */
+        upgradingTo?: string
+        /**
          * Total capacity of the control and worker machines.
          */
         capacity?: {
@@ -2024,6 +2032,14 @@ export interface Operations {
         maxUnavailable: number | string
       }[]
       /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
        * Total capacity of the control and worker machines.
        */
       capacity?: {
@@ -2226,6 +2242,14 @@ export interface Operations {
          */
         maxUnavailable: number | string
       }[]
+      /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
       /**
        * Total capacity of the control and worker machines.
        */
@@ -2589,7 +2613,7 @@ export interface Operations {
     }
   }
   /**
-   * Preview a rollout with other settings.
+   * Preview a rollout with other settings, an upgrade or a scale.
    */
   planRolloutOfSettings: {
     params: {
@@ -2605,9 +2629,46 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A rollout to preview. Nothing is stored and no node is changed.
+     * An operation to preview. Nothing is stored and no node is changed.
      */
     body: {
+      /**
+       * The operation to preview. Default `Rollout`.
+       */
+      type?: 'Rollout' | 'Upgrade' | 'Scale'
+      /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Upgrade: accept that a control plane of one or two nodes is interrupted.
+       */
+      allowApiDowntime?: boolean
+      /**
+       * Upgrade: skip the check for API versions that the target no longer serves.
+       */
+      allowRemovedApis?: boolean
+      /**
+       * Upgrade: abandon the target of an unfinished upgrade.
+       */
+      allowNewTarget?: boolean
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
+      /**
+       * Scale: the workers to remove, instead of `size`.
+       *
+       * @minItems 1
+       * @maxItems 512
+       *
+       * Items: Node name, machine name or machine ID.
+       */
+      nodes?: string[]
       /**
        * Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.
        */
@@ -3086,6 +3147,14 @@ export interface Operations {
         maxUnavailable: number | string
       }[]
       /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
        * Total capacity of the control and worker machines.
        */
       capacity?: {
@@ -3363,6 +3432,18 @@ export interface Operations {
           id?: string
         }
         /**
+         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         */
+        version?: string
+        /**
+         * Scale: the worker group, if there are several.
+         */
+        group?: string
+        /**
+         * Scale: the desired number of workers in the group.
+         */
+        size?: number
+        /**
          * The operation does not proceed until its settings are stored.
          */
         storingSettings?: boolean
@@ -3392,7 +3473,7 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker`, `restart` and `selector` are for a Rollout only.
+     * A run over the nodes of a cluster. `settings`, `restart` and `selector` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade.
      */
     body: {
       /**
@@ -3402,7 +3483,7 @@ export interface Operations {
       /**
        * The action.
        */
-      type: 'Rollout' | 'Start' | 'Stop' | 'Destroy'
+      type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
       /**
        * Settings keyed by group name or by type (`control`, `worker`, `etcd`). Omitted settings are unchanged.
        */
@@ -3493,6 +3574,39 @@ export interface Operations {
          */
         id?: string
       }
+      /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Upgrade: accept that a control plane of one or two nodes is interrupted.
+       */
+      allowApiDowntime?: boolean
+      /**
+       * Upgrade: skip the check for API versions that the target no longer serves.
+       */
+      allowRemovedApis?: boolean
+      /**
+       * Upgrade: abandon the target of an unfinished upgrade.
+       */
+      allowNewTarget?: boolean
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
+      /**
+       * Scale: the workers to remove, instead of `size`.
+       *
+       * @minItems 1
+       * @maxItems 512
+       *
+       * Items: Node name, machine name or machine ID.
+       */
+      nodes?: string[]
       /**
        * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
        */
@@ -3696,6 +3810,18 @@ export interface Operations {
          */
         id?: string
       }
+      /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
       /**
        * The operation does not proceed until its settings are stored.
        */
@@ -3929,6 +4055,18 @@ export interface Operations {
         id?: string
       }
       /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
+      /**
        * The operation does not proceed until its settings are stored.
        */
       storingSettings?: boolean
@@ -4158,6 +4296,18 @@ export interface Operations {
            */
           id?: string
         }
+        /**
+         * Upgrade: the full Kubernetes version, such as `1.34.2`.
+         */
+        version?: string
+        /**
+         * Scale: the worker group, if there are several.
+         */
+        group?: string
+        /**
+         * Scale: the desired number of workers in the group.
+         */
+        size?: number
         /**
          * The operation does not proceed until its settings are stored.
          */
@@ -4408,6 +4558,18 @@ export interface Operations {
          */
         id?: string
       }
+      /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
       /**
        * The operation does not proceed until its settings are stored.
        */

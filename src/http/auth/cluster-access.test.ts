@@ -33,6 +33,6 @@ describe('a verb that is missing', () => {
   it('follows from the type of the operation', () => {
     expect(
       (['Rollout', 'Upgrade', 'Scale', 'Start', 'Stop', 'Destroy'] as const).map((type) => verbsFor(type)),
-    ).toEqual([['rollout'], ['rollout'], ['rollout'], ['power'], ['power'], ['destroy']])
+    ).toEqual([['rollout'], ['rollout', 'set'], ['rollout', 'set'], ['power'], ['power'], ['destroy']])
   })
 })

@@ -39,6 +39,6 @@ const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {
   Destroy: 'destroy',
 }
 
-/** The verbs required to start or cancel an operation. */
+/** The verbs required to start or cancel an operation. `rollout` alone may not change what the nodes are. */
 export const verbsFor = (type: OperationType, withSettings = false): ClusterVerb[] =>
-  withSettings ? [VERBS[type], 'set'] : [VERBS[type]]
+  withSettings || type === 'Scale' || type === 'Upgrade' ? [VERBS[type], 'set'] : [VERBS[type]]

@@ -203,6 +203,8 @@ const clusterFields = {
   ),
   frozen: Type.Optional(text('The reason in `spec.policy.freeze`, if the cluster is frozen.')),
   groups: Type.Array(GroupView, { description: 'The groups, in the order of the ManagedCluster.' }),
+  version: Type.Optional(text('Kubernetes version of the oldest kubelet.')),
+  upgradingTo: Type.Optional(text('Target of an upgrade that is running or unfinished.')),
   capacity: Type.Optional(
     Type.Object(
       { cpu: count('CPU cores.'), memory: text('Memory as a Kubernetes quantity.') },

@@ -19,6 +19,8 @@ export function clusterView(cluster: ManagedCluster): ClusterView {
     lastOperation: lastOperation(cluster),
     frozen: spec.policy.freeze?.reason,
     groups: spec.nodeGroups.map((group) => groupView(cluster, group)),
+    version: status.version,
+    upgradingTo: status.upgrade?.version,
     capacity: status.capacity,
     lastError: status.lastError,
     ungrouped: status.ungrouped,

@@ -3,6 +3,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
 import { FINDINGS, type FindingKind } from '../../core/drain/preview.ts'
+import { ScaleUpgradeFields } from '../operations/scale-upgrade-fields.ts'
 import { NoteView } from '../server/note-schema.ts'
 import { AllowLastWorker, MaxUnavailable, RestartBody, SelectorBody, SettingsByGroup } from './cluster-schema.ts'
 
@@ -13,13 +14,17 @@ const choice = <const V extends readonly string[]>(values: V, description: strin
 
 export const PlanBody = Type.Object(
   {
+    type: Type.Optional(
+      choice(['Rollout', 'Upgrade', 'Scale'] as const, 'The operation to preview. Default `Rollout`.'),
+    ),
+    ...ScaleUpgradeFields.properties,
     settings: Type.Optional(SettingsByGroup),
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
     restart: Type.Optional(RestartBody),
   },
-  { description: 'A rollout to preview. Nothing is stored and no node is changed.' },
+  { description: 'An operation to preview. Nothing is stored and no node is changed.' },
 )
 export type PlanBody = Static<typeof PlanBody>
 

@@ -51,9 +51,20 @@ const REFUSALS: Readonly<Record<string, ApiErrorReason>> = {
   [NodeReason.Unsupported]: 'operation_unsupported',
   [NodeReason.SettingsRefused]: 'settings_refused',
   [NodeReason.SelectorRefused]: 'selector_refused',
+  [NodeReason.ScaleRefused]: 'scale_refused',
+  [NodeReason.VersionRefused]: 'upgrade_refused',
+  [NodeReason.VersionSkew]: 'upgrade_refused',
+  [NodeReason.UpgradeUnfinished]: 'upgrade_refused',
+  [NodeReason.RemovedApis]: 'upgrade_refused',
+  [NodeReason.ApiDowntime]: 'upgrade_refused',
 }
 
-const FIELDS: Partial<Record<ApiErrorReason, string>> = { settings_refused: 'settings', selector_refused: 'selector' }
+const FIELDS: Partial<Record<ApiErrorReason, string>> = {
+  settings_refused: 'settings',
+  selector_refused: 'selector',
+  scale_refused: 'size',
+  upgrade_refused: 'version',
+}
 
 /** The error for a rejected operation; otherwise undefined. */
 export function refusalOf(operation: NodeOperation): ApiError | undefined {
@@ -62,6 +73,6 @@ export function refusalOf(operation: NodeOperation): ApiError | undefined {
   if (status?.phase !== OperationPhase.Failed || reason === undefined) return undefined
   return new ApiError(reason, {
     detail: `${operation.metadata.name}: ${status.message ?? ''}`,
-    field: FIELDS[reason] ?? 'cluster',
+    field: reason === 'scale_refused' && operation.spec.nodes ? 'nodes' : (FIELDS[reason] ?? 'cluster'),
   })
 }

@@ -20,6 +20,7 @@ import { acceptedGroups, requireFree } from '../clusters/refusals.ts'
 import { ApiError } from '../errors.ts'
 import { refusedByServer } from '../server/refused-by-server.ts'
 import type { OperationRequest } from './operation-request.ts'
+import { scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 export type Stores = Pick<ClusterServices, 'deps' | 'clusters' | 'operations' | 'limits' | 'closing'>
 
@@ -95,6 +96,7 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       allowLastWorker: allowLastWorker ?? false,
       settingsStored: settings === undefined,
       cancel: false,
+      ...scaleUpgradeFields(request),
       restart: request.restart,
       maxUnavailable,
       selector,

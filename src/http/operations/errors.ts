@@ -12,6 +12,16 @@ export const OPERATION_ERRORS = {
     'The operation is not supported',
     "The cluster's provider or this operator does not support it.",
   ),
+  scale_refused: define(
+    422,
+    'The scale request is refused',
+    'The size, group or node names cannot be applied; `detail` says why. Nothing was changed.',
+  ),
+  upgrade_refused: define(
+    422,
+    'The upgrade is refused',
+    'The version breaks the skew policy, differs from that of an unfinished upgrade, or fails another check; `detail` says which.',
+  ),
   operation_not_started: define(
     503,
     'The operation was not taken up',

@@ -10,8 +10,9 @@ import { ApiError } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
 import { amountOf } from './amount.ts'
 import type { CreateOperationBody } from './operation-schema.ts'
+import { requireTarget, type ScaleUpgradeFields, scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
-export interface OperationRequest {
+export interface OperationRequest extends Readonly<ScaleUpgradeFields> {
   readonly principal: Principal
   readonly cluster: string
   readonly type: CreateOperationBody['type']
@@ -24,7 +25,32 @@ export interface OperationRequest {
   readonly idempotency?: { readonly keyHash: string; readonly requestHash: string }
 }
 
-const FOR_ROLLOUT = ['settings', 'maxUnavailable', 'allowLastWorker', 'selector', 'restart'] as const
+type RequestFields = Omit<CreateOperationBody, 'cluster' | 'type' | 'idempotencyKey'>
+
+const TYPES_BY_FIELD: Readonly<Record<keyof RequestFields, readonly OperationRequest['type'][]>> = {
+  settings: ['Rollout'],
+  maxUnavailable: ['Rollout', 'Upgrade'],
+  allowLastWorker: ['Rollout', 'Upgrade'],
+  selector: ['Rollout'],
+  restart: ['Rollout'],
+  version: ['Upgrade'],
+  allowApiDowntime: ['Upgrade'],
+  allowRemovedApis: ['Upgrade'],
+  allowNewTarget: ['Upgrade'],
+  group: ['Scale'],
+  size: ['Scale'],
+  nodes: ['Scale'],
+}
+
+/** @throws ApiError for a field that the type does not take, or a missing one that it needs */
+export function requireFieldsOfType(type: OperationRequest['type'], body: RequestFields): void {
+  for (const [field, types] of Object.entries(TYPES_BY_FIELD)) {
+    if (body[field as keyof RequestFields] === undefined || types.includes(type)) continue
+    const detail = `${field} is only for an operation of type ${types.join(' or ')}`
+    throw new ApiError('invalid_request', { detail, field })
+  }
+  requireTarget(type, body)
+}
 
 /** @throws ApiError for the first invalid field */
 export function parseOperationRequest(
@@ -33,12 +59,9 @@ export function parseOperationRequest(
   keyHeader: string | undefined,
 ): OperationRequest {
   const { cluster, type, settings, allowLastWorker, selector } = body
-  const misplaced = type === 'Rollout' ? undefined : FOR_ROLLOUT.find((name) => body[name] !== undefined)
-  if (misplaced !== undefined) {
-    const detail = `${misplaced} is only for an operation of type Rollout`
-    throw new ApiError('invalid_request', { detail, field: misplaced })
-  }
+  requireFieldsOfType(type, body)
   return omitUndefined({
+    ...scaleUpgradeFields(body),
     principal,
     cluster,
     type,
@@ -57,7 +80,8 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
   const { cluster, type, settings, maxUnavailable, allowLastWorker, selector } = body
   // Appended only when present, so that hashes stored without it still match.
   const restart = body.restart === undefined ? [] : [body.restart]
-  const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart]
+  const target = Object.entries(scaleUpgradeFields(body))
+  const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart, ...target]
   return {
     keyHash: sha256(`${ownerKey(principal)}\n${key}`),
     requestHash: sha256(JSON.stringify(parts.map((part) => sorted(part) ?? null))),

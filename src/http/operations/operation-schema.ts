@@ -10,24 +10,23 @@ import {
   SettingsByGroup,
 } from '../clusters/cluster-schema.ts'
 import { NoteView } from '../server/note-schema.ts'
+import { ScaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 const text = (description: string) => Type.String({ description })
 const count = (description: string) => Type.Integer({ description, minimum: 0 })
 const choice = <const V extends readonly string[]>(values: V, description: string) =>
   Type.Unsafe<V[number]>({ type: 'string', enum: [...values], description })
 
-/** The types that this API can create. */
-const REQUESTED_TYPES = ['Rollout', 'Start', 'Stop', 'Destroy'] as const
-
 export const CreateOperationBody = Type.Object(
   {
     cluster: text('Name of the cluster.'),
-    type: choice(REQUESTED_TYPES, 'The action.'),
+    type: choice(OPERATION_TYPES, 'The action.'),
     settings: Type.Optional(SettingsByGroup),
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
     restart: Type.Optional(RestartBody),
+    ...ScaleUpgradeFields.properties,
     idempotencyKey: Type.Optional(
       text(
         'Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.',
@@ -36,7 +35,7 @@ export const CreateOperationBody = Type.Object(
   },
   {
     description:
-      'A run over the nodes of a cluster. `settings`, `maxUnavailable`, `allowLastWorker`, `restart` and `selector` are for a Rollout only.',
+      'A run over the nodes of a cluster. `settings`, `restart` and `selector` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade.',
   },
 )
 export type CreateOperationBody = Static<typeof CreateOperationBody>
@@ -91,6 +90,9 @@ export const OperationView = Type.Object(
     ),
     allowLastWorker: Type.Boolean({ description: 'Whether the only worker may be taken down.' }),
     restart: Type.Optional(RestartBody),
+    version: ScaleUpgradeFields.properties.version,
+    group: ScaleUpgradeFields.properties.group,
+    size: ScaleUpgradeFields.properties.size,
     storingSettings: Type.Optional(
       Type.Boolean({ description: 'The operation does not proceed until its settings are stored.' }),
     ),

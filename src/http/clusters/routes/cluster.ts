@@ -6,6 +6,7 @@ import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
 import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
 import { requireVerbs } from '../../auth/cluster-access.ts'
 import { amountOf } from '../../operations/amount.ts'
+import { requireFieldsOfType } from '../../operations/operation-request.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { ClusterDetail, ClusterView, StoreSettingsBody } from '../cluster-schema.ts'
@@ -66,7 +67,7 @@ const PLAN_SCHEMA = {
 const PLAN_SETTINGS_SCHEMA = {
   ...cluster(
     'planRolloutOfSettings',
-    'Preview a rollout with other settings',
+    'Preview a rollout with other settings, an upgrade or a scale',
     'Uses the given settings without storing them. Nothing is changed.',
   ),
   querystring: FieldValidation,
@@ -135,6 +136,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     '/v1/clusters/:name/plan',
     { schema: PLAN_SETTINGS_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
+      requireFieldsOfType(request.body.type ?? 'Rollout', request.body)
       const asked: RolloutRequest = omitUndefined({
         ...request.body,
         maxUnavailable: amountOf(request.body.maxUnavailable),

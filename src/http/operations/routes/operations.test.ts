@@ -217,7 +217,9 @@ describe('POST /v1/operations', () => {
   ]
   const refused: [string, object, object][] = [
     ['an unknown type', { type: 'Dance' }, { reason: 'invalid_request', field: 'type' }],
-    ['an Upgrade, which needs more than this', { type: 'Upgrade' }, { reason: 'invalid_request', field: 'type' }],
+    ['an Upgrade without a version', { type: 'Upgrade' }, { reason: 'invalid_request', field: 'version' }],
+    ['a Scale with both a size and names', { type: 'Scale', size: 2, nodes: ['w1'] }, { field: 'size' }],
+    ['a version for a Scale', { type: 'Scale', size: 2, version: '1.34.1' }, { field: 'version' }],
     misplaced('settings', LARGE),
     misplaced('maxUnavailable', 2),
     misplaced('allowLastWorker', true),
