@@ -1,6 +1,5 @@
 /** One signed request. Redirects are not followed, and messages leave out the path and query of the URL, which may be secret. */
 import { randomUUID } from 'node:crypto'
-import { SECRETS } from '../../api/core-resources.ts'
 import { applyDefaults } from '../../api/defaults.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { toStructural } from '../../api/structural.ts'
@@ -13,13 +12,13 @@ import {
 import { isRecord } from '../../base/is-record.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { getIfPresent } from '../../kube/get-if-present.ts'
 import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
 import { PostError, post } from '../../net/post.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
-import { ERROR_CODES, invalidResponse, oneLine, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
+import { readSecret } from '../read-secret.ts'
+import { oneLine, parseJson } from '../response-parser.ts'
+import { ERROR_CODES, invalidResponse, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
 
 export interface WebhookDeps {
   /** Of the host cluster, which holds the Secrets. */
@@ -62,21 +61,6 @@ export async function callWebhook(
   const json = parseJson(response.text)
   if (json === undefined) throw invalidResponse(`the answer to ${message.action} is not JSON`)
   return json
-}
-
-async function readSecret(
-  client: KubeClient,
-  namespace: string,
-  { name, key }: WebhookSettings['secretRef'],
-): Promise<string> {
-  const secret = await getIfPresent(client, SECRETS, { namespace, name }).catch((cause: unknown) => {
-    if (!isKubeError(cause)) throw cause
-    throw new ProviderError('Transient', `Secret ${namespace}/${name} cannot be read: ${cause.message}`, { cause })
-  })
-  const value = secret?.data?.[key]
-  if (typeof value !== 'string')
-    throw new ProviderError('Refused', `there is no Secret ${namespace}/${name} with the key ${key}`)
-  return Buffer.from(value, 'base64').toString('utf8')
 }
 
 interface SignedRequest {
@@ -127,12 +111,4 @@ function codeOfStatus(status: number): ProviderErrorCode {
   if (status === 429) return 'Throttled'
   if (status === 409) return 'Conflict'
   return status === 404 || status === 408 || (status >= 500 && status !== 501) ? 'Transient' : 'Refused'
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
 }

@@ -1,8 +1,5 @@
 /** The messages of docs/reference/webhook-protocol.md. */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
-import { applyDefaults } from '../../api/defaults.ts'
-import { createValidator } from '../../api/parse.ts'
-import { once } from '../../base/once.ts'
 import {
   MACHINE_STATES,
   MACHINE_TYPES,
@@ -12,6 +9,7 @@ import {
   ProviderError,
   SETTING_NAMES,
 } from '../provider.ts'
+import { responseParser } from '../response-parser.ts'
 
 export const PROTOCOL_VERSION = 1
 
@@ -63,19 +61,7 @@ const MachineSchema = Type.Object({
 })
 export type WireMachine = Static<typeof MachineSchema>
 
-/** Unknown fields are ignored, and null counts as absent. */
-function parser<S extends TSchema>(schema: S): (body: unknown) => Static<S> {
-  const validator = once(() => createValidator(schema))
-  return (body) => {
-    const validate = validator()
-    const value = applyDefaults(schema, body)
-    if (validate(value)) return value
-    const [error] = validate.errors ?? []
-    const allowed: unknown = error?.params['allowedValues']
-    const problem = Array.isArray(allowed) ? `must be one of ${allowed.join(', ')}` : error?.message
-    throw invalidResponse(`${error?.instancePath || 'the body'} ${problem}`)
-  }
-}
+const parser = <S extends TSchema>(schema: S) => responseParser(schema, invalidResponse)
 
 /** Transient, because the request may have had its effect. */
 export const invalidResponse = (problem: string): ProviderError =>
@@ -109,10 +95,3 @@ export const parseProblems = parser(
     ),
   }),
 )
-
-/** Text of the webhook ends up in statuses and on terminals. */
-export const oneLine = (text: string): string =>
-  text
-    .replace(/[\p{Cc}\s]+/gu, ' ')
-    .trim()
-    .slice(0, 300)

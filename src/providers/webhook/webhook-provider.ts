@@ -15,10 +15,10 @@ import {
   ProviderError,
   type SettingsProblem,
 } from '../provider.ts'
+import { oneLine } from '../response-parser.ts'
 import { callWebhook, type WebhookDeps, webhookSettings } from './call-webhook.ts'
 import {
   invalidResponse,
-  oneLine,
   parseDone,
   parseHealth,
   parseList,

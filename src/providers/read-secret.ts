@@ -1,0 +1,31 @@
+/** Reads a provider's credentials. Messages name the Secret, never what it holds. */
+import { SECRETS } from '../api/core-resources.ts'
+import type { KubeClient } from '../kube/client.ts'
+import { isKubeError } from '../kube/errors.ts'
+import { getIfPresent } from '../kube/get-if-present.ts'
+import { ProviderError } from './provider.ts'
+
+/** One read for all keys, so that a rotation never mixes old and new values. The getter throws for a missing key. */
+export async function readSecretKeys(
+  client: KubeClient,
+  namespace: string,
+  name: string,
+): Promise<(key: string) => string> {
+  const secret = await getIfPresent(client, SECRETS, { namespace, name }).catch((cause: unknown) => {
+    if (!isKubeError(cause)) throw cause
+    throw new ProviderError('Transient', `Secret ${namespace}/${name} cannot be read: ${cause.message}`, { cause })
+  })
+  return (key) => {
+    const value = secret?.data?.[key]
+    if (typeof value !== 'string')
+      throw new ProviderError('Refused', `there is no Secret ${namespace}/${name} with the key ${key}`)
+    return Buffer.from(value, 'base64').toString('utf8')
+  }
+}
+
+/** @throws ProviderError */
+export const readSecret = async (
+  client: KubeClient,
+  namespace: string,
+  { name, key }: { readonly name: string; readonly key: string },
+): Promise<string> => (await readSecretKeys(client, namespace, name))(key)
