@@ -1,5 +1,6 @@
 /** Validates and defaults an object that no API server has checked, such as a manifest. CEL rules are not evaluated. */
 import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv'
+import { once } from '../base/once.ts'
 import { applyDefaults } from './defaults.ts'
 import { DNS_LABEL, DURATION } from './field.ts'
 import { mapChildren, type StructuralSchema } from './structural.ts'
@@ -14,7 +15,7 @@ export interface ParseError {
   readonly message: string
 }
 
-type ParseResult<T> =
+export type ParseResult<T> =
   | { readonly ok: true; readonly value: T }
   | { readonly ok: false; readonly errors: readonly ParseError[] }
 
@@ -34,6 +35,18 @@ export function parseObject<K extends KindName>(
   const validate = validatorOf(kind, options.unknownFields ?? 'keep')
   if (validate(filled)) return { ok: true, value: filled as KindTypes[K] }
   return { ok: false, errors: toParseErrors(validate.errors ?? []) }
+}
+
+/** Validates and defaults one part of an object, and rejects unknown fields. */
+export function strictParser<T>(schema: StructuralSchema): (value: unknown) => ParseResult<T> {
+  const validator = once(() => createValidator(closed(schema)))
+  return (value) => {
+    const filled: unknown = applyDefaults(schema, value)
+    const validate = validator()
+    return validate(filled)
+      ? { ok: true, value: filled as T }
+      : { ok: false, errors: toParseErrors(validate.errors ?? []) }
+  }
 }
 
 /** Is it an object of that kind at all? Both fields may be left out. */

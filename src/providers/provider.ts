@@ -177,6 +177,8 @@ export interface ProviderCapabilities {
    * machines that host etcd must not be replaced or scaled.
    */
   readonly etcdMembership?: boolean
+  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent: they can be rolled. */
+  readonly controlPlaneSkipped?: string
   /** Settings that `applySettings` can change on a stopped machine. */
   readonly changes: ReadonlySet<keyof MachineSettings>
   /** `upgradeMachine` and `clusterUpgradeStep` work. */

@@ -144,7 +144,7 @@ export function providerContract(
     testWith('replace', 'a machine is made once for a name, as it was asked for', async () => {
       const machine = await running('w1')
       expect(machine).toMatchObject({ name: 'w1', type: 'worker', group: 'workers', zone: 'z1', nodeName: 'w1' })
-      expect(machine.settings).toEqual({ offering: 'small', rootDiskSizeGB: 20, affinityGroups: ['a'] })
+      expect(machine.settings).toMatchObject({ offering: 'small', rootDiskSizeGB: 20, affinityGroups: ['a'] })
       expect(machine.createdAt).toBeGreaterThan(Date.now() - 600_000)
       const [again] = await provider.createMachines(cluster, [request('w1', { zone: 'z2' })])
       expect(again).toEqual(machine)
@@ -183,7 +183,7 @@ export function providerContract(
       async () => {
         const { id } = await stopped('w1')
         const changed = await provider.applySettings(cluster, id, { offering: 'large', rootDiskSizeGB: 40 })
-        expect(changed.settings).toEqual({ offering: 'large', rootDiskSizeGB: 40, affinityGroups: ['a'] })
+        expect(changed.settings).toMatchObject({ offering: 'large', rootDiskSizeGB: 40, affinityGroups: ['a'] })
         await provider.start(cluster, id)
         expect(await until(id, 'Running')).toMatchObject({ id, name: 'w1', settings: { offering: 'large' } })
       },

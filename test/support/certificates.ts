@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000
 
 export interface TestCertificates {
   readonly ca: string
-  /** For 127.0.0.1 and localhost. */
+  /** For the addresses and localhost. */
   readonly server: { readonly cert: string; readonly key: string }
   readonly client: { readonly cert: string; readonly key: string }
 }
@@ -22,7 +22,10 @@ function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
 }
 
 /** They end in an hour; a negative number: so many milliseconds ago. */
-export async function createTestCertificates(endsInMs = HOUR_MS): Promise<TestCertificates> {
+export async function createTestCertificates(
+  endsInMs = HOUR_MS,
+  addresses: readonly string[] = ['127.0.0.1'],
+): Promise<TestCertificates> {
   const validity = { notBefore: new Date(Date.now() - 2 * HOUR_MS), notAfter: new Date(Date.now() + endsInMs) }
   const caKeys = await generateKeys()
   const ca = await x509.X509CertificateGenerator.createSelfSigned({
@@ -45,7 +48,7 @@ export async function createTestCertificates(endsInMs = HOUR_MS): Promise<TestCe
       signingKey: caKeys.privateKey,
       extensions: [
         new x509.SubjectAlternativeNameExtension([
-          { type: 'ip', value: '127.0.0.1' },
+          ...addresses.map((value) => ({ type: 'ip' as const, value })),
           { type: 'dns', value: 'localhost' },
         ]),
       ],

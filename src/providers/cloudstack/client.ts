@@ -1,0 +1,113 @@
+/** A signed client for the CloudStack API. Every request is a POST, which keeps keys and signatures out of access logs. */
+import { parseDuration } from '../../api/duration.ts'
+import { strictParser } from '../../api/parse.ts'
+import { toStructural } from '../../api/structural.ts'
+import {
+  API_KEY,
+  type CloudStackSettings,
+  CloudStackSettingsSchema,
+  SECRET_KEY,
+} from '../../api/v1alpha1/cloudstack-settings.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { once } from '../../base/once.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import type { Clock } from '../../kube/clock.ts'
+import { cloudStackSignature, cloudStackTime } from '../../net/cloudstack-signature.ts'
+import { PostError, type PostResponse, post } from '../../net/post.ts'
+import { type ClusterTarget, ProviderError } from '../provider.ts'
+import { readSecret, readSecretKeys } from '../read-secret.ts'
+import { parseJson } from '../response-parser.ts'
+import { CloudStackError } from './errors.ts'
+import { invalidResponse, type Listing } from './responses.ts'
+
+export interface CloudStackDeps {
+  /** Of the host cluster, which holds the Secrets. */
+  readonly client: KubeClient
+  readonly clock: Clock
+}
+
+/** Names in lower case. Undefined values are left out. */
+export type Params = Readonly<Record<string, string | number | boolean | undefined>>
+
+/** CloudStack can be set to refuse anything more than 15 minutes ahead; this leaves room for clock skew. */
+const EXPIRES_IN_MS = 600_000
+const MAX_RESPONSE_BYTES = 64 * 2 ** 20
+const parseSettings = strictParser<CloudStackSettings>(toStructural(CloudStackSettingsSchema))
+
+/** Made for each provider call, so that rotated keys apply at once. All methods throw ProviderError. */
+export class CloudStackClient {
+  readonly deps: CloudStackDeps
+  readonly target: ClusterTarget
+  readonly settings: CloudStackSettings
+
+  constructor(deps: CloudStackDeps, target: ClusterTarget) {
+    const parsed = parseSettings(target.config['cloudstack'] ?? {})
+    if (!parsed.ok) {
+      const problems = parsed.errors.map(({ field, message }) => `${field} ${message}`)
+      throw new ProviderError('Refused', `provider.cloudstack: ${problems.join('; ')}`)
+    }
+    if (!URL.canParse(parsed.value.url)) throw new ProviderError('Refused', 'provider.cloudstack: url is not a URL')
+    this.deps = deps
+    this.target = target
+    this.settings = parsed.value
+  }
+
+  /** Parameters that make a list include everything the account may see in the project, or outside of projects. */
+  get scope(): Params {
+    return { listall: true, projectid: this.settings.projectId }
+  }
+
+  /** The content of the envelope, whose key is not always derived from the command. */
+  async call(command: string, params: Params): Promise<Record<string, unknown>> {
+    const { status, text } = await this.#post(command, params)
+    const json = parseJson(text)
+    const body = Object.entries(isRecord(json) ? json : {}).find(([key]) => /response$/i.test(key))?.[1]
+    if (status === 429) throw new CloudStackError(command, status, body)
+    if (!isRecord(body)) throw invalidResponse(`HTTP ${status} without an API response; is the URL its /client/api?`)
+    if (status !== 200) throw new CloudStackError(command, status, body)
+    return body
+  }
+
+  /** All pages. The server's limit is configurable, so the first page sets the size. */
+  async list<T>({ command, key, parse }: Listing<T>, params: Params = {}): Promise<T[]> {
+    const first = await this.call(command, params)
+    const items = parse(first[key] ?? [])
+    const pagesize = items.length
+    for (let page = 2; pagesize > 0 && items.length < Number(first['count']); page += 1) {
+      const more = parse((await this.call(command, { ...params, page, pagesize }))[key] ?? [])
+      if (more.length === 0) break
+      items.push(...more)
+    }
+    return items
+  }
+
+  secretKeys(name: string): Promise<(key: string) => string> {
+    return readSecretKeys(this.deps.client, this.target.namespace, name)
+  }
+
+  readonly #credentials = once(async () => {
+    const { secretRef, caSecretRef } = this.settings
+    const secret = await this.secretKeys(secretRef.name)
+    const ca = caSecretRef && (await readSecret(this.deps.client, this.target.namespace, caSecretRef))
+    return { apikey: secret(API_KEY).trim(), secretKey: secret(SECRET_KEY).trim(), ca }
+  })
+
+  async #post(command: string, params: Params): Promise<PostResponse> {
+    const { url, timeout } = this.settings
+    const { apikey, secretKey, ca } = await this.#credentials()
+    const expires = cloudStackTime(this.deps.clock.now() + EXPIRES_IN_MS)
+    const form = new URLSearchParams({ command, apikey, response: 'json', signatureversion: '3', expires })
+    for (const [name, value] of Object.entries(params)) if (value !== undefined) form.set(name, String(value))
+    form.set('signature', cloudStackSignature(form, secretKey))
+    const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
+    const headers = { 'content-type': 'application/x-www-form-urlencoded; charset=UTF-8' }
+    try {
+      return await post(url, { body: form.toString(), headers, signal, ca, maxResponseBytes: MAX_RESPONSE_BYTES })
+    } catch (cause) {
+      if (!(cause instanceof PostError)) throw cause
+      const why = signal.aborted ? `within ${timeout}` : `(${cause.message})`
+      const message = `CloudStack ${command}: no answer from ${new URL(url).origin} ${why}`
+      throw new ProviderError('Transient', message, { cause })
+    }
+  }
+}

@@ -1,0 +1,95 @@
+/** Converts a CloudStack VM to a Machine. */
+import type { Node } from '../../api/core-resources.ts'
+import { isControlNode } from '../../api/node-facts.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import {
+  type ClusterTarget,
+  MACHINE_TYPES,
+  type Machine,
+  type MachineRequest,
+  type MachineSettings,
+  type MachineState,
+  type MachineType,
+} from '../provider.ts'
+import { type Job, stateDuring } from './jobs.ts'
+import type { KubernetesCluster, Vm, Volume } from './responses.ts'
+
+export interface VmFacts {
+  readonly vm: Vm
+  readonly volume: Volume | undefined
+  readonly job: Job | undefined
+}
+
+const TYPE_TAG = 'kobe-node-type'
+
+/** Any other state, such as Unknown, is waited for. */
+const STATES: Readonly<Record<string, MachineState>> = {
+  Running: 'Running',
+  Migrating: 'Running',
+  Starting: 'Starting',
+  Stopping: 'Stopping',
+  Stopped: 'Stopped',
+  Error: 'Error',
+}
+
+/** The instance group marks the VMs that Kobe deploys. Unlike a tag, it is set by the request that creates the VM. */
+export const instanceGroup = ({ id }: KubernetesCluster, { type, group }: MachineRequest): string =>
+  `kobe/${id}/${type}/${group}`
+
+const parseInstanceGroup = ({ group = '' }: Vm) => /^kobe\/[^/]+\/(?<type>\w+)\/(?<group>.+)$/.exec(group)?.groups ?? {}
+
+export function machineMapper({ api }: ClusterTarget, cluster: KubernetesCluster, ordinaryGroups: ReadonlySet<string>) {
+  const nodes = api?.nodes.list() ?? []
+  const byName = new Map(nodes.map((node) => [node.metadata.name, node]))
+  const byVmId = new Map(nodes.map((node) => [node.spec?.providerID?.split('/').at(-1), node]))
+  const etcdIds = new Set(cluster.virtualmachines.filter(({ isetcdnode }) => isetcdnode).map(({ id }) => id))
+  return ({ vm, volume, job }: VmFacts): Machine => {
+    const node = byVmId.get(vm.id) ?? byName.get(vm.name.toLowerCase())
+    const type = etcdIds.has(vm.id) ? 'etcd' : typeOf(vm, node)
+    const groups = vm.affinitygroup.map(({ id }) => id)
+    return omitUndefined<Machine>({
+      id: vm.id,
+      name: vm.name,
+      type,
+      group: parseInstanceGroup(vm)['group'],
+      nodeName: type === 'etcd' ? undefined : (node?.metadata.name ?? vm.name.toLowerCase()),
+      zone: vm.zonename,
+      createdAt: Date.parse(String(vm.created)) || undefined,
+      ...statusOf(vm, job),
+      settings: omitUndefined<MachineSettings>({
+        offering: vm.serviceofferingid,
+        rootDiskSizeGB: volume?.size && Math.floor(volume.size / 2 ** 30),
+        affinityGroups: groups.filter((id) => ordinaryGroups.has(id)),
+        image: vm.templateid,
+      }),
+      dedicationGroups: groups.filter((id) => !ordinaryGroups.has(id)),
+      cpu: vm.cpunumber,
+      memoryMiB: vm.memory,
+      kubernetesVersion: node?.status?.nodeInfo?.kubeletVersion,
+    })
+  }
+}
+
+/** CloudStack does not report which VMs are control nodes. The label wins: a worker is stopped without a quorum check. */
+function typeOf(vm: Vm, node: Node | undefined): MachineType {
+  if (node !== undefined && isControlNode(node)) return 'control'
+  const declared = vm.tags.find(({ key }) => key === TYPE_TAG)?.value ?? parseInstanceGroup(vm)['type']
+  const type = Object.values(MACHINE_TYPES).find((known) => known === declared)
+  if (type !== undefined) return type
+  if (/-etcd(-\d+)?-[0-9a-f]+$/i.test(vm.name)) return 'etcd'
+  return /-(control|master)(-\d+)?-[0-9a-f]+$/i.test(vm.name) ? 'control' : 'worker'
+}
+
+export function statusOf(vm: Vm, job: Job | undefined): Pick<Machine, 'state' | 'activity' | 'failure'> {
+  const state = STATES[vm.state]
+  if (state === undefined) return { state: 'Starting', activity: `CloudStack reports the VM as ${vm.state}` }
+  if (job === undefined) return { state }
+  const during = stateDuring(job)
+  if (job.failure === undefined)
+    return { state: during ?? state, activity: `CloudStack job ${job.id} (${job.command}) is pending` }
+  // A restart of the management server fails jobs that went through.
+  const isGoingDown = during === 'Stopping' || during === 'Terminating'
+  if (state === 'Running' && !isGoingDown) return { state }
+  const { code, message } = job.failure
+  return { state: during === 'Creating' ? 'Error' : state, failure: { code, message } }
+}

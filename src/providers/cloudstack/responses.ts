@@ -1,0 +1,98 @@
+/** The fields of CloudStack's responses that Kobe reads. CloudStack omits empty lists. */
+import { type Static, type TProperties, type TSchema, Type } from '@sinclair/typebox'
+import { ProviderError } from '../provider.ts'
+import { responseParser } from '../response-parser.ts'
+
+const Text = Type.String()
+const text = Type.Optional(Text)
+const number = Type.Optional(Type.Number())
+const flag = Type.Optional(Type.Boolean())
+const listOf = <P extends TProperties>(fields: P) => Type.Array(Type.Object(fields), { default: [] })
+const Named = { id: Text, name: Text }
+const Job = { jobid: text, jobstatus: number }
+
+/** Transient, because the request may have had its effect. */
+export const invalidResponse = (problem: string): ProviderError =>
+  new ProviderError('Transient', `invalid response from CloudStack: ${problem}`)
+
+const parser = <S extends TSchema>(schema: S) => responseParser(schema, invalidResponse)
+
+export interface Listing<T> {
+  readonly command: string
+  /** The key of the items in the response. */
+  readonly key: string
+  readonly parse: (items: unknown) => T[]
+}
+
+const listing = <S extends TSchema>(command: string, key: string, item: S): Listing<Static<S>> => ({
+  command,
+  key,
+  parse: parser(Type.Array(item)),
+})
+
+const ClusterSchema = Type.Object({
+  ...Named,
+  ...Job,
+  state: Text,
+  // Releases before 4.19 have only one type.
+  clustertype: Type.String({ default: 'CloudManaged' }),
+  zoneid: text,
+  networkid: text,
+  account: text,
+  domainid: text,
+  serviceofferingid: text,
+  virtualmachines: listOf({ id: Text, state: text, isetcdnode: flag }),
+})
+export type KubernetesCluster = Static<typeof ClusterSchema>
+export const CLUSTERS = listing('listKubernetesClusters', 'kubernetescluster', ClusterSchema)
+
+const VmSchema = Type.Object({
+  ...Named,
+  ...Job,
+  state: Text,
+  created: text,
+  group: text,
+  zonename: text,
+  serviceofferingid: Text,
+  templateid: text,
+  cpunumber: number,
+  memory: number,
+  affinitygroup: listOf({ id: Text }),
+  nic: listOf({ ipaddress: text, isdefault: flag, networkid: text }),
+  tags: listOf({ key: Text, value: text }),
+})
+export type Vm = Static<typeof VmSchema>
+export const VMS = listing('listVirtualMachines', 'virtualmachine', VmSchema)
+
+const VolumeSchema = Type.Object({ id: Text, ...Job, virtualmachineid: text, size: number, diskofferingid: text })
+export type Volume = Static<typeof VolumeSchema>
+export const VOLUMES = listing('listVolumes', 'volume', VolumeSchema)
+
+const OfferingSchema = Type.Object({
+  ...Named,
+  cpunumber: number,
+  memory: number,
+  iscustomized: flag,
+  rootdisksize: number,
+})
+export type Offering = Static<typeof OfferingSchema>
+export const OFFERINGS = listing('listServiceOfferings', 'serviceoffering', OfferingSchema)
+
+export const DISK_OFFERINGS = listing(
+  'listDiskOfferings',
+  'diskoffering',
+  Type.Object({ ...Named, disksizestrictness: flag }),
+)
+export const AFFINITY_GROUPS = listing('listAffinityGroups', 'affinitygroup', Type.Object({ ...Named, type: Text }))
+export const TEMPLATES = listing('listTemplates', 'template', Type.Object(Named))
+export const ZONES = listing('listZones', 'zone', Type.Object(Named))
+export const FORWARDING_RULES = listing(
+  'listPortForwardingRules',
+  'portforwardingrule',
+  Type.Object({ virtualmachineid: text, protocol: Text, ipaddress: Text, privateport: Text, publicport: Text }),
+)
+
+export const parseSubmitted = parser(Type.Object({ jobid: Text, id: text }))
+export const parseJob = parser(Type.Object({ jobstatus: Type.Number(), cmd: text, jobresultcode: number }))
+
+export const isDedication = ({ type }: { readonly type: string }): boolean => /^explicit.?dedicat/i.test(type)

@@ -1,0 +1,107 @@
+/** Runs a shell script on a VM, after verifying its host key. */
+import { isIP } from 'node:net'
+import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
+import { ProviderError } from '../provider.ts'
+import { oneLine } from '../response-parser.ts'
+import type { CloudStackClient } from './client.ts'
+import { type HostKey, hostKeys, knownHostName } from './known-hosts.ts'
+import { FORWARDING_RULES, type Vm } from './responses.ts'
+
+/** Resolves with the output of the script, which gets `args` as `$1`, `$2`, ... @throws ProviderError */
+export type RemoteShell = (vm: Vm, script: string, args: readonly string[]) => Promise<string>
+
+const TIMEOUT_MS = 15_000
+const MAX_OUTPUT_CHARS = 1 << 20
+const ALGORITHMS: readonly ServerHostKeyAlgorithm[] = [
+  'ssh-ed25519',
+  'ecdsa-sha2-nistp256',
+  'ecdsa-sha2-nistp384',
+  'ecdsa-sha2-nistp521',
+  'rsa-sha2-512',
+  'rsa-sha2-256',
+]
+
+const defaultNic = ({ nic }: Vm) => nic.find(({ isdefault }) => isdefault)
+const quote = (word: string): string => `'${word.replaceAll("'", `'\\''`)}'`
+
+export function addressOf(vm: Vm): string {
+  const address = defaultNic(vm)?.ipaddress ?? ''
+  if (isIP(address) !== 4) throw new ProviderError('Transient', `CloudStack reports no IPv4 address for ${vm.name}`)
+  return address
+}
+
+export function requireSsh({ settings: { ssh } }: CloudStackClient) {
+  if (ssh === undefined) throw new ProviderError('Refused', 'provider.cloudstack.ssh is not set')
+  return ssh
+}
+
+/** A shell for the given VMs. */
+export async function remoteShell(cloud: CloudStackClient, vms: readonly Vm[]): Promise<RemoteShell> {
+  const ssh = requireSsh(cloud)
+  const secret = await cloud.secretKeys(ssh.secretRef.name)
+  const networks = [...new Set(vms.map((vm) => defaultNic(vm)?.networkid))]
+  const lists = await Promise.all(
+    networks.map((networkid) => cloud.list(FORWARDING_RULES, { ...cloud.scope, networkid })),
+  )
+  const rules = lists.flat().filter((rule) => /^tcp$/i.test(rule.protocol) && Number(rule.privateport) === ssh.port)
+  return async (vm, script, args) => {
+    // By VM ID: once a cluster has been scaled, the public ports no longer follow the order of its VMs.
+    const rule = rules.find(({ virtualmachineid }) => virtualmachineid === vm.id)
+    const [host, port] = rule === undefined ? [addressOf(vm), ssh.port] : [rule.ipaddress, Number(rule.publicport)]
+    const name = knownHostName(host, port)
+    const keys = hostKeys(secret('known_hosts'), [name, vm.name])
+    if (keys.length === 0)
+      throw new ProviderError(
+        'Refused',
+        `known_hosts in Secret ${ssh.secretRef.name} lists neither ${name} nor ${vm.name}`,
+      )
+    const config = { host, port, username: ssh.user, privateKey: secret('ssh-privatekey') }
+    return await run(`ssh ${name}`, config, keys, ['sh', '-c', script, 'kobe', ...args].map(quote).join(' '))
+  }
+}
+
+async function run(title: string, config: ConnectConfig, keys: readonly HostKey[], command: string): Promise<string> {
+  const client = new (await import('ssh2')).default.Client()
+  // A host has several keys, and must present one of a type that is listed.
+  const serverHostKey = ALGORITHMS.filter((name) =>
+    keys.some(({ type }) => type === name.replace(/^rsa-.*/, 'ssh-rsa')),
+  )
+  const { promise, resolve, reject } = Promise.withResolvers<string>()
+  const timer = setTimeout(() => reject(new Error(`no answer within ${TIMEOUT_MS / 1000} s`)), TIMEOUT_MS)
+  let isImpostor = false
+  const hostVerifier = (presented: Buffer): boolean => {
+    isImpostor = !keys.some(({ key }) => key === presented.toString('base64'))
+    return !isImpostor
+  }
+  try {
+    client.on('error', reject).on('close', () => reject(new Error('the connection was closed')))
+    client.on('ready', () => {
+      exec(client, command).then(resolve, reject)
+    })
+    client.connect({ ...config, hostVerifier, algorithms: { serverHostKey } }).setNoDelay(true)
+    return await promise
+  } catch (cause) {
+    if (isImpostor) throw new ProviderError('Refused', `${title}: the host key does not match known_hosts`)
+    throw new ProviderError('Transient', `${title}: ${oneLine(cause instanceof Error ? cause.message : String(cause))}`)
+  } finally {
+    clearTimeout(timer)
+    client.destroy()
+  }
+}
+
+function exec(client: Client, command: string): Promise<string> {
+  return new Promise((resolve, reject) => {
+    client.exec(command, (error, channel) => {
+      if (error) return reject(error)
+      const output = { stdout: '', stderr: '' }
+      const collect = (stream: keyof typeof output) => (chunk: Buffer) => {
+        output[stream] = (output[stream] + chunk).slice(-MAX_OUTPUT_CHARS)
+      }
+      channel.stderr.on('data', collect('stderr'))
+      channel.on('data', collect('stdout')).on('error', reject)
+      channel.on('close', (code: unknown) =>
+        code === 0 ? resolve(output.stdout) : reject(new Error(`exit code ${code}: ${output.stderr}`)),
+      )
+    })
+  })
+}

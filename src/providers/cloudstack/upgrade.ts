@@ -1,0 +1,38 @@
+/**
+ * Runs the user's upgrade command on a VM. It is detached from the SSH session and keeps its state on the VM, so it survives a
+ * lost connection or an operator restart, and never runs twice at once.
+ */
+import { ProviderError } from '../provider.ts'
+import { oneLine } from '../response-parser.ts'
+import type { CloudStackClient } from './client.ts'
+import type { Vm } from './responses.ts'
+import { remoteShell } from './ssh.ts'
+
+/** The background job inherits the lock. A failure is reported once, so that a resumed upgrade runs the command again. */
+const SCRIPT = `run=$HOME/.kobe-upgrade/$1; shift
+mkdir -p "$HOME/.kobe-upgrade" && exec 9>"$HOME/.kobe-upgrade/lock" || exit
+flock -n 9 || { [ $? = 1 ] && echo kobe:running; exit; }
+if [ ! -s "$run.exit" ]; then
+  (trap '' HUP; sudo -n "$@" 9>&-; echo $? >"$run.exit") </dev/null >"$run.log" 2>&1 &
+  echo kobe:running
+elif [ "$(cat "$run.exit")" = 0 ]; then echo kobe:done
+else echo "kobe:failed exit code $(cat "$run.exit"): $(tail -c 250 "$run.log")"; rm "$run.exit"
+fi`
+
+/** Whether the step is done. @throws Refused if the command failed */
+export async function runUpgradeStep(
+  cloud: CloudStackClient,
+  vm: Vm,
+  step: 'cluster' | 'node',
+  version: string,
+): Promise<boolean> {
+  const command = cloud.settings.ssh?.upgradeCommand
+  if (command === undefined) throw new ProviderError('Refused', 'set provider.cloudstack.ssh.upgradeCommand to upgrade')
+  if (!/^v?\d[\w.+-]*$/.test(version)) throw new ProviderError('Refused', `${oneLine(version)} is not a version`)
+  const shell = await remoteShell(cloud, [vm])
+  const output = await shell(vm, SCRIPT, [`${step}-${version}`, ...command, step, version])
+  // Login scripts may print lines of their own.
+  const [, status, detail = ''] = /^kobe:(\w+)(.*)/ms.exec(output) ?? []
+  if (status === 'running' || status === 'done') return status === 'done'
+  throw new ProviderError('Refused', `the upgrade command failed on ${vm.name}: ${oneLine(detail || output)}`)
+}

@@ -1,0 +1,171 @@
+/** The state of the test CloudStack, its job queue and its fault switches. Offerings and groups have readable IDs. */
+import { randomUUID } from 'node:crypto'
+
+export class ApiFailure extends Error {
+  readonly body: { errorcode: number; cserrorcode: number; errortext: string; uuidList: [] }
+
+  constructor(errorcode: number, errortext: string, cserrorcode = errorcode === 431 ? 4350 : 9999) {
+    super(errortext)
+    this.body = { errorcode, cserrorcode, errortext, uuidList: [] }
+  }
+}
+
+export interface TestVm {
+  id: string
+  name: string
+  state: string
+  account: string
+  created: string
+  zone: string
+  offering: string
+  template: string
+  diskGB: number
+  diskOffering: string
+  affinityGroups: string[]
+  address: string
+  tags: { key: string; value: string }[]
+  isEtcd?: boolean
+  group?: string | undefined
+  userData?: string
+  /** The public port on 127.0.0.1 that is forwarded to its port 22. */
+  sshPort?: number
+}
+
+export interface TestCluster {
+  id: string
+  name: string
+  clustertype: 'CloudManaged' | 'ExternalManaged'
+  state: string
+  projectid?: string
+  vms: TestVm[]
+}
+
+interface TestJob {
+  readonly jobid: string
+  readonly cmd: string
+  readonly jobinstanceid: string
+  jobstatus: number
+  jobresultcode: number
+  jobresult?: unknown
+}
+
+const offering = (id: string, cpunumber: number, more: { rootdisksize?: number; iscustomized?: boolean } = {}) => ({
+  id,
+  name: `${id} instance`,
+  cpunumber,
+  memory: cpunumber * 1024,
+  ...more,
+})
+export const OFFERINGS = [
+  offering('tiny', 1),
+  offering('small', 2),
+  offering('medium', 3),
+  offering('large', 4),
+  offering('custom', 0, { iscustomized: true }),
+  offering('root-10', 2, { rootdisksize: 10 }),
+  offering('root-50', 2, { rootdisksize: 50 }),
+]
+export const AFFINITY_GROUPS = [
+  ...['a', 'b', 'c'].map((id) => ({ id, name: `spread-${id}`, type: 'host anti-affinity' })),
+  { id: 'dedicated', name: 'DedicatedGrp', type: 'ExplicitDedication' },
+]
+
+export class Cloud {
+  readonly clusters: TestCluster[] = []
+  readonly vms = new Map<string, TestVm>()
+  /** Clear it to lose the jobs. */
+  readonly jobs = new Map<string, TestJob>()
+  /** `command vm` for each request with a valid signature. */
+  readonly requests: string[] = []
+  /** Offerings for which no host has room. */
+  readonly full = new Set<string>()
+  /** By command: its next job fails. A string is the plain text result of older releases. */
+  readonly failNext = new Map<string, ApiFailure | string>()
+  /** Commands whose next request takes effect, but gets no response. */
+  readonly dropNext = new Set<string>()
+  throttled = false
+  pageSize = 500
+  /** As from 4.23: only the cluster API changes the affinity groups of CloudManaged nodes. */
+  guardsAffinity = false
+  /** The hypervisor. */
+  power: (vm: TestVm, on: boolean) => Promise<void> = () => Promise.resolve()
+  #gate: Promise<void> | undefined
+  readonly #queues = new Map<string, Promise<void>>()
+
+  /** Its account has the same name. */
+  addCluster(name: string, clustertype: TestCluster['clustertype']): TestCluster {
+    const cluster = { id: randomUUID(), name, clustertype, state: 'Running', vms: [] }
+    this.clusters.push(cluster)
+    return cluster
+  }
+
+  addVm(cluster: TestCluster | undefined, name: string, fields: Partial<TestVm> = {}): TestVm {
+    const vm: TestVm = {
+      id: randomUUID(),
+      name,
+      state: 'Running',
+      account: cluster?.name ?? 'other',
+      created: new Date().toISOString().replace(/\.\d+Z/, '+0000'),
+      zone: 'z1',
+      offering: 'small',
+      template: 'v1',
+      diskGB: 20,
+      diskOffering: 'flexible',
+      affinityGroups: [],
+      address: '127.0.0.1',
+      tags: [],
+      ...fields,
+    }
+    this.vms.set(vm.id, vm)
+    cluster?.vms.push(vm)
+    return vm
+  }
+
+  /** Jobs stay queued until the returned function is called. */
+  holdJobs(): () => void {
+    const { promise, resolve } = Promise.withResolvers<void>()
+    this.#gate = promise
+    return resolve
+  }
+
+  async idle(): Promise<void> {
+    await Promise.all(this.#queues.values())
+  }
+
+  /** The jobs of one object run in order. */
+  enqueue(command: string, javaClass: string, objectId: string, work: () => Promise<object> | object) {
+    const cmd = `org.apache.cloudstack.api.command.user.${javaClass}`
+    const job: TestJob = { jobid: randomUUID(), cmd, jobinstanceid: objectId, jobstatus: 0, jobresultcode: 0 }
+    const planted = this.failNext.get(command)
+    this.failNext.delete(command)
+    const run = async (): Promise<void> => {
+      await this.#gate
+      try {
+        if (planted !== undefined) throw planted
+        Object.assign(job, { jobresult: await work(), jobstatus: 1 })
+      } catch (error) {
+        const jobresult = error instanceof ApiFailure ? error.body : String(error)
+        Object.assign(job, { jobstatus: 2, jobresultcode: 530, jobresult })
+      }
+      this.#scan()
+    }
+    this.jobs.set(job.jobid, job)
+    this.#queues.set(objectId, Promise.resolve(this.#queues.get(objectId)).then(run))
+    return { jobid: job.jobid }
+  }
+
+  pendingJob(objectId: string): { jobid: string; jobstatus: 0 } | undefined {
+    const job = [...this.jobs.values()].find(
+      ({ jobinstanceid, jobstatus }) => jobinstanceid === objectId && jobstatus === 0,
+    )
+    return job && { jobid: job.jobid, jobstatus: 0 }
+  }
+
+  /** CloudStack's state scanner. Nothing but a start of the cluster leaves Stopped. */
+  #scan(): void {
+    for (const cluster of this.clusters) {
+      if (cluster.clustertype !== 'CloudManaged' || !['Running', 'Alert'].includes(cluster.state)) continue
+      cluster.state = ['Running', 'Stopped'].find((all) => cluster.vms.every(({ state }) => state === all)) ?? 'Alert'
+    }
+  }
+}
