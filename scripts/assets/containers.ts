@@ -71,7 +71,7 @@ function complete(root: string): void {
 }
 
 /** A file system of nothing but busybox. */
-function unpackBusybox(program: string, files: string): void {
+export function unpackBusybox(program: string, files: string): void {
   for (const folder of ['bin', 'etc', 'root']) mkdirSync(join(files, folder), { recursive: true })
   mkdirSync(join(files, 'tmp'))
   execFileSync('chmod', ['1777', join(files, 'tmp')])

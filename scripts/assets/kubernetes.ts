@@ -3,10 +3,10 @@
  * controllers, kubelet, kube-proxy, kubeadm, kubectl, CoreDNS and the CNI plugins. `npm run assets`; takes seconds, once per
  * machine. KUBEBUILDER_ASSETS, when set, is where the API server, its controllers and etcd are taken from.
  */
-import { spawnSync } from 'node:child_process'
-import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
 import { sharedCache } from './cache.ts'
+import { ensureConda } from './conda.ts'
 
 const VERSION = '1.34.3'
 
@@ -36,42 +36,5 @@ export function assetsDir(given: string | undefined = process.env['KUBEBUILDER_A
 
 /** Where the programs are, after installing them if they are not there; or why they cannot be had on this machine. */
 export function ensureKubernetes(): string | { readonly skipped: string } {
-  const ready = kubernetesDir()
-  if (ready !== undefined) return ready
-  if (process.platform !== 'linux' || process.arch !== 'x64') {
-    return { skipped: `Kubernetes for tests comes as linux/amd64 only; this is ${process.platform}/${process.arch}` }
-  }
-  if (spawnSync('micromamba', ['--version']).status !== 0) {
-    return { skipped: 'Kubernetes for tests is installed by micromamba, which is not on the PATH' }
-  }
-  console.error(`Installing Kubernetes ${VERSION} from conda-forge ...`)
-  return install() ? dir() : { skipped: 'micromamba could not install Kubernetes (see above)' }
-}
-
-function install(): boolean {
-  mkdirSync(dirname(dir()), { recursive: true })
-  // Elsewhere until it is whole; what micromamba unpacks on the way goes with it.
-  const work = mkdtempSync(`${dir()}-`)
-  const target = join(work, 'programs')
-  const where = ['--root-prefix', join(work, 'root'), '--prefix', target]
-  const what = ['--no-deps', '--override-channels', '--channel', 'conda-forge', ...PACKAGES]
-  try {
-    const { status, stdout, stderr } = spawnSync('micromamba', ['create', '--yes', ...where, ...what], {
-      encoding: 'utf8',
-    })
-    if (status !== 0) console.error(`${stdout}${stderr}`)
-    if (status === 0) moveOnce(target, dir())
-    return status === 0
-  } finally {
-    rmSync(work, { recursive: true, force: true })
-  }
-}
-
-/** Somebody else may be faster: then theirs is as good. */
-function moveOnce(from: string, to: string): void {
-  try {
-    renameSync(from, to)
-  } catch (error) {
-    if (!existsSync(to)) throw error
-  }
+  return ensureConda({ title: `Kubernetes ${VERSION}`, dir: dir(), packages: PACKAGES })
 }

@@ -1,0 +1,34 @@
+/** A base image for machines without a registry: this Node.js, its libraries, npm and busybox, laid out as in Node's image. */
+import { execFileSync } from 'node:child_process'
+import { cpSync, existsSync, realpathSync, symlinkSync } from 'node:fs'
+import { dirname, join } from 'node:path'
+import { ensureContainers, unpackBusybox } from '../assets/containers.ts'
+import { packImage } from '../assets/image-archive.ts'
+
+const SYSTEM_CAS = '/etc/ssl/certs/ca-certificates.crt'
+
+const output = (program: string, ...args: string[]): string => execFileSync(program, args, { encoding: 'utf8' }).trim()
+
+/** Returns the path of the archive, in `work`. */
+export function packLocalBase(work: string): string {
+  const containers = ensureContainers()
+  if (typeof containers !== 'string') throw new Error(`${containers.skipped}. Name a base image with --base`)
+  const files = join(work, 'base')
+  const copy = (from: string, to = from) => cpSync(realpathSync(from), join(files, to), { recursive: true })
+  unpackBusybox(join(containers, 'bin', 'busybox'), files)
+  copy(process.execPath, '/usr/local/bin/node')
+  for (const library of output('ldd', process.execPath).match(/\/\S+/g) ?? []) copy(library)
+  copy(dirname(dirname(realpathSync(output('which', 'npm')))), '/usr/local/lib/node_modules/npm')
+  symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(files, 'usr/local/bin/npm'))
+  symlinkSync('../bin', join(files, 'usr/bin'))
+  if (existsSync(SYSTEM_CAS)) copy(SYSTEM_CAS)
+  // Only the build stage sees these: npm reaches the registry as it does on this machine.
+  const Env = [
+    'PATH=/usr/local/bin:/bin',
+    `NODE_EXTRA_CA_CERTS=${SYSTEM_CAS}`,
+    `npm_config_registry=${output('npm', 'config', 'get', 'registry')}`,
+  ]
+  const archive = join(work, 'base.tar')
+  packImage({ files, archive, name: 'localhost/kobe-base:local', config: { Env } })
+  return archive
+}
