@@ -79,6 +79,12 @@ spec:
                       additionalProperties:
                         type: string
                       default: {}
+                    runAsUser:
+                      description: "User ID. With it, the pod meets the `restricted` Pod Security Standard. Default: the image's user, and `baseline`."
+                      format: int32
+                      minimum: 1
+                      maximum: 2147483647
+                      type: integer
                   required:
                     - image
           required:

@@ -1,6 +1,6 @@
 /** BootstrapConfig: files and a job that prepare a new member. Its content is part of the spec hash of the pools that use it. */
 import type { Static } from '@sinclair/typebox'
-import { choice, defaulted, type Input, list, name, object, optional, stringMap, text } from '../field.ts'
+import { choice, count, defaulted, type Input, list, name, object, optional, stringMap, text } from '../field.ts'
 import { kindSchema, type ObjectWithoutStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
 
@@ -10,6 +10,12 @@ const BootstrapJobSchema = object('A Job that runs against the new member with i
   command: defaulted(list("Container entry point. Default: the image's.", text('One argument.')), []),
   args: defaulted(list('Arguments of the container.', text('One argument.')), []),
   env: defaulted(stringMap('Environment variables of the container.'), {}),
+  runAsUser: optional(
+    count(
+      "User ID. With it, the pod meets the `restricted` Pod Security Standard. Default: the image's user, and `baseline`.",
+      { minimum: 1 },
+    ),
+  ),
 })
 
 const BootstrapSpecSchema = object('The files and job. `{{name}}` is replaced with the parameter of that name.', {

@@ -12,6 +12,12 @@ import { type BootstrapJobRun, fitLabel } from './run-job.ts'
 
 const MOUNT_PATH = '/bootstrap'
 const KEPT_SECONDS = 3600
+const RESTRICTED = {
+  runAsNonRoot: true,
+  allowPrivilegeEscalation: false,
+  capabilities: { drop: ['ALL'] },
+  seccompProfile: { type: 'RuntimeDefault' },
+}
 
 export async function runHostJob(host: KubeClient, run: BootstrapJobRun): Promise<StepResult> {
   const subject = `Job ${run.namespace}/${run.jobName}`
@@ -48,8 +54,10 @@ function renderJob({ namespace, uid, instance, bootstrap, jobName, job }: Bootst
     [Label.bootstrap]: fitLabel(bootstrap),
   }
   const env = { KUBECONFIG: `${MOUNT_PATH}/${KUBECONFIG_KEY}`, ...job.env }
+  const { runAsUser, ...settings } = job
   const container = {
-    ...job,
+    ...settings,
+    securityContext: runAsUser === undefined ? undefined : { ...RESTRICTED, runAsUser },
     name: 'bootstrap',
     env: Object.entries(env).map(([name, value]) => ({ name, value })),
     volumeMounts: [{ name: 'kubeconfig', mountPath: MOUNT_PATH, readOnly: true }],
