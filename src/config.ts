@@ -40,7 +40,7 @@ export interface Environment {
   readonly inCluster: boolean
 }
 
-const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
+export const LOG_LEVELS = ['debug', 'info', 'warn', 'error'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
 /** A variable or flag that cannot be used; the message names it, its value and what is allowed. */

@@ -842,7 +842,7 @@ spec:
                       type: boolean
                       default: false
                     storage:
-                      description: "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: diagnostics are stored in the operator's `KOBE_DIAGNOSTICS_DIR`."
+                      description: "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: the operator stores the diagnostics of all pools, in S3 if it has `KOBE_DIAGNOSTICS_S3_URL`."
                       minLength: 1
                       type: string
                     retentionDays:
@@ -865,7 +865,7 @@ spec:
                       default: false
                   x-kubernetes-validations:
                     - rule: "!self.enabled || !has(self.storage)"
-                      message: "diagnostics.storage is not supported: diagnostics are kept in the diagnostics directory of the operator (KOBE_DIAGNOSTICS_DIR) and downloaded with kobe diagnostics. Leave storage out"
+                      message: "diagnostics.storage is not supported: the operator stores the diagnostics of all pools (KOBE_DIAGNOSTICS_S3_URL or KOBE_DIAGNOSTICS_DIR), and kobe diagnostics downloads them. Leave storage out"
                       reason: FieldValueForbidden
                       fieldPath: .storage
                     - rule: "!self.enabled || !self.includeSecrets"

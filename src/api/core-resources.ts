@@ -74,7 +74,7 @@ export interface ContainerStatus {
 export interface ContainerState {
   waiting?: { reason?: string; message?: string }
   running?: { startedAt?: string }
-  terminated?: { exitCode: number; reason?: string; message?: string }
+  terminated?: { exitCode: number; reason?: string; message?: string; finishedAt?: string }
 }
 
 /** The operator's view of a condition of a built-in kind. */

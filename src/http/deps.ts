@@ -18,6 +18,7 @@ import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { StatusPrunedError } from '../kube/pruned-status.ts'
 import type { GuestKubeconfig } from './connect/guest.ts'
+import type { ClientEndpoint } from './serving-tls.ts'
 
 export interface CacheEvent<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
@@ -113,10 +114,8 @@ export interface HttpDeps {
   /** Namespace of pools, leases, policies and their Secrets. */
   readonly namespace: string
   readonly version: string
-  /** Base URL under which clients reach the HTTPS listener; no trailing slash. Asked for each kubeconfig. */
-  publicUrl(): string
-  /** PEM of the listener's CA; absent if clients already trust it. */
-  readonly caPem?: string
+  /** The base URL (no trailing slash) and CA for a client that sent this Host header; without one, the public ones. */
+  endpoint(host?: string): ClientEndpoint
   readonly random: RandomIds
   /** The admin kubeconfig text of an instance (from the Secret `<instance>-kubeconfig`). */
   readonly guestKubeconfig: GuestKubeconfig

@@ -23,7 +23,7 @@ export async function describeApi(version: string): Promise<object> {
     log: silentLog,
     namespace: 'kobe-system',
     version,
-    publicUrl: () => 'https://127.0.0.1',
+    endpoint: () => ({ publicUrl: 'https://127.0.0.1', caPem: undefined }),
     random: { hex: () => '', uuid: () => '' },
     guestKubeconfig: async () => undefined,
     registry: new Registry(),

@@ -6,17 +6,16 @@
 import { createServer as createHttpServer, type RequestListener, type Server } from 'node:http'
 import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
+import { createSecureContext } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { readThroughStream } from '../base/read-through-stream.ts'
 import { answerClientErrors } from './server/client-error.ts'
+import type { ServingTls } from './serving-tls.ts'
 
-interface HttpsListener {
+interface HttpsListener extends ServingTls {
   readonly host: string
   /** 0: any free port. */
   readonly port: number
-  /** PEM. */
-  readonly cert: string
-  readonly key: string
 }
 
 interface HttpListener {
@@ -29,6 +28,8 @@ export interface RunningHttp {
   readonly httpsUrl: string
   /** Absent without a plain listener. */
   readonly httpUrl?: string
+  /** Open connections keep their certificate. */
+  setTls(tls: ServingTls): void
   /** Stops listening, ends waits, streams, tunnels and proxied requests, lets other requests finish. */
   close(): Promise<void>
 }
@@ -62,33 +63,48 @@ export async function startHttp(
 ): Promise<RunningHttp> {
   await app.ready()
   const { https, http, headersTimeoutMs = HEADERS_TIMEOUT_MS } = listeners
-  const secure = createHttpsServer(
-    {
-      cert: https.cert,
-      key: https.key,
-      minVersion: 'TLSv1.2',
-      maxHeaderSize: MAX_CONNECT_HEAD_BYTES,
-      ...LIMITS,
-      ...PROBED,
-    },
-    withConnect(app),
-  )
+  const { secure, setTls } = createSecureServer(app, https)
   secure.on('secureConnection', readThroughStream)
   acceptUpgrades(app, secure)
   const servers: Server[] = [secure]
   secure.headersTimeout = headersTimeoutMs
   try {
     await listen(secure, https)
-    if (http === undefined) return { httpsUrl: urlOf('https', secure), close: () => closeAll(app, servers) }
+    const running = { httpsUrl: urlOf('https', secure), setTls, close: () => closeAll(app, servers) }
+    if (http === undefined) return running
     const plain = createHttpServer(LIMITS, app.routing)
     plain.headersTimeout = headersTimeoutMs
     servers.push(plain)
     await listen(plain, http)
-    return { httpsUrl: urlOf('https', secure), httpUrl: urlOf('http', plain), close: () => closeAll(app, servers) }
+    return { ...running, httpUrl: urlOf('http', plain) }
   } catch (error) {
     await closeAll(app, servers)
     throw error
   }
+}
+
+const contextOptions = ({ cert, key }: ServingTls) => ({ cert, key, minVersion: 'TLSv1.2' }) as const
+const internalContext = ({ internal }: ServingTls) => internal && createSecureContext(contextOptions(internal))
+
+function createSecureServer(app: FastifyInstance, initial: ServingTls) {
+  let tls = initial
+  let internal = internalContext(tls)
+  const secure = createHttpsServer(
+    {
+      ...contextOptions(tls),
+      SNICallback: (name, choose) => choose(null, tls.internal?.hosts.includes(name) ? internal : undefined),
+      maxHeaderSize: MAX_CONNECT_HEAD_BYTES,
+      ...LIMITS,
+      ...PROBED,
+    },
+    withConnect(app),
+  )
+  const setTls = (next: ServingTls): void => {
+    if (next.cert !== tls.cert) secure.setSecureContext(contextOptions(next))
+    if (next.internal?.cert !== tls.internal?.cert) internal = internalContext(next)
+    tls = next
+  }
+  return { secure, setTls }
 }
 
 function withConnect(app: FastifyInstance): RequestListener {

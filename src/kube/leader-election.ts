@@ -33,6 +33,8 @@ export interface LeaderElectionOptions {
   onStarted(leading: AbortSignal): void | Promise<void>
   /** Called once when leadership ends: after the signal aborts, before the work has stopped. */
   onStopped?(reason: StopReason): void
+  /** Proof that a holder's process has ended, which lets a candidate take over before the Lease expires. */
+  readonly hasExited?: (holder: string) => Promise<boolean>
   /** How long others wait after the last renewal they saw. Milliseconds, default 15 000. */
   readonly leaseDurationMs?: number
   /** How long the leader relies on its last renewal. Milliseconds, default 10 000; less than `leaseDurationMs`. */
@@ -45,7 +47,7 @@ export interface LeaderElectionOptions {
 
 const DEFAULTS = { leaseDurationMs: 15_000, renewDeadlineMs: 10_000, retryPeriodMs: 2_000, drainTimeoutMs: 30_000 }
 
-type ResolvedOptions = LeaderElectionOptions & Required<Omit<LeaderElectionOptions, 'onStopped'>>
+type ResolvedOptions = LeaderElectionOptions & Required<Omit<LeaderElectionOptions, 'onStopped' | 'hasExited'>>
 
 class Election {
   readonly #options: ResolvedOptions

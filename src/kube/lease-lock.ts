@@ -22,6 +22,7 @@ interface LeaseLockOptions {
   readonly leaseDurationMs: number
   /** How long the holder relies on its last renewal. Shorter than `leaseDurationMs`. */
   readonly renewDeadlineMs: number
+  readonly hasExited?: (holder: string) => Promise<boolean>
 }
 
 /** Both clocks are kept and the larger elapsed time counts, because suspending a machine stops the monotonic one. */
@@ -67,8 +68,9 @@ export class LeaseLock {
     const { clock } = this.#options
     try {
       const isOurs = this.#isCurrent && this.holder() === this.#options.identity
+      const seen = this.#record?.metadata.resourceVersion
       if (!isOurs) await this.#read()
-      if (this.#isHeldByOther()) {
+      if (this.#isHeldByOther() && !(await this.#isAbandoned(seen))) {
         this.#renewedAt = undefined
         return false
       }
@@ -102,6 +104,11 @@ export class LeaseLock {
       this.#record = undefined
     }
     this.#isCurrent = true
+  }
+
+  /** Asks only about a holder that has not renewed since the previous attempt. */
+  async #isAbandoned(seen: string | undefined): Promise<boolean> {
+    return seen === this.#record?.metadata.resourceVersion && (await this.#options.hasExited?.(this.holder())) === true
   }
 
   #isHeldByOther(): boolean {

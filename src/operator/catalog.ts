@@ -27,6 +27,8 @@ interface ProviderContext {
 export interface BackendContext extends ProviderContext {
   readonly namespace: string
   readonly stateDir: string
+  /** Leaves out backends that keep their members in `stateDir`. */
+  readonly stateless?: boolean
   readonly compileCacheDir: string
   /** The operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
@@ -92,7 +94,7 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
 export const RENDERERS: readonly BackendRenderer[] = Object.values(BACKENDS).flatMap(({ renderer }) => renderer ?? [])
 
 export async function createBackends(host: { readonly real: boolean }, context: BackendContext): Promise<Backend[]> {
-  const usable = Object.values(BACKENDS).filter(({ needsRealHost }) => host.real || !needsRealHost)
+  const usable = Object.values(BACKENDS).filter(({ needsRealHost }) => (needsRealHost ? host.real : !context.stateless))
   return await Promise.all(usable.flatMap(({ create }) => create?.(context) ?? []))
 }
 

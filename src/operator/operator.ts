@@ -17,22 +17,24 @@ import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
 import type { HttpLimits } from '../http/deps.ts'
 import { type RunningHttp, startHttp } from '../http/listen.ts'
+import { clientEndpoint, type ServingTls } from '../http/serving-tls.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import { installCustomResources } from '../kube/install-custom-resources.ts'
-import { runLeaderElection } from '../kube/leader-election.ts'
+import { type LeaderElectionOptions, runLeaderElection } from '../kube/leader-election.ts'
 import type { Log } from '../kube/log.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { RENDERERS } from './catalog.ts'
 import { createControllerDeps, runControllers } from './controllers.ts'
-import { type DiagnosticsDirectory, openDiagnostics } from './diagnostics.ts'
+import type { DiagnosticsArchive } from './diagnostics/archive.ts'
+import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
 import { createNodeCaches, createNodeDeps, runNodeControllers, startNodeCaches } from './nodes.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 
-export interface OperatorOptions extends StartLimits {
+export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly client: KubeClient
   readonly namespace: string
   /** Leader election identity; unique among running processes. */
@@ -40,7 +42,7 @@ export interface OperatorOptions extends StartLimits {
   /** The first one is the default of pools. */
   readonly backends: readonly Backend[]
   readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
-  readonly tls: { readonly ca?: string; readonly cert: string; readonly key: string }
+  readonly tls: ServingTls
   /** Base URL in kubeconfigs. Default: the HTTPS listener. */
   readonly publicUrl?: string
   readonly installCrds: boolean
@@ -50,8 +52,7 @@ export interface OperatorOptions extends StartLimits {
   readonly ownNode?: string
   /** HTTP API limits. */
   readonly limits?: Partial<HttpLimits>
-  /** Directory for lease diagnostics, which replicas may share. Absent: none are captured. */
-  readonly diagnosticsDir?: string
+  readonly election?: Pick<LeaderElectionOptions, 'retryPeriodMs' | 'hasExited'>
   /** Called whenever this replica becomes the leader, before its controllers start. */
   readonly onLeading?: () => Promise<void>
   readonly clock: Clock
@@ -62,6 +63,9 @@ export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
   readonly caches: ControllerCaches
+  isLeader(): boolean
+  /** Applies to new connections and kubeconfigs. */
+  setTls(tls: ServingTls): void
   /** Rejects on a fatal failure; resolves after `stop`. */
   readonly done: Promise<void>
   /** Gives up leadership and stops HTTP and the controllers. Members keep running; the caller closes backends and client. */
@@ -79,17 +83,9 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   const registry = new Registry()
   const caches = createCaches(options)
   const nodeCaches = createNodeCaches(options)
-  const { diagnosticsDir } = options
-  const diagnostics = diagnosticsDir === undefined ? undefined : openDiagnostics({ dir: diagnosticsDir, clock, log })
+  const diagnostics = await openDiagnostics(options)
   const deps = createControllerDeps(
-    omitUndefined({
-      ...options,
-      diagnostics,
-      renderers: RENDERERS,
-      caches,
-      registry,
-      random,
-    }),
+    omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry, random }),
   )
   const nodes = createNodeDeps(
     omitUndefined({
@@ -109,16 +105,19 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   forgetDeletedPools(deps)
   const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
   const started = waitForCaches(synced, { ...caches, ...nodeCaches }, options)
-  const leading = started.then(() => lead(options, { pools: deps, nodes }, stopping.signal))
+  const role = { isLeader: false }
+  const leading = started.then(() => lead(options, { pools: deps, nodes }, role, stopping.signal))
   return await onceStarted(started, {
     httpsUrl: http.httpsUrl,
     httpUrl: http.httpUrl ?? '',
     caches,
+    isLeader: () => role.isLeader,
+    setTls: http.setTls,
     done: leading,
     async stop() {
       stopping.abort()
       log.info({}, 'stopping')
-      diagnostics?.close()
+      diagnostics.close()
       await Promise.allSettled([http.close(), leading])
       // Even a replica that never led has opened sessions for its HTTP API.
       await nodes.sessions.close()
@@ -158,6 +157,7 @@ function forgetDeletedPools({ caches, metrics, log }: ControllerDeps): void {
 async function lead(
   options: OperatorOptions,
   { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },
+  role: { isLeader: boolean },
   signal: AbortSignal,
 ): Promise<void> {
   const { client, namespace, identity, clock, log } = options
@@ -170,15 +170,18 @@ async function lead(
         identity,
         clock,
         log,
+        ...options.election,
         name: OPERATOR_NAME,
         onStarted: async (leading) => {
           log.info({ identity }, 'started leading')
+          role.isLeader = true
           deps.metrics.leading.set(1)
           await options.onLeading?.()
           await Promise.all([runControllers(deps, leading), runNodeControllers(nodes, leading)])
           deps.metrics.clearPoolGauges()
         },
         onStopped: (reason) => {
+          role.isLeader = false
           deps.metrics.leading.set(0)
           log.info({ identity, reason }, 'stopped leading')
         },
@@ -191,9 +194,10 @@ async function lead(
 async function serve(
   options: OperatorOptions,
   { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },
-  { registry, diagnostics }: { registry: Registry; diagnostics: DiagnosticsDirectory | undefined },
+  { registry, diagnostics }: { registry: Registry; diagnostics: DiagnosticsArchive },
 ): Promise<RunningHttp> {
-  const { client, clock, log, namespace, listen, tls } = options
+  const { client, clock, log, namespace, listen } = options
+  let { tls } = options
   const { caches, backends } = deps
   let publicUrl = options.publicUrl?.replace(/\/+$/, '')
   const app = createApp(
@@ -208,8 +212,7 @@ async function serve(
       insight: createClusterInsight(nodes),
       providerTypes: [...nodes.providers.keys()],
       version: KOBE_VERSION,
-      caPem: tls.ca,
-      publicUrl: () => publicUrl ?? '',
+      endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),
       guestKubeconfig: async (instance) => {
         const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]
         return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
@@ -226,10 +229,14 @@ async function serve(
     }),
   )
   const running = await startHttp(app, {
-    https: { host: listen.host, port: listen.httpsPort, cert: tls.cert, key: tls.key },
+    https: { host: listen.host, port: listen.httpsPort, ...tls },
     // Plain HTTP carries bearer tokens in the clear: loopback only, whatever `listen` says.
     http: { host: '127.0.0.1', port: listen.httpPort },
   })
   publicUrl ??= running.httpsUrl
-  return running
+  const setTls = (next: ServingTls): void => {
+    running.setTls(next)
+    tls = next
+  }
+  return { ...running, setTls }
 }

@@ -38,6 +38,13 @@ function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): 
   ]
 }
 
+/** Pools that name no namespace for their k3s members are stored with this one. Existing members are not affected. */
+export function defaultMemberNamespace(definitions: readonly Draft<CustomResourceDefinition>[], name: string): void {
+  const k3s = property(property(specOf(definitions, 'ClusterPool'), 'backend'), 'k3s')
+  k3s['default'] = {}
+  property(k3s, 'namespace')['default'] = name
+}
+
 function specOf(definitions: readonly Draft<CustomResourceDefinition>[], kind: string): Schema {
   const definition = definitions.find(({ spec }) => spec.names.kind === kind)
   return property(definition?.spec.versions[0]?.schema?.openAPIV3Schema, 'spec')

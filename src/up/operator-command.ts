@@ -7,20 +7,27 @@ import { systemClock } from '../kube/clock.ts'
 import { KubeconfigError } from '../kube/connection.ts'
 import { type ClosableKubeClient, createKubeClient } from '../kube/kube-client.ts'
 import { mergeKubeconfigFiles } from '../kube/kubeconfig-files.ts'
-import { startOperator } from '../operator/operator.ts'
+import type { Log } from '../kube/log.ts'
+import { type RunningOperator, startOperator } from '../operator/operator.ts'
+import { hasReplicaExited, replicaIdentity } from '../operator/replica-identity.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
-import { type ListenerOptions, loadListenerTls } from './listener-tls.ts'
+import type { ListenerOptions } from './listener-tls.ts'
 import { createOperatorLog } from './operator-log.ts'
 import { readServing } from './serving-config.ts'
 import { openStateDir } from './state-dir.ts'
+import type { StatelessFlags } from './stateless/exposure.ts'
+import { openStatelessTls } from './stateless/stateless-tls.ts'
+import { openFileTls, refreshTls, type TlsSource } from './tls-refresh.ts'
 
 interface OperatorCommandOptions extends ListenerOptions {
   readonly kubeconfig?: readonly string[]
   readonly inCluster: boolean
   readonly namespace: string
   readonly stateDir: string
+  /** Present: nothing is kept in `stateDir`. */
+  readonly stateless?: StatelessFlags
   readonly httpsPort: number
   readonly httpPort: number
   readonly installCrds: boolean
@@ -30,48 +37,66 @@ interface OperatorCommandOptions extends ListenerOptions {
   readonly nodeName?: string
 }
 
+/** Pods are replaced routinely, and no lease is bound until the next replica has noticed. */
+const POD_RETRY_MS = 1000
+
 export async function runOperatorCommand(options: OperatorCommandOptions, signal: AbortSignal): Promise<void> {
   const { log, flush } = createOperatorLog(options.logLevel)
-  const dir = openStateDir(options.stateDir)
+  const { namespace, stateDir, stateless } = options
+  const clock = systemClock
   const client = connect(options)
   let backends: OpenBackends | undefined
   try {
-    backends = await openBackends({ client, namespace: options.namespace, stateDir: dir.path, log })
-    const tls = await loadListenerTls(options, dir.tls, systemClock.now())
+    const tls = await (stateless === undefined
+      ? openFileTls(options, openStateDir(stateDir).tls, clock)
+      : openStatelessTls({ ...options, ...stateless, client, clock }, log, signal))
+    backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
     const operator = await startOperator(
       omitUndefined({
         client,
-        tls,
+        tls: tls.initial,
         signal,
         log,
-        clock: systemClock,
+        clock,
         backends: backends.all,
-        namespace: options.namespace,
-        identity: `${hostname()}-${process.pid}-${systemClock.now()}`,
+        namespace,
+        identity: replicaIdentity(hostname(), process.pid, clock.now()),
+        election: stateless && {
+          retryPeriodMs: POD_RETRY_MS,
+          hasExited: (id: string) => hasReplicaExited(client, namespace, id),
+        },
         listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
         installCrds: options.installCrds,
-        ...readServing(processEnv(), dir.path),
+        ...readServing(processEnv(), stateless ? undefined : stateDir),
         onLeading: backends.destroyOrphans,
         publicUrl: options.publicUrl,
         syncImage: options.syncImage,
         ownNode: options.nodeName,
       }),
     )
-    log.info({ http: operator.httpUrl, https: operator.httpsUrl, caFile: tls.caFile }, 'serving')
-    const interrupted = Promise.withResolvers<void>()
-    if (signal.aborted) interrupted.resolve()
-    signal.addEventListener('abort', () => interrupted.resolve(), { once: true })
-    try {
-      await Promise.race([interrupted.promise, operator.done])
-    } finally {
-      await operator.stop()
-    }
+    await serve(operator, tls, log, signal)
   } catch (error) {
     throw listenError(error, options)
   } finally {
     await backends?.close()
     client.close()
     flush()
+  }
+}
+
+async function serve(operator: RunningOperator, tls: TlsSource, log: Log, signal: AbortSignal): Promise<void> {
+  const { caFile, publicUrl } = tls.initial
+  log.info({ http: operator.httpUrl, https: operator.httpsUrl, publicUrl, caFile }, 'serving')
+  const interrupted = Promise.withResolvers<void>()
+  if (signal.aborted) interrupted.resolve()
+  signal.addEventListener('abort', () => interrupted.resolve(), { once: true })
+  const stopped = new AbortController()
+  const refreshing = refreshTls(tls, operator, { clock: systemClock, log, signal: stopped.signal })
+  try {
+    await Promise.race([interrupted.promise, operator.done, refreshing])
+  } finally {
+    stopped.abort()
+    await operator.stop()
   }
 }
 

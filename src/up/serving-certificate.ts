@@ -5,7 +5,7 @@ import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { writePrivate } from '../client/kubeconfig-file.ts'
 
-interface ServingCertificate {
+export interface ServingCertificate {
   /** PEM of the CA; goes into every kubeconfig. */
   readonly ca: string
   readonly cert: string
@@ -25,11 +25,19 @@ export async function ensureServingCertificate(
 ): Promise<ServingCertificate> {
   const stored = { ca: read(dir, CA_FILE), cert: read(dir, 'serving.crt'), key: read(dir, 'serving.key') }
   if (isUsable(stored, hosts, now)) return stored
-  const { caCert, caKey } = await ensureAuthority(dir, now)
+  const issued = await issueFrom(await ensureAuthority(dir, now), hosts, now)
+  writePrivate(join(dir, 'serving.key'), issued.key)
+  writePrivate(join(dir, 'serving.crt'), issued.cert)
+  return issued
+}
+
+export async function issueFrom(
+  { caCert, caKey }: { readonly caCert: string; readonly caKey: string },
+  hosts: readonly string[],
+  now: number,
+): Promise<ServingCertificate> {
   const { issueServingCertificate } = await import('../control-plane/index.ts')
   const { cert, key } = await issueServingCertificate({ caCert, caKey, hosts, notAfter: new Date(now + VALID_MS) })
-  writePrivate(join(dir, 'serving.key'), key)
-  writePrivate(join(dir, 'serving.crt'), cert)
   return { ca: caCert, cert, key }
 }
 
@@ -49,7 +57,7 @@ const read = (dir: string, name: string): string =>
 export const coversHost = (certificate: X509Certificate, host: string): boolean =>
   (isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)) !== undefined
 
-function isUsable({ ca, cert, key }: ServingCertificate, hosts: readonly string[], now: number): boolean {
+export function isUsable({ ca, cert, key }: ServingCertificate, hosts: readonly string[], now: number): boolean {
   try {
     const parsed = new X509Certificate(cert)
     return (

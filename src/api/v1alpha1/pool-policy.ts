@@ -111,7 +111,7 @@ export const DiagnosticsSchema = withRules(
     enabled: defaulted(flag('Whether diagnostics are captured.'), false),
     storage: optional(
       name(
-        "External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: diagnostics are stored in the operator's `KOBE_DIAGNOSTICS_DIR`.",
+        'External storage, such as `s3://bucket/prefix`. Unsupported, and rejected if `enabled` is true: the operator stores the diagnostics of all pools, in S3 if it has `KOBE_DIAGNOSTICS_S3_URL`.',
       ),
     ),
     retentionDays: defaulted(count('Retention in days.', { minimum: 1 }), 7),
@@ -125,7 +125,7 @@ export const DiagnosticsSchema = withRules(
     {
       rule: '!self.enabled || !has(self.storage)',
       message:
-        'diagnostics.storage is not supported: diagnostics are kept in the diagnostics directory of the operator (KOBE_DIAGNOSTICS_DIR) and downloaded with kobe diagnostics. Leave storage out',
+        'diagnostics.storage is not supported: the operator stores the diagnostics of all pools (KOBE_DIAGNOSTICS_S3_URL or KOBE_DIAGNOSTICS_DIR), and kobe diagnostics downloads them. Leave storage out',
       reason: 'FieldValueForbidden',
       fieldPath: '.storage',
     },

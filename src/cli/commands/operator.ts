@@ -4,6 +4,7 @@ import { type Environment, parseLogLevel, parsePort } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions } from '../listener-options.ts'
 import { requireServerRuntime } from '../require-server-runtime.ts'
+import { STATELESS_OPTIONS, statelessOptions } from '../stateless-options.ts'
 
 export const operatorCommand = defineCommand({
   offline: true,
@@ -28,6 +29,7 @@ export const operatorCommand = defineCommand({
       description: 'directory for embedded members and certificates (default: KOBE_STATE_DIR, else ./.kobe)',
     },
     ...LISTENER_OPTIONS,
+    ...STATELESS_OPTIONS,
     { flags: '--https-port <port>', description: 'HTTPS port; 0 picks a free one', default: '7443' },
     {
       flags: '--http-port <port>',
@@ -49,6 +51,7 @@ export const operatorCommand = defineCommand({
         inCluster: context.env.inCluster,
         namespace: stringOption(input, 'namespace') ?? context.env.namespace,
         stateDir: resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir),
+        stateless: statelessOptions(input),
         ...listenerOptions(context, input),
         httpsPort: parsePort(stringOption(input, 'httpsPort') ?? '7443', '--https-port'),
         httpPort: parsePort(stringOption(input, 'httpPort') ?? '7080', '--http-port'),

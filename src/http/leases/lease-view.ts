@@ -60,5 +60,5 @@ export function waitingOf(lease: ClusterLease): WaitingView {
 }
 
 /** Absolute, as clients store it. */
-export const diagnosticsUrl = ({ publicUrl }: Pick<HttpDeps, 'publicUrl'>, id: string): string =>
-  `${publicUrl()}/v1/leases/${id}/diagnostics/bundle`
+export const diagnosticsUrl = ({ endpoint }: Pick<HttpDeps, 'endpoint'>, id: string): string =>
+  `${endpoint().publicUrl}/v1/leases/${id}/diagnostics/bundle`

@@ -72,8 +72,7 @@ export async function startConnect(
   const started: { running?: RunningHttp } = {}
   const world = await createHttpWorld({
     deps: {
-      caPem: own.ca,
-      publicUrl: () => started.running!.httpsUrl,
+      endpoint: () => ({ publicUrl: started.running!.httpsUrl, caPem: own.ca }),
       guestKubeconfig: async () => fixture.guestKubeconfig(),
       limits: { tunnels: 2, ...limits },
       ...deps,

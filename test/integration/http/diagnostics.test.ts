@@ -8,7 +8,8 @@ import { CONFIG_MAPS, SECRETS } from '../../../src/api/core-resources.ts'
 import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { silentLog } from '../../../src/kube/log.ts'
-import { type DiagnosticsDirectory, openDiagnostics } from '../../../src/operator/diagnostics.ts'
+import { type DiagnosticsArchive, openArchive } from '../../../src/operator/diagnostics/archive.ts'
+import { directoryStorage } from '../../../src/operator/diagnostics/directory.ts'
 import {
   CLUSTER_LEASES,
   createOperatorWorld,
@@ -27,9 +28,9 @@ const OWNER = 'ci/ci'
 const PASSWORD = 'hunter2-in-the-cluster'
 
 /** Members are the host itself: a cluster that answers. */
-async function worldWithDiagnostics(): Promise<{ world: OperatorWorld; store: DiagnosticsDirectory }> {
+async function worldWithDiagnostics(): Promise<{ world: OperatorWorld; store: DiagnosticsArchive }> {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-diagnostics-'))
-  const store = openDiagnostics({ dir, clock: systemClock, log: silentLog })
+  const store = openArchive(directoryStorage(dir), { clock: systemClock, log: silentLog })
   const world = await createOperatorWorld(host, { idle: true })
   world.backend.kubeconfig = async () => host.kubeconfig
   await world.start(undefined, { diagnostics: store })

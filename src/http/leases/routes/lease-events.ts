@@ -49,7 +49,10 @@ async function* events(services: LeaseServices, request: LeaseRequest, follower:
     const lease = services.store.peek(id)
     if (lease === undefined) return yield eventText('gone', {})
     if ((await stillAllowed(services, request)) === undefined) return
-    const event = eventText('lease', await leaseAnswer(services, await ownLease(services.store, principal, id)))
+    const event = eventText(
+      'lease',
+      await leaseAnswer(services, await ownLease(services.store, principal, id), request),
+    )
     if (event !== last) yield event
     last = event
     if (isOver(lease)) return yield eventText('gone', {})

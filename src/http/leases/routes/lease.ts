@@ -144,7 +144,7 @@ async function getLease(
     await sessions.require(request)
     current = ownLeaseNow(store, sessions.principalOf(request), id)
   }
-  const answer = await leaseAnswer(services, current)
+  const answer = await leaseAnswer(services, current, request)
   if (answer.phase === 'Pending') reply.header('retry-after', String(retryAfterSeconds(answer.estimate_seconds)))
   return answer
 }

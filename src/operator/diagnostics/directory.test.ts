@@ -3,18 +3,19 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
-import { FakeClock } from '../../test/support/fake-clock.ts'
-import { silentLog } from '../kube/log.ts'
-import { type DiagnosticsDirectory, openDiagnostics } from './diagnostics.ts'
+import { FakeClock } from '../../../test/support/fake-clock.ts'
+import { silentLog } from '../../kube/log.ts'
+import { type DiagnosticsArchive, openArchive } from './archive.ts'
+import { directoryStorage } from './directory.ts'
 
 const DAY = 86_400_000
 let dir: string
 let clock: FakeClock
-let store: DiagnosticsDirectory
+let store: DiagnosticsArchive
 beforeEach(() => {
   dir = join(mkdtempSync(join(tmpdir(), 'kobe-diagnostics-')), 'made-when-needed')
   clock = new FakeClock()
-  store = openDiagnostics({ dir, clock, log: silentLog, maxBytes: 100 })
+  store = openArchive(directoryStorage(dir, 100), { clock, log: silentLog })
 })
 afterEach(() => {
   store.close()
@@ -37,7 +38,7 @@ describe('the diagnostics directory', () => {
   })
 
   it.runIf(process.platform === 'linux')('fails at once where nobody can make a folder', async () => {
-    const nowhere = openDiagnostics({ dir: '/proc/no/such', clock, log: silentLog })
+    const nowhere = openArchive(directoryStorage('/proc/no/such'), { clock, log: silentLog })
     const bundle = { lease: 'a', owner: 'b', capturedAt: 0, keptUntil: 1, complete: true, json: '{}' }
     await expect(nowhere.write(bundle)).rejects.toThrow(/ENOENT/)
     nowhere.close()

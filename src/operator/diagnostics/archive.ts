@@ -1,0 +1,77 @@
+/** Ownership and retention of lease diagnostics, the same for every storage. */
+import { createHash } from 'node:crypto'
+import type { DiagnosticsStore } from '../../controllers/lease/diagnostics/store.ts'
+import type { DiagnosticsReader, StoredDiagnostics } from '../../http/deps.ts'
+import type { Clock } from '../../kube/clock.ts'
+import type { Log } from '../../kube/log.ts'
+
+const PRUNE_EVERY_MS = 600_000
+
+export interface BundleMeta extends Omit<StoredDiagnostics, 'open'> {
+  readonly lease: string
+}
+
+export interface BundleEntry extends Pick<BundleMeta, 'capturedAt' | 'keptUntil'> {
+  /** What it counts against `maxBytes`. */
+  readonly storedBytes: number
+  /** Succeeds if another replica was faster. */
+  remove(): Promise<void>
+}
+
+export interface BundleStorage {
+  /** Total size of all bundles. */
+  readonly maxBytes: number
+  put(id: string, meta: BundleMeta, json: string): Promise<void>
+  get(id: string): Promise<StoredDiagnostics | undefined>
+  list(): Promise<BundleEntry[]>
+  /** Removes what a crash left half written. */
+  sweep?(): Promise<void>
+}
+
+export interface DiagnosticsArchive extends DiagnosticsStore, DiagnosticsReader {
+  /** Removes expired bundles, then the oldest until the rest fits. */
+  prune(): Promise<void>
+  close(): void
+}
+
+export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clock; log: Log }): DiagnosticsArchive {
+  // Serialized, because concurrent runs would race to delete the same bundles.
+  let last: Promise<void> = Promise.resolve()
+  const prune = (): Promise<void> => {
+    last = last
+      .then(() => pruneAll(storage, clock.now()))
+      .catch((error: unknown) => log.warn({ err: error }, 'diagnostics could not be pruned'))
+    return last
+  }
+  let cancel = clock.setTimer(0, tick)
+  function tick(): void {
+    last = prune()
+    cancel = clock.setTimer(PRUNE_EVERY_MS, tick)
+  }
+  return {
+    prune,
+    close: () => cancel(),
+    async write({ owner, json, ...meta }) {
+      await storage.put(bundleId(meta.lease, owner), { ...meta, bytes: Buffer.byteLength(json) }, json)
+      if (Number.isFinite(storage.maxBytes)) await prune()
+    },
+    async find(lease, owner) {
+      const bundle = await storage.get(bundleId(lease, owner))
+      return bundle !== undefined && bundle.keptUntil > clock.now() ? bundle : undefined
+    },
+  }
+}
+
+/** Includes the owner so that others cannot find it. Hashing prevents path traversal. */
+function bundleId(lease: string, owner: string): string {
+  return createHash('sha256').update(`${lease}\n${owner}`).digest('hex').slice(0, 40)
+}
+
+async function pruneAll(storage: BundleStorage, now: number): Promise<void> {
+  let bytes = 0
+  for (const entry of (await storage.list()).sort((a, b) => b.capturedAt - a.capturedAt)) {
+    if (entry.keptUntil > now) bytes += entry.storedBytes
+    if (entry.keptUntil <= now || bytes > storage.maxBytes) await entry.remove()
+  }
+  await storage.sweep?.()
+}

@@ -1,0 +1,72 @@
+/** Stores diagnostics bundles in an S3 bucket. The metadata is part of each key, so one listing is enough to prune. */
+import { Readable } from 'node:stream'
+import { type _Object, paginateListObjectsV2, S3 } from '@aws-sdk/client-s3'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { StoredDiagnostics } from '../../http/deps.ts'
+import type { BundleEntry, BundleStorage } from './archive.ts'
+
+export interface S3Location {
+  readonly bucket: string
+  /** Empty, or ends with a slash. */
+  readonly prefix: string
+  readonly region: string
+  /** Of an S3-compatible store. Default: AWS. */
+  readonly endpoint?: string
+}
+
+/** `<id>/<capturedAt>-<keptUntil>-<state>.json`. Other objects under the prefix are not Kobe's and are never deleted. */
+const KEY = /^[0-9a-f]{40}\/(\d+)-(\d+)-(complete|truncated)\.json$/
+
+/** Credentials come from the SDK's default chain: variables, a web identity, the pod's or the machine's role. */
+export function s3Storage(location: S3Location): BundleStorage {
+  const { bucket: Bucket, prefix, region, endpoint } = location
+  const client = new S3({
+    ...omitUndefined({ region, endpoint }),
+    forcePathStyle: endpoint !== undefined,
+    // Many compatible stores reject the SDK's optional checksums.
+    requestChecksumCalculation: 'WHEN_REQUIRED',
+    // The end of a lease waits for the upload.
+    requestHandler: { connectionTimeout: 3000, socketTimeout: 5000 },
+  })
+  const list = async (Prefix: string) => {
+    const objects: _Object[] = []
+    for await (const page of paginateListObjectsV2({ client }, { Bucket, Prefix }))
+      objects.push(...(page.Contents ?? []))
+    return objects.flatMap((object) => bundleOf(client, location, object) ?? [])
+  }
+  return {
+    maxBytes: Number.POSITIVE_INFINITY,
+    async put(id, { capturedAt, keptUntil, complete }, Body) {
+      const Key = `${prefix}${id}/${capturedAt}-${keptUntil}-${complete ? 'complete' : 'truncated'}.json`
+      await client.putObject({ Bucket, Key, Body, ContentType: 'application/json' })
+    },
+    // A new leader may have captured it again; keys sort by time.
+    get: async (id) => (await list(`${prefix}${id}/`)).at(-1),
+    list: () => list(prefix),
+  }
+}
+
+function bundleOf(
+  client: S3,
+  { bucket: Bucket, prefix }: S3Location,
+  { Key = '', Size = 0 }: _Object,
+): (BundleEntry & StoredDiagnostics) | undefined {
+  const match = KEY.exec(Key.slice(prefix.length))
+  if (match === null) return undefined
+  return {
+    capturedAt: Number(match[1]),
+    keptUntil: Number(match[2]),
+    complete: match[3] === 'complete',
+    bytes: Size,
+    storedBytes: Size,
+    async open() {
+      const { Body } = await client.getObject({ Bucket, Key })
+      if (Body === undefined) throw new Error(`s3://${Bucket}/${Key} came without a body`)
+      // Read whole: a slow download would otherwise run into the socket timeout.
+      return Readable.from([await Body.transformToByteArray()])
+    },
+    async remove() {
+      await client.deleteObject({ Bucket, Key })
+    },
+  }
+}

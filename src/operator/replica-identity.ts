@@ -1,0 +1,24 @@
+/** A replica's identity in the leader election, and what the kubelet knows about the process behind it. */
+import { type ContainerState, PODS } from '../api/core-resources.ts'
+import type { KubeClient } from '../kube/client.ts'
+
+/** The name of the container in the chart. The exit of a sidecar says nothing about the operator. */
+const CONTAINER = 'operator'
+
+export const replicaIdentity = (hostname: string, pid: number, startedAt: number): string =>
+  `${hostname}-${pid}-${startedAt}`
+
+/**
+ * Whether the kubelet reports that the replica's container has exited since the replica started. Both times come from the
+ * same node's clock. A missing pod proves nothing: after a forced deletion the process may still run.
+ */
+export async function hasReplicaExited(client: KubeClient, namespace: string, identity: string): Promise<boolean> {
+  const [, pod, startedAt] = /^([a-z0-9-]+)-\d+-(\d+)$/.exec(identity) ?? []
+  if (pod === undefined) return false
+  const { items } = await client.list(PODS, { namespace, fieldSelector: `metadata.name=${pod}` })
+  const status = items[0]?.status?.containerStatuses?.find(({ name }) => name === CONTAINER)
+  const exitedSince = (state: ContainerState | undefined): boolean =>
+    state?.terminated?.reason !== 'ContainerStatusUnknown' &&
+    Date.parse(state?.terminated?.finishedAt ?? '') > Number(startedAt)
+  return exitedSince(status?.state) || exitedSince(status?.lastState)
+}
