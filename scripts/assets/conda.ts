@@ -31,8 +31,14 @@ function install({ dir, packages, withDependencies }: CondaPackages): boolean {
   // Elsewhere until it is whole; what micromamba unpacks on the way goes with it.
   const work = mkdtempSync(`${dir}-`)
   const target = join(work, 'programs')
-  const where = ['--root-prefix', join(work, 'root'), '--prefix', target]
-  const what = [...(withDependencies ? [] : ['--no-deps']), '--override-channels', '--channel', 'conda-forge', ...packages]
+  const where = ['--root-prefix', join(work, 'root'), '--prefix', target, '--relocate-prefix', dir]
+  const what = [
+    ...(withDependencies ? [] : ['--no-deps']),
+    '--override-channels',
+    '--channel',
+    'conda-forge',
+    ...packages,
+  ]
   try {
     const { status, stdout, stderr } = spawnSync('micromamba', ['create', '--yes', ...where, ...what], {
       encoding: 'utf8',

@@ -21,6 +21,6 @@ export const crdFiles: Generator = {
 }
 
 /** No line folding and no anchors: every value stands where it belongs, so that a change is one line in a diff. */
-function toYaml(value: unknown): string {
-  return HEADER + stringify(value, { lineWidth: 0, aliasDuplicateObjects: false, version: '1.1' })
+export function toYaml(value: unknown, header = HEADER): string {
+  return header + stringify(value, { lineWidth: 0, aliasDuplicateObjects: false, version: '1.1' })
 }

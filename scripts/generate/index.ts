@@ -7,6 +7,8 @@ import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { openApiFile } from '../generate-openapi.ts'
 import { catalogFiles } from './catalog-files.ts'
+import { chartTemplates } from './chart-templates.ts'
+import { chartValuesSchema } from './chart-values-schema.ts'
 import { cliReference } from './cli-reference.ts'
 import { clientApi } from './client-api.ts'
 import { crdFiles } from './crd-files.ts'
@@ -20,6 +22,8 @@ import { reasonsReference } from './reasons-reference.ts'
 /** Every generator, in order. A new one is a line here. */
 const GENERATORS: readonly Generator[] = [
   crdFiles,
+  chartTemplates,
+  chartValuesSchema,
   kindsReference,
   openApiFile,
   clientApi,

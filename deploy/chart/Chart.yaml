@@ -1,0 +1,12 @@
+apiVersion: v2
+name: kobe
+description: Warm, leasable cluster pools and rolling node changes for Kubernetes.
+type: application
+version: 0.1.0
+appVersion: 0.1.0
+# For the preStop sleep action, and optionalOldSelf in the CRDs.
+kubeVersion: ">=1.30.0-0"
+keywords: [operator, ephemeral-clusters, ci, node-rotation]
+annotations:
+  artifacthub.io/license: Apache-2.0
+  artifacthub.io/operator: "true"

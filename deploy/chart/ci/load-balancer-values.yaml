@@ -1,0 +1,12 @@
+image: {repository: registry.example.com/kobe}
+publicUrl: https://kobe.example.com:8443
+service:
+  type: LoadBalancer
+  port: 8443
+  nodePort: 31443
+  annotations: {service.beta.kubernetes.io/aws-load-balancer-scheme: internal}
+  loadBalancerClass: service.k8s.aws/nlb
+  loadBalancerSourceRanges: [192.0.2.0/24]
+tls: {source: secret, secretName: wildcard}
+crds: {keep: false}
+members: {createNamespace: false}

@@ -1,0 +1,66 @@
+{{/* Object names are fixed: a cluster has one release, and the operator finds them by name (src/up/stateless/names.ts). */}}
+
+{{- define "kobe.labels" -}}
+app.kubernetes.io/name: kobe
+app.kubernetes.io/instance: {{ .Release.Name | quote }}
+app.kubernetes.io/version: {{ .Chart.AppVersion | quote }}
+app.kubernetes.io/managed-by: {{ .Release.Service }}
+helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version | replace "+" "_" }}
+{{- end }}
+
+{{- define "kobe.selector" -}}
+app.kubernetes.io/name: kobe
+app.kubernetes.io/component: operator
+{{- end }}
+
+{{- define "kobe.metadata" -}}
+namespace: {{ .Release.Namespace | quote }}
+labels: {{- include "kobe.labels" . | nindent 2 }}
+{{- end }}
+
+{{- define "kobe.keep" -}}
+helm.sh/resource-policy: keep
+{{- end }}
+
+{{- define "kobe.container" -}}
+{{- $image := .Values.image -}}
+{{- $repository := required "image.repository is required. No Kobe image is published: build the Dockerfile, push it to your registry, and pass --set image.repository=<registry>/kobe" $image.repository -}}
+{{- $tag := kindIs "float64" $image.tag | ternary (int64 $image.tag) $image.tag | default .Chart.AppVersion -}}
+image: "{{ $repository }}:{{ $tag }}{{ with $image.digest }}@{{ . }}{{ end }}"
+imagePullPolicy: {{ $image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
+resources: {{- toYaml .Values.resources | nindent 2 }}
+securityContext:
+  allowPrivilegeEscalation: false
+  readOnlyRootFilesystem: true
+  capabilities:
+    drop: [ALL]
+{{- end }}
+
+{{- define "kobe.pod" -}}
+enableServiceLinks: false
+securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
+{{- range $key, $value := pick .Values "imagePullSecrets" "priorityClassName" "nodeSelector" "tolerations" }}
+{{- if $value }}
+{{ dict $key $value | toYaml }}
+{{- end }}
+{{- end }}
+{{- end }}
+
+{{- define "kobe.publicHost" -}}
+{{ (urlParse .Values.publicUrl).hostname | lower }}
+{{- end }}
+
+{{/* Not empty if the host of publicUrl is an IP address. */}}
+{{- define "kobe.publicHostIsIp" -}}
+{{ include "kobe.publicHost" . | regexFind "^[0-9.]+$|:" }}
+{{- end }}
+
+{{/* The Secret with the certificate for publicUrl; empty if it is offloaded. */}}
+{{- define "kobe.tlsSecret" -}}
+{{ get (dict "kobe" "kobe-ingress-tls" "secret" .Values.tls.secretName "certManager" "kobe-public-tls") .Values.tls.source }}
+{{- end }}
+
+{{- define "kobe.clientNamespaces" -}}
+{{ without .Values.clientNamespaces .Release.Namespace | uniq | join "," }}
+{{- end }}

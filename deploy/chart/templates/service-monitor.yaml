@@ -1,0 +1,20 @@
+{{- if .Values.serviceMonitor.enabled }}
+apiVersion: monitoring.coreos.com/v1
+kind: ServiceMonitor
+metadata:
+  name: kobe
+  namespace: {{ quote .Release.Namespace }}
+  labels: {{- mergeOverwrite (include "kobe.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
+spec:
+  selector:
+    matchLabels: {app.kubernetes.io/name: kobe}
+  endpoints:
+    - port: https
+      scheme: https
+      path: /metrics
+      interval: {{ quote .Values.serviceMonitor.interval }}
+      tlsConfig:
+        serverName: kobe.{{ .Release.Namespace }}.svc
+        ca:
+          configMap: {name: kobe-client, key: ca.crt}
+{{- end }}

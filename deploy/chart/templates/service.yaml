@@ -1,0 +1,30 @@
+{{- $service := .Values.service }}
+{{- $nodePort := $service.nodePort }}
+{{- if and (eq $service.type "NodePort") (not $nodePort) }}
+{{- $nodePort = (urlParse .Values.publicUrl).host | regexFind ":[0-9]+$" | trimPrefix ":" }}
+{{- end }}
+apiVersion: v1
+kind: Service
+metadata:
+  name: kobe
+  {{- include "kobe.metadata" . | nindent 2 }}
+  {{- with $service.annotations }}
+  annotations: {{- toYaml . | nindent 4 }}
+  {{- end }}
+spec:
+  type: {{ $service.type }}
+  {{- with $service.loadBalancerClass }}
+  loadBalancerClass: {{ quote . }}
+  {{- end }}
+  {{- with $service.loadBalancerSourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector: {{- include "kobe.selector" . | nindent 4 }}
+  ports:
+    - name: https
+      appProtocol: https
+      port: {{ $service.port }}
+      targetPort: https
+      {{- with $nodePort }}
+      nodePort: {{ . }}
+      {{- end }}

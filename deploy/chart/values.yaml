@@ -1,0 +1,156 @@
+# The guide is docs/guides/helm.md. Unknown keys are rejected.
+
+image:
+  # Required. No image is published: build the Dockerfile and push it to your registry.
+  repository: ""
+  # Default: the chart's appVersion.
+  tag: ""
+  # Pins the image, such as sha256:3f9c...
+  digest: ""
+  pullPolicy: IfNotPresent
+# Such as [{name: registry}].
+imagePullSecrets: []
+
+# All replicas serve requests; one runs the controllers.
+replicaCount: 2
+
+# debug, info, warn or error.
+logLevel: info
+auditLog:
+  # JSON lines with the field `audit` on stdout, at every log level.
+  enabled: true
+
+crds:
+  # Install and upgrade the CRDs with the release.
+  enabled: true
+  # Keep them on uninstall. Deleting a CRD deletes every object of its kind.
+  keep: true
+
+# The address of Kobe for clients outside the cluster, such as https://kobe.example.com, without a path.
+# Default: the address of a LoadBalancer Service. Required for an Ingress or a NodePort.
+publicUrl: ""
+
+service:
+  # ClusterIP, NodePort or LoadBalancer.
+  type: ClusterIP
+  port: 443
+  # 0: for a NodePort, the port of publicUrl; for a LoadBalancer, any.
+  nodePort: 0
+  annotations: {}
+  loadBalancerClass: ""
+  loadBalancerSourceRanges: []
+
+ingress:
+  # For the host of publicUrl. The controller must use HTTPS to the pods and pass connection upgrades.
+  enabled: false
+  className: ""
+  # Merged over the annotations that ingress-nginx needs.
+  annotations: {}
+
+tls:
+  # The certificate for publicUrl.
+  #   kobe: issued by Kobe's own CA
+  #   secret: from secretName
+  #   certManager: issued by issuerRef
+  #   offload: a publicly trusted one that your load balancer or ingress controller holds
+  source: kobe
+  # A Secret with tls.crt, tls.key and, for a private CA, ca.crt.
+  secretName: ""
+  issuerRef:
+    name: ""
+    kind: ClusterIssuer
+    group: cert-manager.io
+
+admin:
+  # The AccessPolicy kobe-admin, with a random token in the Secret of that name.
+  enabled: true
+  rules:
+    - pools: ["*"]
+      maxTtl: 24h
+      maxConcurrentLeases: 100
+      maxExtensions: 10
+      clusters:
+        - names: ["*"]
+          verbs: [view, create, set, rollout, power, destroy]
+
+# Existing namespaces that get the ConfigMap kobe-client, with Kobe's address and CA. The release's namespace always does.
+clientNamespaces: []
+
+members:
+  # The rights to run k3s members. Turn off if Kobe only manages nodes.
+  enabled: true
+  # The default of spec.backend.k3s.namespace. Members are privileged pods.
+  namespace: kobe-members
+  # Create it with Pod Security level `privileged`. It is kept on uninstall.
+  createNamespace: true
+
+rbac:
+  # Let Kobe cordon, drain and remove this cluster's own nodes (a ManagedCluster with connection.inCluster).
+  nodes: false
+  # Also let it run the Jobs of the provider `reboot` in kube-system. This amounts to root on every node.
+  reboot: false
+
+serviceAccount:
+  # Of the ServiceAccount kobe-operator, such as eks.amazonaws.com/role-arn.
+  annotations: {}
+
+diagnostics:
+  s3:
+    # s3://bucket/prefix. Default: diagnostics of leases are stored in Secrets.
+    url: ""
+    # Default: AWS_REGION, else us-east-1.
+    region: ""
+    # The URL of an S3-compatible store. Default: AWS.
+    endpoint: ""
+    # A Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, which become the pod's default AWS credentials.
+    # Default: the role of the ServiceAccount.
+    credentialsSecret: ""
+
+# Enough for 100 members. For managed clusters with thousands of nodes, see docs/reference/large-clusters.md.
+resources:
+  requests:
+    cpu: 100m
+    memory: 256Mi
+    ephemeral-storage: 64Mi
+  limits:
+    memory: 1Gi
+
+podDisruptionBudget:
+  # Drains evict one replica at a time. Not created for a single replica.
+  enabled: true
+
+networkPolicy:
+  # Admits traffic to the HTTPS port only.
+  enabled: true
+  # NetworkPolicy peers that may connect. Default: all.
+  from: []
+  # NetworkPolicy egress rules. DNS and members are added; list the API server, providers and S3. Default: no restriction.
+  egress: []
+
+serviceMonitor:
+  # Needs the Prometheus Operator.
+  enabled: false
+  interval: 30s
+  labels: {}
+
+tests:
+  # `helm test` leases from this pool. Default: it only lists the pools.
+  pool: ""
+
+# Passed to the operator's pods.
+podAnnotations: {}
+podLabels: {}
+podSecurityContext:
+  runAsNonRoot: true
+  seccompProfile:
+    type: RuntimeDefault
+priorityClassName: ""
+nodeSelector:
+  kubernetes.io/os: linux
+tolerations: []
+affinity: {}
+# Default: on different nodes where possible.
+topologySpreadConstraints: []
+extraEnv: []
+extraVolumes: []
+extraVolumeMounts: []
