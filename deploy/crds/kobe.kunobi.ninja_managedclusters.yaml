@@ -412,6 +412,21 @@ spec:
                       description: Whether pods without a controller may be evicted.
                       type: boolean
                       default: false
+                    waitCompleted:
+                      description: "Postpones nodes that run long jobs: pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or matched here. Always in effect for strategy Replace."
+                      type: object
+                      properties:
+                        matchLabels:
+                          type: object
+                          description: Pods with all of these labels are long jobs too.
+                          additionalProperties:
+                            type: string
+                        timeout:
+                          description: Time from the start of the operation after which long jobs are evicted like other pods.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 24h
                     onTimeout:
                       type: string
                       enum:
@@ -697,14 +712,14 @@ spec:
                       type: string
                   default: {}
                 order:
-                  description: Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker.
+                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Entries of the form `label=value` are service tiers: within a group, a node goes with the last listed tier that it runs a pod of."
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
                   items:
-                    description: A type or the name of a group.
+                    description: A type, the name of a group, or a pod label.
                     minLength: 1
-                    maxLength: 63
+                    maxLength: 128
                     type: string
                   default:
                     - etcd
@@ -965,8 +980,8 @@ spec:
                       - name
                       - type
               x-kubernetes-validations:
-                - rule: self.order.all(o, o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
-                  message: order names the types etcd, control and worker, and groups of nodeGroups
+                - rule: self.order.all(o, o.contains('=') || o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
+                  message: order names the types etcd, control and worker, and groups of nodeGroups, or pod labels as label=value
                   reason: FieldValueInvalid
                   fieldPath: .order
                 - rule: self.nodeGroups.all(g, !(g.name in ['etcd', 'control', 'worker']) || g.name == g.type)
@@ -1183,6 +1198,19 @@ spec:
                           description: The group of the batch's nodes, or the first if there are several.
                           minLength: 1
                           type: string
+                        surge:
+                          description: "Replace: the replacements must be Ready before these nodes are cordoned."
+                          type: boolean
+                        drainStartedAt:
+                          description: "Replace: when the replacements were Ready; the drain timeout runs from here."
+                          format: date-time
+                          type: string
+                        outdated:
+                          description: "Replace: outdated nodes of the group outside of the batch. It must not grow."
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
                         nodes:
                           description: The nodes.
                           x-kubernetes-list-type: map
@@ -1238,6 +1266,20 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                     type: string
+                              stopRequestedAt:
+                                description: Stored before the provider is asked to stop or restart the machine.
+                                format: date-time
+                                type: string
+                              terminateRequestedAt:
+                                description: Stored before the machine leaves etcd or is terminated.
+                                format: date-time
+                                type: string
+                              withdrawn:
+                                description: "Replace: it returns to service unchanged, and may be picked again."
+                                type: boolean
+                              surplus:
+                                description: "Replace: it is a replacement that failed or is not needed, so it does not count as progress."
+                                type: boolean
                               stopped:
                                 description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
                                 type: boolean
@@ -1280,6 +1322,39 @@ spec:
                         - startedAt
                         - group
                         - nodes
+                    freeze:
+                      description: "Replace: the failure that froze the operation."
+                      type: object
+                      properties:
+                        reason:
+                          description: Stable reason code.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
+                        message:
+                          description: Human-readable message.
+                          maxLength: 512
+                          type: string
+                        at:
+                          description: When it happened.
+                          format: date-time
+                          type: string
+                        created:
+                          description: "The freeze object was seen, so its absence now means: resume."
+                          type: boolean
+                      required:
+                        - reason
+                        - message
+                        - at
+                    resumes:
+                      description: How often the operation resumed after a failure.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    retriedSkipped:
+                      description: "Replace: the skipped nodes have had their second turn."
+                      type: boolean
                     lastBatchAt:
                       description: When the last batch was done; `bakeTime` runs from here.
                       format: date-time
@@ -1372,6 +1447,106 @@ spec:
                     - type
                     - startedAt
                     - from
+                replacements:
+                  description: Replacements that are not complete yet.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 1000
+                  type: array
+                  items:
+                    description: A machine that Kobe creates in place of another.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the new machine.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      replaces:
+                        description: Name of its predecessor.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        type: string
+                      zone:
+                        description: Zone of its predecessor.
+                        minLength: 1
+                        type: string
+                      settings:
+                        description: Desired settings for every node in the group. Omitted settings are unchanged.
+                        type: object
+                        properties:
+                          offering:
+                            description: Machine size, in the provider's terms.
+                            minLength: 1
+                            maxLength: 256
+                            type: string
+                          rootDiskSizeGB:
+                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            format: int32
+                            minimum: 1
+                            maximum: 2147483647
+                            type: integer
+                          affinityGroups:
+                            description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 64
+                            type: array
+                            items:
+                              description: One group.
+                              minLength: 1
+                              maxLength: 256
+                              type: string
+                          image:
+                            description: Image of the machine. Only a replacement changes it, never a restart.
+                            minLength: 1
+                            maxLength: 512
+                            type: string
+                    required:
+                      - name
+                      - replaces
+                      - group
+                      - settings
+                surges:
+                  description: Scaling groups that are above their size.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - group
+                  maxItems: 64
+                  type: array
+                  items:
+                    description: A scaling group that was grown temporarily.
+                    type: object
+                    properties:
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        type: string
+                      size:
+                        description: The size to return to.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      peak:
+                        description: The size it was grown to.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      startedAt:
+                        description: When it was grown.
+                        format: date-time
+                        type: string
+                    required:
+                      - group
+                      - size
+                      - peak
+                      - startedAt
                 lastOperation:
                   description: The previous operation.
                   type: object

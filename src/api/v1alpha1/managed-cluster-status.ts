@@ -7,34 +7,44 @@ import { choice, count, flag, keyedList, list, longCount, name, object, optional
 import { ConditionsSchema } from './conditions.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
+import { ReplacementSchema, SurgeSchema } from './replacement-status.ts'
 import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
+
+const FAILURE = {
+  reason: name('Stable reason code.', { maxLength: 64 }),
+  message: text('Human-readable message.', { maxLength: 512 }),
+}
 
 const BatchNodeSchema = object('One node of the batch.', {
   name: name('Node name, or the machine name if it has no Node.', { maxLength: 253 }),
   bootId: optional(name('Its boot ID when it was claimed; a different one proves a restart.', { maxLength: 64 })),
   machineId: optional(name('ID of its machine, by which it is recognized if its Node is deleted.')),
   before: optional(NodeSettingsSchema),
+  stopRequestedAt: optional(timestamp('Stored before the provider is asked to stop or restart the machine.')),
+  terminateRequestedAt: optional(timestamp('Stored before the machine leaves etcd or is terminated.')),
+  withdrawn: optional(flag('Replace: it returns to service unchanged, and may be picked again.')),
+  surplus: optional(
+    flag('Replace: it is a replacement that failed or is not needed, so it does not count as progress.'),
+  ),
   stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
   upgrade: optional(
     choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
   ),
   restoreCause: optional(text('The provider error returned when the new settings failed.', { maxLength: 512 })),
   restoring: optional(flag('It failed to start with the new settings, so the previous ones are restored, once.')),
-  failed: optional(
-    object('Why it failed.', {
-      reason: name('Stable reason code.', { maxLength: 64 }),
-      message: text('Human-readable message.', { maxLength: 512 }),
-    }),
-  ),
+  failed: optional(object('Why it failed.', FAILURE)),
   skipped: optional(text('Why it is skipped for the rest of this operation.', { maxLength: 512 })),
 })
 
 const BatchSchema = object('The current batch. Its nodes are claimed together before any is touched.', {
   startedAt: timestamp('When it was claimed; its deadline is `nodeTimeout` later.'),
   group: name("The group of the batch's nodes, or the first if there are several."),
+  surge: optional(flag('Replace: the replacements must be Ready before these nodes are cordoned.')),
+  drainStartedAt: optional(timestamp('Replace: when the replacements were Ready; the drain timeout runs from here.')),
+  outdated: optional(count('Replace: outdated nodes of the group outside of the batch. It must not grow.')),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })
 
@@ -79,6 +89,15 @@ const HolderSchema = object('The operation that holds the cluster.', {
   ),
   scale: optional(ScaleSchema),
   batch: optional(BatchSchema),
+  freeze: optional(
+    object('Replace: the failure that froze the operation.', {
+      ...FAILURE,
+      at: timestamp('When it happened.'),
+      created: optional(flag('The freeze object was seen, so its absence now means: resume.')),
+    }),
+  ),
+  resumes: optional(count('How often the operation resumed after a failure.')),
+  retriedSkipped: optional(flag('Replace: the skipped nodes have had their second turn.')),
   lastBatchAt: optional(timestamp('When the last batch was done; `bakeTime` runs from here.')),
   holdSince: optional(timestamp('When the next batch started waiting for the cluster to be healthy.')),
   batches: optional(count('Completed batches.')),
@@ -124,6 +143,10 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   observedGeneration: optional(longCount('The `metadata.generation` this status was computed from.')),
   state: optional(choice(CLUSTER_STATES, 'Lifecycle state of the cluster. Changed only by compare-and-set.')),
   operation: optional(HolderSchema),
+  replacements: optional(
+    keyedList('Replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
+  ),
+  surges: optional(keyedList('Scaling groups that are above their size.', SurgeSchema, ['group'], { maxItems: 64 })),
   lastOperation: optional(
     object('The previous operation.', {
       name: name('Name of the NodeOperation.'),

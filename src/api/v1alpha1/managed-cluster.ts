@@ -32,6 +32,7 @@ export type {
   Outcome,
 } from './managed-cluster-status.ts'
 
+import { stringMap } from '../field.ts'
 import { NotificationsSchema } from './notifications.ts'
 import { PolicySchema } from './rotation-policy.ts'
 
@@ -99,6 +100,8 @@ const ProviderSchema = withRules(
   ],
 )
 
+export const DEFAULT_JOB_TIMEOUT = '24h'
+
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
@@ -115,6 +118,18 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
   ),
   deleteEmptyDirData: defaulted(flag('Whether pods that use an emptyDir may be moved: its content is lost.'), true),
   force: defaulted(flag('Whether pods without a controller may be evicted.'), false),
+  waitCompleted: optional(
+    object(
+      'Postpones nodes that run long jobs: pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or matched here. Always in effect for strategy Replace.',
+      {
+        matchLabels: optional(stringMap('Pods with all of these labels are long jobs too.')),
+        timeout: defaulted(
+          duration('Time from the start of the operation after which long jobs are evicted like other pods.'),
+          DEFAULT_JOB_TIMEOUT,
+        ),
+      },
+    ),
+  ),
   onTimeout: defaulted(
     choice(
       ON_DRAIN_TIMEOUT,
@@ -149,8 +164,8 @@ const ManagedClusterSpecSchema = withRules(
     pace: defaulted(PaceSchema, {}),
     order: defaulted(
       list(
-        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker.',
-        name('A type or the name of a group.', { maxLength: 63 }),
+        'Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Entries of the form `label=value` are service tiers: within a group, a node goes with the last listed tier that it runs a pod of.',
+        name('A type, the name of a group, or a pod label.', { maxLength: 128 }),
         { maxItems: 64 },
       ),
       ['etcd', 'control', 'worker'],
@@ -160,8 +175,8 @@ const ManagedClusterSpecSchema = withRules(
   }),
   [
     {
-      rule: "self.order.all(o, o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))",
-      message: 'order names the types etcd, control and worker, and groups of nodeGroups',
+      rule: "self.order.all(o, o.contains('=') || o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))",
+      message: 'order names the types etcd, control and worker, and groups of nodeGroups, or pod labels as label=value',
       reason: 'FieldValueInvalid',
       fieldPath: '.order',
     },

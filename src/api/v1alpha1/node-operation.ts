@@ -185,6 +185,7 @@ const NodeOperationSpecSchema = withRules(
     },
     onlyFor('maxUnavailable', ['Rollout', 'Upgrade']),
     onlyFor('strategy', ['Rollout', 'Upgrade']),
+    onlyFor('supersededBy', ['Rollout', 'Upgrade']),
     onlyFor('selector', ['Rollout']),
     onlyFor('restart', ['Rollout']),
     {

@@ -49,6 +49,12 @@ export const NodeReason = {
   LeftoverReleased: 'LeftoverReleased',
 
   // One node
+  /** Outdated nodes are being labelled and tainted, or those marks are being removed. */
+  Labelling: 'Labelling',
+  /** Waiting for a replacement to be created and become Ready. */
+  Provisioning: 'Provisioning',
+  /** The machine's member is being removed from etcd. */
+  LeavingEtcd: 'LeavingEtcd',
   /** The node is being annotated with its boot ID and the operation. */
   Marking: 'Marking',
   /** The node is being cordoned. */
@@ -81,6 +87,10 @@ export const NodeReason = {
   // Why nothing new starts
   /** A freeze object exists, or `policy.freeze` is set. */
   Frozen: 'Frozen',
+  /** The freeze that a failure caused was deleted; the rotation continues. */
+  Resumed: 'Resumed',
+  /** The remaining nodes run pods that are allowed to finish first. */
+  WaitingForJobs: 'WaitingForJobs',
   /** A node or machine outside the batch is unhealthy. */
   PreflightFailed: 'PreflightFailed',
   /** The group has reached `maxUnavailable`. */
@@ -117,7 +127,9 @@ export const NodeReason = {
   StartFailed: 'StartFailed',
   /** The provider refused a request, or reported that a restart failed. */
   ProviderRefused: 'ProviderRefused',
-  /** The node restarted but is still outdated. */
+  /** The provider has no capacity for a replacement. */
+  InsufficientCapacity: 'InsufficientCapacity',
+  /** The node restarted or was replaced, but is still outdated. */
   SettingsNotTaken: 'SettingsNotTaken',
   /** The node was not taken down, because another node of its batch failed. */
   BatchFailed: 'BatchFailed',
@@ -149,6 +161,8 @@ export const NodeReason = {
   Succeeded: 'Succeeded',
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
+  /** Another operation took over. */
+  Superseded: 'Superseded',
 
   // Triggers and automatic mode
   /** A rotate trigger started an operation. */

@@ -3,10 +3,10 @@ import type { Node } from '../../api/core-resources.ts'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeType } from '../../api/v1alpha1/node-group.ts'
+import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
-import type { ClusterFacts, MachineFacts, Member, NodeFacts } from '../../core/nodes/model.ts'
+import type { ClusterFacts, MachineFacts, Member, NodeFacts, ScalingGroupFacts } from '../../core/nodes/model.ts'
 import { fits } from '../../core/nodes/run/run-facts.ts'
 import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
 
@@ -18,6 +18,7 @@ type UngroupedMember = Omit<Member, 'group'>
 interface Inventory {
   readonly machines: readonly MachineFacts[]
   readonly nodes: readonly Node[]
+  readonly scalingGroups?: readonly ScalingGroupFacts[]
   /** Name of the Node that this process runs on. */
   readonly ownNode?: string
   readonly now: number
@@ -49,11 +50,18 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
     const owner = foreignOwnerOf(node, cluster, now)
     return owner === undefined ? [] : { ...owner, node: node.metadata.name }
   })
-  return omitUndefined({ ...assignGroups(cluster, [...withMachine, ...withoutMachine]), foreignMark })
+  return omitUndefined({
+    ...assignGroups(cluster, [...withMachine, ...withoutMachine], inventory.scalingGroups),
+    foreignMark,
+  })
 }
 
-/** A node belongs to the first matching group of its type. One in the batch stays in its group even if its labels change. */
-function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMember[]): GroupedMembers {
+/** A node belongs to its scaling group, else to the first matching group of its type. One in the batch stays in its group even if its labels change. */
+function assignGroups(
+  cluster: ManagedCluster,
+  candidates: readonly UngroupedMember[],
+  groups: readonly ScalingGroupFacts[] = [],
+): GroupedMembers {
   const batch = holderOf(cluster)?.batch
   const claimed = new Map(batch?.nodes.map(({ name }) => [name, batch.group]))
   const members: Member[] = []
@@ -61,6 +69,7 @@ function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMem
   for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const group =
       claimed.get(one.name) ??
+      groups.find(({ name }) => name === one.machine?.group && reportedGroup(cluster, one) !== undefined)?.name ??
       cluster.spec.nodeGroups.find(({ type, selector }) => type === one.type && fits(selector, one))?.name ??
       groupBeforeJoining(cluster, one)
     if (group === undefined) rest.push(one)
@@ -73,10 +82,13 @@ function assignGroups(cluster: ManagedCluster, candidates: readonly UngroupedMem
   }
 }
 
+const reportedGroup = ({ spec }: ManagedCluster, member: UngroupedMember): NodeGroup | undefined =>
+  spec.nodeGroups.find(({ name, type }) => name === member.machine?.group && type === member.type)
+
 /** A machine has no labels until its Node registers. Until then, the group that its provider reports stands in for them. */
-function groupBeforeJoining({ spec }: ManagedCluster, member: UngroupedMember): string | undefined {
+function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedMember): string | undefined {
   if (member.node !== undefined) return undefined
-  const group = spec.nodeGroups.find(({ name, type }) => name === member.machine?.group && type === member.type)
+  const group = reportedGroup(cluster, member)
   return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
 }
 
@@ -91,6 +103,7 @@ function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Invent
     labels: metadata.labels ?? {},
     annotations: metadata.annotations,
     conditions: status?.conditions,
+    taints: node.spec?.taints,
     createdAt: metadata.creationTimestamp,
     ready: hasReadyCondition(node),
     bootId: status?.nodeInfo?.bootID ?? '',

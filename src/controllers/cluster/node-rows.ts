@@ -4,7 +4,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { requestedRestart } from '../../core/nodes/run/restart.ts'
-import { outOfDate } from '../../core/nodes/settings/out-of-date.ts'
+import { settingsDrift } from '../../core/nodes/settings/out-of-date.ts'
 import type { NodeDeps } from './deps.ts'
 import { observeMembers } from './observe-cluster.ts'
 
@@ -12,7 +12,9 @@ import { observeMembers } from './observe-cluster.ts'
 export async function nodeRows(deps: NodeDeps, cluster: ManagedCluster): Promise<readonly NodeRow[]> {
   const { members } = (await observeMembers(deps, cluster)).facts
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
-    members.filter(({ group }) => group === name).map((member) => rowOf(member, outOfDate(member.machine, settings))),
+    members
+      .filter(({ group }) => group === name)
+      .map((member) => rowOf(member, settingsDrift(member.machine?.settings, settings))),
   )
 }
 

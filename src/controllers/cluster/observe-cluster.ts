@@ -3,7 +3,6 @@ import { NODES, type Node } from '../../api/core-resources.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Capabilities, ClusterFacts, EtcdFacts, MachineFacts } from '../../core/nodes/model.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { KubeClient } from '../../kube/client.ts'
@@ -13,6 +12,7 @@ import type { ClusterTarget } from '../../providers/provider.ts'
 import type { NodeDeps } from './deps.ts'
 import { listInPages } from './list-in-pages.ts'
 import { groupMembers } from './members.ts'
+import { requestScope } from './provider/machine-requests.ts'
 import type { CallResult } from './provider/provider-calls.ts'
 import { CALL_TIMEOUT_MS } from './provider/provider-calls.ts'
 import type { ProviderLink } from './provider/provider-link.ts'
@@ -77,17 +77,17 @@ export async function observeMembers(
   const target = omitUndefined<ClusterTarget>({ ...targetOf(cluster), api: session })
   const freshWithinMs = options.freshMachines ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
   // The provider may be slow: nodes are read after it, so that they are current.
-  const listed = await link?.machines(target, holderOf(cluster)?.uid, freshWithinMs)
+  const listed = await link?.machines(target, requestScope(cluster), freshWithinMs)
   const scalingGroups = link?.scalingGroups
   const { nodes, error: nodesError = error } = await readNodes(session, options)
   const machines = listed?.value ?? []
   const facts = omitUndefined<ObservedMembers['facts']>({
     ...groupMembers(
       cluster,
-      omitUndefined({ machines, nodes: nodes ?? [], ownNode: deps.ownNode, now: deps.clock.now() }),
+      omitUndefined({ machines, scalingGroups, nodes: nodes ?? [], ownNode: deps.ownNode, now: deps.clock.now() }),
     ),
     scalingGroups,
-    requestFailures: link?.requests.failures(holderOf(cluster)?.uid),
+    requestFailures: link?.requests.failures(requestScope(cluster)),
     nodesKnown: nodes !== undefined,
     nodesError,
     machinesKnown: listed?.value !== undefined,

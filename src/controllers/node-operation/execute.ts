@@ -6,10 +6,12 @@
 import { NODES } from '../../api/core-resources.ts'
 import { Annotation, Finalizer, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { ROTATION_LABEL } from '../../api/v1alpha1/replacement-status.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { renderFreeze } from '../../core/nodes/rotation/freeze.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
 import { isMachineAction, isProviderAction, requestKey, takesNodeDown } from '../../core/nodes/run/action.ts'
 import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
@@ -18,9 +20,11 @@ import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
+import { applyTrigger } from '../../kube/triggers.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { forgetHistory } from '../cluster/history.ts'
 import { markAnnotation, renderMark } from '../cluster/node-mark.ts'
+import { requestScope } from '../cluster/provider/machine-requests.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { trimNode } from '../cluster/trim.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
@@ -65,7 +69,7 @@ const isEnding = ({ observed: { operation } }: OperationView, { status }: NodeOp
 
 /** An action that is backing off costs no reads. */
 function waitMs({ drains }: Executor, { link, observed }: OperationView, action: NodeAction): number | undefined {
-  if (isProviderAction(action)) return link?.requests.waitMs(observed.operation.metadata.uid, action)
+  if (isProviderAction(action)) return link?.requests.waitMs(requestScope(observed.cluster), action)
   return action.kind === 'DrainNode' ? drains.waitMs(action.node) : 0
 }
 
@@ -136,9 +140,10 @@ async function actAll(executor: Executor, view: OperationView, actions: readonly
 
 async function act(executor: Executor, view: OperationView, action: Exclude<Guarded, Of<'DrainNode'>>): Promise<void> {
   const { link, target, observed } = view
-  const { uid } = observed.operation.metadata
   if (isProviderAction(action))
-    return await link?.requests.send(uid, action, () => callProvider(link.provider, target, action))
+    return await link?.requests.send(requestScope(observed.cluster), action, () =>
+      callProvider(link.provider, target, action),
+    )
   switch (action.kind) {
     case 'SetCluster':
       return await setCluster(executor, view, action)
@@ -153,6 +158,14 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
       })
     case 'ReleaseNode':
       return await patchNode(view, action, released(view, action))
+    case 'LabelNode':
+      return await patchNode(view, action, {
+        labels: { [ROTATION_LABEL]: action.rotation },
+        spec: { taints: action.taints },
+      })
+    case 'CreateFreeze':
+      await applyTrigger(executor.deps.client, renderFreeze(observed.cluster, action))
+      return
     case 'DeleteNode':
       return await deleteNode(view, action)
     case 'DeleteCluster':
@@ -191,7 +204,8 @@ async function deleteNode(view: OperationView, { node, uid, resourceVersion }: O
 }
 
 interface NodeChange {
-  readonly annotations: Readonly<Record<string, string | null>>
+  readonly labels?: Readonly<Record<string, string>>
+  readonly annotations?: Readonly<Record<string, string | null>>
   readonly spec?: object
 }
 
@@ -209,10 +223,10 @@ function released({ observed }: OperationView, { uncordon, restartId }: Of<'Rele
 /** On a conflict the next reconcile plans again. */
 async function patchNode(
   view: OperationView,
-  { node, uid, resourceVersion }: Of<'MarkNode' | 'CordonNode' | 'ReleaseNode'>,
-  { annotations, spec }: NodeChange,
+  { node, uid, resourceVersion }: Of<'LabelNode' | 'MarkNode' | 'CordonNode' | 'ReleaseNode'>,
+  { spec, ...metadata }: NodeChange,
 ): Promise<void> {
-  const body = { metadata: { uid, resourceVersion, annotations }, ...(spec === undefined ? {} : { spec }) }
+  const body = { metadata: { uid, resourceVersion, ...metadata }, ...(spec === undefined ? {} : { spec }) }
   const { client, ownNodes } = sessionOf(view)
   ownNodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
 }

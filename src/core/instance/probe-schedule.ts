@@ -1,5 +1,6 @@
 /** When a member is probed: once per interval, at an offset of its own, so that probes of many members never come in a burst. */
 
+import { fnv1a } from '../../base/fnv1a.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ProbeEvidence } from './observed.ts'
 
@@ -30,14 +31,4 @@ export function foldProbe(
     at,
     message: result.message,
   })
-}
-
-/** FNV-1a, 32 bit: spreads well, needs no crypto, and is the same everywhere. */
-function fnv1a(text: string): number {
-  let hash = 0x811c9dc5
-  for (let position = 0; position < text.length; position += 1) {
-    hash ^= text.charCodeAt(position)
-    hash = Math.imul(hash, 0x01000193)
-  }
-  return hash >>> 0
 }

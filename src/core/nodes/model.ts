@@ -100,6 +100,24 @@ export interface ScalingGroupFacts {
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
 export type Cordon = 'none' | 'ours' | 'foreign'
 
+export interface Taint {
+  readonly key: string
+  readonly value?: string
+  readonly effect: string
+}
+
+export type RotationLabel = 'uninitialized' | 'updated' | 'old' | 'draining' | 'drained'
+
+/** What the pods of a node mean for its turn. */
+export interface WorkloadFacts {
+  /** `namespace/name` of running pods that may finish first. */
+  readonly longJobs: readonly string[]
+  /** Position in `order` of the last service tier that it runs, from 1; 0 for none. */
+  readonly tier: number
+  /** It runs pods with persistent volumes. */
+  readonly stateful: boolean
+}
+
 export interface NodeFacts {
   readonly name: string
   readonly uid: string
@@ -108,6 +126,7 @@ export interface NodeFacts {
   readonly annotations?: Readonly<Record<string, string>>
   readonly conditions?: readonly { readonly type: string; readonly status: string }[]
   readonly createdAt?: string
+  readonly taints?: readonly Taint[]
   readonly ready: boolean
   readonly bootId: string
   readonly kubeletVersion?: string
@@ -146,6 +165,8 @@ export interface Member {
   readonly node?: NodeFacts
   /** Only for nodes that are to be drained now; absent: not known yet. */
   readonly drain?: DrainFacts
+  /** Absent where it cannot affect the operation. */
+  readonly workload?: WorkloadFacts
 }
 
 export interface EtcdMemberFacts {

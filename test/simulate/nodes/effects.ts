@@ -44,6 +44,8 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'CreateMachine':
     case 'UpdateGroup':
     case 'DeleteNode':
+    case 'LabelNode':
+    case 'CreateFreeze':
       throw new Error(`a restart must not plan ${action.kind}`)
     default:
       return assertNever(action)

@@ -3,6 +3,7 @@
  * kept in memory only: after an operator restart the request is made once more.
  */
 
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { MachineFacts, MachineFailure } from '../../../core/nodes/model.ts'
@@ -14,7 +15,7 @@ import type { Machine, ProviderError } from '../../../providers/provider.ts'
 import { BRIEF_WAIT_MS, CALL_TIMEOUT_MS, type ProviderCalls, retryDelayMs } from './provider-calls.ts'
 
 interface SentRequest {
-  readonly operationUid: string
+  readonly scope: string
   readonly action: ProviderAction
   readonly attempts: number
   /** Monotonic; absent while the call is in flight. */
@@ -25,6 +26,12 @@ interface SentRequest {
 }
 
 const MAX_RETRY_DELAY_MS = 30_000
+
+/** Failures are forgotten with each new operation and each resume: whatever failed is worth another try then. */
+export function requestScope({ status }: ManagedCluster): string {
+  const { uid = '', resumes = 0 } = status?.operation ?? {}
+  return `${uid}/${resumes}`
+}
 
 export class MachineRequests {
   readonly #calls: ProviderCalls
@@ -40,8 +47,8 @@ export class MachineRequests {
   }
 
   /** Time until the action may be sent. Accepted requests back off too: a provider may accept one and do nothing. */
-  waitMs(operationUid: string, action: ProviderAction): number {
-    const last = this.#last(operationUid, requestKey(action))
+  waitMs(scope: string, action: ProviderAction): number {
+    const last = this.#last(scope, requestKey(action))
     let notBefore = this.#calls.throttledUntil
     if (last !== undefined) {
       if (last.finishedAt === undefined) return CALL_TIMEOUT_MS
@@ -51,11 +58,11 @@ export class MachineRequests {
     return Math.max(0, notBefore - this.#calls.clock.monotonic())
   }
 
-  async send(operationUid: string, action: ProviderAction, call: () => Promise<unknown>): Promise<void> {
-    const last = this.#last(operationUid, requestKey(action))
-    for (const [key, earlier] of this.#byKey) if (earlier.operationUid !== operationUid) this.#byKey.delete(key)
+  async send(scope: string, action: ProviderAction, call: () => Promise<unknown>): Promise<void> {
+    const last = this.#last(scope, requestKey(action))
+    for (const [key, earlier] of this.#byKey) if (earlier.scope !== scope) this.#byKey.delete(key)
     const repeated = sameStatus(last?.action, action) ? last : undefined
-    const request = { operationUid, action, attempts: (repeated?.attempts ?? 0) + 1, error: repeated?.error }
+    const request = { scope, action, attempts: (repeated?.attempts ?? 0) + 1, error: repeated?.error }
     this.#byKey.set(requestKey(action), request)
     const finished = this.#calls
       .run(`${action.kind} ${'node' in action ? action.node : requestKey(action)}`, call)
@@ -68,8 +75,8 @@ export class MachineRequests {
   }
 
   /** The machine as the planner sees it. A failure in a list from before the request ended may belong to an older request. */
-  describe(operationUid: string | undefined, machine: Machine, listedAt: number): MachineFacts {
-    const last = this.#last(operationUid, machine.id)
+  describe(scope: string | undefined, machine: Machine, listedAt: number): MachineFacts {
+    const last = this.#last(scope, machine.id)
 
     const { failure: listed, ...rest } = machine
     const isLongAgo = (time?: number): boolean => time !== undefined && listedAt - time >= PROVIDER_PATIENCE_MS
@@ -89,10 +96,10 @@ export class MachineRequests {
   }
 
   /** By `requestKey`. Includes requests for groups, and for machines that do not exist. */
-  failures(operationUid: string | undefined): ReadonlyMap<string, MachineFailure> {
+  failures(scope: string | undefined): ReadonlyMap<string, MachineFailure> {
     const failures = new Map<string, MachineFailure>()
     for (const [key, request] of this.#byKey) {
-      const failure = request.operationUid === operationUid ? failureOf(request, undefined) : undefined
+      const failure = request.scope === scope ? failureOf(request, undefined) : undefined
       if (failure !== undefined) failures.set(key, failure)
     }
     return failures
@@ -105,9 +112,9 @@ export class MachineRequests {
     return !hadNoEffect && this.#calls.clock.monotonic() - finishedAt < CALL_TIMEOUT_MS
   }
 
-  #last(operationUid: string | undefined, key: string): SentRequest | undefined {
+  #last(scope: string | undefined, key: string): SentRequest | undefined {
     const last = this.#byKey.get(key)
-    return last?.operationUid === operationUid ? last : undefined
+    return last?.scope === scope ? last : undefined
   }
 }
 

@@ -65,7 +65,7 @@ export class ProviderLink {
 
   async machines(
     target: ClusterTarget,
-    operationUid: string | undefined,
+    scope: string | undefined,
     freshWithinMs?: number,
   ): Promise<CallResult<readonly MachineFacts[]>> {
     // Some providers work through the cluster's API: their failure ends when it is back.
@@ -79,9 +79,7 @@ export class ProviderLink {
     if (result.error !== undefined) return result
     this.#inventory = result.value
     return {
-      value: result.value.machines.map((machine) =>
-        this.requests.describe(operationUid, machine, this.#machines.readAt),
-      ),
+      value: result.value.machines.map((machine) => this.requests.describe(scope, machine, this.#machines.readAt)),
     }
   }
 

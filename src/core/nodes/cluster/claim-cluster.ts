@@ -8,7 +8,9 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
 import type { NodesObserved, Settings } from '../model.ts'
-import { isCancelled } from '../run/plan-next.ts'
+import { replaceRefusal } from '../replace/refusal.ts'
+import { isReplace } from '../replace/strategy.ts'
+import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
 import { refuseStored } from '../settings/store-settings.ts'
@@ -22,7 +24,7 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   const { type, settingsStored } = observed.operation.spec
   const { problems: known = new Map() } = observed
   if (type !== 'Rollout' || !settingsStored || known === 'unknown') return undefined
-  const problems = refuseStored(observed, known)
+  const problems = refuseStored(observed, known, !isReplace(observed))
   if (problems.length === 0) return undefined
   const message = problems
     .map((problem) => problem.message)
@@ -40,7 +42,8 @@ export function planClaim(observed: NodesObserved, now: number): Step {
   // Its own end was written, and lost: the cluster remembers it.
   if (ended !== undefined && ended.uid === operation.metadata.uid)
     return over(ended.phase, NodeReason.Released, 'it has ended')
-  if (isCancelled(observed)) return over('Cancelled', NodeReason.Cancelled, 'cancelled before it took the cluster')
+  const stopped = cancellation(observed, 'before it took the cluster')
+  if (isCancelled(observed)) return over(stopped.phase, stopped.reason, stopped.message)
   // The scanner is about to move it to Running or Alert. This is just when someone retries after a repair.
   if (stateOf(cluster) === 'Recovering' && missingData(observed) === undefined)
     return waitForData('the cluster is recovering', now)
@@ -113,7 +116,8 @@ function unsupported(observed: NodesObserved): string | undefined {
   const own = observed.members.find(({ node }) => node?.holdsOperator === true)
   if (own !== undefined && (type === 'Destroy' || type === 'Stop'))
     return `this operator runs on ${own.name}: it would shut itself down before finishing`
-  if (strategy !== 'Restart') return `strategy ${strategy} is not supported by this operator: use Restart`
+  if (isReplace(observed)) return replaceRefusal(observed)
+  if (strategy !== 'Restart') return `strategy ${strategy} is only for a Rollout: an ${type} works in place`
   return beyondProvider(observed) ?? (type === 'Rollout' ? unchangeable(observed) : undefined)
 }
 

@@ -25,7 +25,7 @@ import { isHeld } from '../run/node-step.ts'
 import { hasEnded } from '../run/operation-status.ts'
 import { isServing, isStopped } from '../run/run-facts.ts'
 import { note, POLL_MS } from '../run/step.ts'
-import { outOfDate } from '../settings/out-of-date.ts'
+import { settingsDrift } from '../settings/out-of-date.ts'
 import { unfinishedUpgrade } from '../upgrade/upgrade-record.ts'
 import { oldestKubelet } from '../upgrade/version.ts'
 import { OPERATION_STATES } from './cluster-state.ts'
@@ -175,7 +175,9 @@ function groupsOf({ cluster, members }: ManagedClusterObserved): GroupStatus[] {
   return cluster.spec.nodeGroups.map(({ name, type, settings }) => {
     const own = members.filter(({ group }) => group === name)
     const ready = own.filter(isServing).length
-    const differing = own.filter((member: Member) => outOfDate(member.machine, settings).length > 0).length
+    const differing = own.filter(
+      (member: Member) => settingsDrift(member.machine?.settings, settings).length > 0,
+    ).length
     return { name, type, nodes: own.length, ready, outOfDate: differing, unavailable: own.length - ready }
   })
 }

@@ -5,14 +5,18 @@
  */
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
+import { surgeRoom } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../run/left-out.ts'
 import { completedRestart, isRestart } from '../run/restart.ts'
 import { differs, hasNode, isServing, isStopped, isWork, type RunFacts } from '../run/run-facts.ts'
-import { budgetOf, unavailableIn } from './budget.ts'
+import { budgetOf, resolveAmount, unavailableIn } from './budget.ts'
+import type { Stage } from './stages.ts'
+import { inStages } from './stages.ts'
 
 export interface Work {
   /** Candidates of each group, in the order in which they go; groups in the order of their tiers. */
-  readonly queue: readonly { readonly group: NodeGroup; readonly candidates: readonly Member[] }[]
+  readonly queue: readonly Stage[]
   readonly leftOut: readonly LeftOut[]
 }
 
@@ -47,7 +51,7 @@ export function workOf(facts: RunFacts): Work {
     leftOut.push(...undecidedRestarts(facts, group.name))
     if (candidates.length > 0) queue.push({ group, candidates: inOrder(candidates) })
   }
-  return { queue, leftOut }
+  return { queue: inStages(facts, queue), leftOut }
 }
 
 function inOrder(candidates: readonly Member[]): Member[] {
@@ -77,13 +81,23 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   const [next] = work.queue
   if (next === undefined) return undefined
   const { group, candidates } = next
+  const eligible = oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
+  const surge = surgeSize(facts, next)
+  if (surge > 0) {
+    const members = eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates)))
+    return {
+      group,
+      members,
+      message: `${members.length} of ${candidates.length} left in group ${group.name}; at most ${surge} extra`,
+    }
+  }
   const budget = budgetOf(facts, group.name)
   const unavailable = unavailableIn(facts, group.name)
   const size = Math.min(budget, MAX_BATCH, canarySize(facts, group, candidates))
   const names = new Set(unavailable.map(({ name }) => name))
   const members: Member[] = []
   let down = unavailable.length
-  for (const candidate of oneZoneEach(facts, group, candidates)) {
+  for (const candidate of eligible) {
     if (members.length >= size) break
     // What is down already costs nothing: it is brought back.
     if (!names.has(candidate.name)) {
@@ -94,6 +108,24 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   }
   const message = `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable, ${unavailable.length} are`
   return { group, members, message }
+}
+
+/** How many replacements may join before their predecessors go; 0 if nodes go down first. */
+function surgeSize(facts: RunFacts, { group, candidates }: Stage): number {
+  const { observed, byGroup } = facts
+  if (!isReplace(observed) || !candidates.every(isServing)) return 0
+  const { maxSurge, maxUnavailable = group.maxUnavailable } = observed.operation.spec
+  const asked =
+    group.type === 'worker' ? resolveAmount(maxSurge ?? maxUnavailable, byGroup.get(group.name)?.length ?? 0) : 1
+  return Math.min(asked, surgeRoom(observed, group.name), MAX_BATCH)
+}
+
+/** A drain moves one pod with a volume at a time. Two drains would move two. */
+function oneStatefulNode({ observed }: RunFacts, candidates: readonly Member[]): readonly Member[] {
+  const first = isReplace(observed) ? candidates.find(({ workload }) => workload?.stateful) : undefined
+  return first === undefined
+    ? candidates
+    : candidates.filter((member) => member === first || !member.workload?.stateful)
 }
 
 /** A group none of whose nodes serves with the wanted settings yet has to show first that they work. */

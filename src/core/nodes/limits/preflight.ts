@@ -98,4 +98,5 @@ const CHECKS: readonly Check[] = [
 ]
 
 /** It is down already: bringing it back takes nothing from anybody. */
-const isDown = ({ machine }: Member): boolean => machine?.state === 'Stopped'
+const isDown = ({ machine }: Member): boolean =>
+  machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'

@@ -1,5 +1,6 @@
 /** Whether etcd can lose one member. Also what makes a type of node impossible to roll. */
 import type { ClusterFacts, EtcdMemberFacts, Member } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
@@ -15,7 +16,7 @@ export function cannotLose(type: Member['type'], counts: RunFacts['counts']): st
 }
 
 /** Whether etcd runs on it. */
-export const holdsEtcd = (facts: RunFacts, { type }: Member): boolean =>
+export const holdsEtcd = (facts: RunFacts, { type }: Pick<Member, 'type'>): boolean =>
   type === (facts.externalEtcd ? 'etcd' : 'control')
 
 /** Why taking this member down would put the quorum at risk; undefined when it would not. No data is a reason. */
@@ -23,7 +24,7 @@ export function quorumRisk(facts: RunFacts, member: Member): string | undefined 
   const { etcd } = facts.observed
   if (etcd === undefined) return etcdUnknown(facts.observed)
   if (!etcd.ready) return 'etcd does not report ready'
-  const strangers = unexpected(facts, etcd.members)
+  const strangers = unexpected(facts, etcd.members, isReplace(facts.observed) ? member : undefined)
   if (strangers !== undefined) return strangers
   const voters = etcd.members.filter(({ voter }) => voter)
   const others = voters.filter(({ machineId }) => machineId !== member.machine?.id)
@@ -43,12 +44,12 @@ export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string 
 }
 
 /** The members of etcd have to be the machines that there are: a name that came back is not yet a member. */
-function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[]): string | undefined {
+function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leaving?: Member): string | undefined {
   const ids = new Set(members.flatMap(({ machineId, voter }) => (machineId !== undefined && voter ? [machineId] : [])))
   const stranger = members.find(({ machineId }) => machineId === undefined || !isOurs(facts, machineId))
   if (stranger !== undefined) return `etcd has a member ${stranger.name} that is none of the machines`
   const missing = facts.observed.members.find(
-    (member) => holdsEtcd(facts, member) && !ids.has(member.machine?.id ?? ''),
+    (member) => member !== leaving && holdsEtcd(facts, member) && !ids.has(member.machine?.id ?? ''),
   )
   return missing === undefined ? undefined : `${missing.name} is not a voting member of etcd`
 }

@@ -1,7 +1,8 @@
 /** Read-only queries about a managed cluster. The HTTP API calls them; the controllers implement them. */
 import type { ManagedCluster, NodeSelector, NodeSettings, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
+import type { NodeOperationSpec, RestartRequest } from '../../../api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
+import type { REPLACE_FIELDS } from '../../../api/v1alpha1/replace-fields.ts'
 import type { FindingKind } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
 import type { Cordon, MachineState } from '../model.ts'
@@ -22,7 +23,7 @@ export interface ClusterInsight {
 /** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
 export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
-export interface RolloutRequest {
+export interface RolloutRequest extends Pick<NodeOperationSpec, 'strategy' | 'version' | keyof typeof REPLACE_FIELDS> {
   readonly settings?: SettingsChanges
   /** Instead of what the groups say. */
   readonly maxUnavailable?: number | string
@@ -66,7 +67,7 @@ export interface NodeRow {
   readonly cordon?: Cordon
   /** It carries the mark of a run. */
   readonly marked?: boolean
-  /** Why a rollout would restart it; empty when it would not. */
+  /** How it differs from the settings of its group. */
   readonly outOfDate: readonly string[]
   /** How it requests a restart; absent if it does not. */
   readonly restartRequired?: string

@@ -3,6 +3,7 @@
  * obstacle is reported and then assumed fixed. The queue is computed once and only shrinks, which keeps 5,000 nodes fast.
  */
 
+import { jobsProblem } from '../limits/long-jobs.ts'
 import { type BatchSelection, pickBatch, type Work } from '../limits/pick-batch.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
 import type { Member } from '../model.ts'
@@ -51,7 +52,7 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   if (members.length === 0) return undefined
   course.cluster.renew(members)
   for (const { names } of course.left) for (const { name } of members) names.delete(name)
-  return { group: group.name, members, waitsFor }
+  return { group: group.name, members, waitsFor: waitsFor.concat(jobsProblem(course.cluster.facts, members) ?? []) }
 }
 
 function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefined {

@@ -1,11 +1,13 @@
 /** The projected state of a cluster as a rollout proceeds. It mutates its own copies of the lists. */
 
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdFacts, MachineFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { releaseNode } from '../run/action.ts'
 import { restartIdOf } from '../run/restart.ts'
-import { hasNode, isServing, type RunFacts, wantedOf } from '../run/run-facts.ts'
+import { hasNode, isServing, type RunFacts, replacementTarget, wantedOf } from '../run/run-facts.ts'
 import { changesOf } from '../settings/out-of-date.ts'
 
 export interface ProjectedCluster {
@@ -56,6 +58,7 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   const { drain: _over, ...rest } = recovered(member)
   const { machine, node } = rest
   if (machine === undefined) return rest
+  if (isReplace(facts.observed)) return replacedMember(facts, rest, machine)
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
@@ -64,6 +67,21 @@ function renewedMember(facts: RunFacts, member: Member): Member {
     machine: { ...machine, settings },
     ...(node === undefined ? {} : { node: releasedNode(node, restartIdOf(facts)) }),
   }
+}
+
+/** The replacement, under the name of its predecessor. */
+function replacedMember(facts: RunFacts, member: Member, machine: MachineFacts): Member {
+  const { settings, version = member.node?.kubeletVersion ?? '' } = replacementTarget(facts, member)
+  return omitUndefined({
+    ...member,
+    machine: {
+      ...machine,
+      settings: { ...machine.settings, ...settings },
+      createdAt: facts.now,
+      kubernetesVersion: version,
+    },
+    node: member.node && { ...releasedNode(member.node), kubeletVersion: version },
+  })
 }
 
 /** The node as `ReleaseNode` leaves it. */

@@ -25,12 +25,13 @@ import type {
   ProviderProblems,
   Settings,
 } from '../model.ts'
+import { describeLedger, notInService } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
 import type { LeftOut } from '../run/left-out.ts'
 import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
-import { differs, isRunning, isStopped, isWork, type RunFacts, runFacts, wantedOf } from '../run/run-facts.ts'
+import { differs, isRunning, isStopped, isWork, type RunFacts, reasonsToUpdate, runFacts } from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
-import { outOfDate } from '../settings/out-of-date.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../settings/store-settings.ts'
 import type {
   PlannedBatch,
@@ -118,11 +119,11 @@ function foreseenHealth({ cluster, health }: RolloutObserved): NodesObserved['he
 
 function operationFor(
   { name, namespace }: RolloutObserved['cluster']['metadata'],
-  { maxUnavailable, allowLastWorker, selector, restart }: RolloutRequest,
+  { settings: _storedInCluster, ...request }: RolloutRequest,
 ): NodesObserved['operation'] {
   return withNodeOperationDefaults({
     metadata: omitUndefined<StoredMeta>({ name: '', uid: '', namespace }),
-    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, maxUnavailable, allowLastWorker, selector, restart }),
+    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, ...request }),
   })
 }
 
@@ -141,8 +142,8 @@ function settingsRefusals(
   request: RolloutRequest,
 ): Problem[] {
   const { problems } = observed
-  if (request.settings === undefined) return refuseStored(asked, problems)
-  return settingsProblems(observed, { rollout: true, nodeGroups: spec.nodeGroups, problems })
+  if (request.settings === undefined) return refuseStored(asked, problems, !isReplace(asked))
+  return settingsProblems(observed, { rollout: !isReplace(asked), nodeGroups: spec.nodeGroups, problems })
 }
 
 const joined = (problems: readonly Problem[]): { reason: string; message: string } => ({
@@ -166,7 +167,7 @@ function inProgressBy({ observed }: RunFacts, { name }: Member): string | undefi
 }
 
 function plannedNode(facts: RunFacts, member: Member): PlannedNode {
-  const causes = outOfDate(member.machine, wantedOf(facts, member)).concat(restartReason(facts, member) ?? [])
+  const causes = reasonsToUpdate(facts, member).concat(restartReason(facts, member) ?? [])
   const running = inProgressBy(facts, member)
   if (running !== undefined)
     return { name: member.name, reasons: [...causes, `in progress in operation ${running}`], findings: [] }
@@ -174,6 +175,7 @@ function plannedNode(facts: RunFacts, member: Member): PlannedNode {
   const reasons = [
     ...causes,
     ...(isStopped(member) ? ['its machine is stopped'] : []),
+    ...(isReplace(facts.observed) && !isStopped(member) ? [notInService(facts.observed, member) ?? []].flat() : []),
     ...(marked ? ['an earlier run left its mark on it'] : []),
   ]
   return omitUndefined({
@@ -218,7 +220,9 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
     ...batches.flatMap(({ nodes, waitsFor }) =>
       waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
     ),
-    ...foreignCordonNotes(planned.flatMap(({ node }) => node ?? [])),
+    ...(isReplace(facts.observed)
+      ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
+      : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
     ...planned.filter(isBusy).map(({ name, machine }) => {
       const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${facts.spec.nodeTimeout} at most`
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))

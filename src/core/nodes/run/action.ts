@@ -8,7 +8,7 @@
  */
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
-import type { ClusterFacts, MachineFailure, NodeFacts, Settings } from '../model.ts'
+import type { ClusterFacts, Freeze, MachineFailure, NodeFacts, RotationLabel, Settings, Taint } from '../model.ts'
 
 interface OfNode {
   readonly node: string
@@ -65,6 +65,9 @@ export type NodeAction =
       readonly update: { readonly size?: number; readonly settings?: Settings }
     }
   | ({ readonly kind: 'DeleteNode' } & OfNode)
+  /** One write: sets the rotation label and the whole list of taints. */
+  | ({ readonly kind: 'LabelNode'; readonly rotation: RotationLabel; readonly taints: readonly Taint[] } & OfNode)
+  | ({ readonly kind: 'CreateFreeze' } & Freeze)
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
   /** One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. */

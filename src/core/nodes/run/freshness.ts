@@ -13,8 +13,10 @@ export const Freshness = {
 } as const
 export type Freshness = (typeof Freshness)[keyof typeof Freshness]
 
+const FENCED: ReadonlySet<NodeAction['kind']> = new Set(['MarkNode', 'LabelNode', 'CordonNode', 'DrainNode'])
+
 export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluster): Freshness {
-  if (action.kind === 'MarkNode' || action.kind === 'CordonNode' || action.kind === 'DrainNode') return Freshness.Cached
+  if (FENCED.has(action.kind)) return Freshness.Cached
   if (takesNodeDown(action)) return Freshness.Everything
   // Progress within a batch of workers is the bulk of a large rollout, and does not depend on other nodes.
   const { batch, outcome } = status?.operation ?? {}

@@ -2,8 +2,11 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
+import { cannotReplace } from '../replace/cannot-replace.ts'
+import { isAlive, isFailedReplacement, surgeRoom } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { isRestart, restartUndecided } from './restart.ts'
-import { isSelected, isStopped, isWork, type RunFacts } from './run-facts.ts'
+import { isSelected, isServing, isStopped, isWork, type RunFacts } from './run-facts.ts'
 
 export interface LeftOut {
   readonly name: string
@@ -16,8 +19,9 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
-  const last = member.type === 'worker' && facts.counts.worker === 1 && !isStopped(member)
-  if (last && !operation.spec.allowLastWorker)
+  const unsupported = isReplace(facts.observed) ? cannotReplace(facts, member) : undefined
+  if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
+  if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
     return { reason: NodeReason.LastWorker, message: 'the only worker, and allowLastWorker is not set' }
   if (member.node?.doNotDisrupt === true)
     return { reason: NodeReason.DoNotDisrupt, message: 'it is annotated do-not-disrupt' }
@@ -25,14 +29,23 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
   return undefined
 }
 
+function leavesNoWorker({ observed, counts }: RunFacts, member: Member): boolean {
+  if (member.type !== 'worker' || counts.worker !== 1) return false
+  return isReplace(observed) ? isServing(member) && surgeRoom(observed, member.group) === 0 : !isStopped(member)
+}
+
 const skipMessage = ({ holder }: RunFacts, { name }: Member): string =>
   holder.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
 /** Left behind by an earlier run: work that is down already, or carries the mark, and that this run brings back. */
 export const isLeftover = (facts: RunFacts, member: Member): boolean =>
-  (isStopped(member) || member.node?.mark !== undefined) &&
+  (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member)) &&
   isWork(facts, member) &&
   leavesOut(facts, member) === undefined
+
+const isBeyondRepair = ({ observed }: RunFacts, member: Member): boolean =>
+  isReplace(observed) &&
+  (!isAlive(member) || member.machine?.state === 'Error' || isFailedReplacement(observed, member))
 
 /** Nodes of the group for which the provider cannot tell whether they need a restart. */
 export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {

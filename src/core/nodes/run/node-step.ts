@@ -123,7 +123,7 @@ export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | 
     case 'Skipped':
       return { step: 'Skipped', change: { skipped: truncate(`drain: ${drain.message}`) } }
     default: {
-      const startedAt = momentOf(facts.batch?.startedAt, facts.now)
+      const startedAt = momentOf(facts.batch?.drainStartedAt ?? facts.batch?.startedAt, facts.now)
       const action = { kind: 'DrainNode', node: name, startedAt, deadline: batchDeadline(facts) } as const
       return omitUndefined({ step: 'Draining', beforeStop: true, action, waits: drain?.message })
     }
@@ -188,6 +188,11 @@ function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefin
   if (!isBack && member.machine?.mayGoDown) return { waits: 'the provider may still take the machine down' }
   return { action: releaseNode(member.node) }
 }
+
+/** An operator that took over does not know what became of an earlier request, and waits until that would have shown. */
+export const mayStillGoDown = (entry: BatchNode, machine: MachineFacts | undefined): boolean =>
+  machine?.mayGoDown ??
+  ((entry.stopRequestedAt ?? entry.terminateRequestedAt) !== undefined && machine?.undisturbed !== true)
 
 /** An in-place restart cannot be withdrawn. A reboot Job has one timeout to start, and another to take the node down. */
 function isRestartPending(facts: RunFacts, entry: BatchNode, member: Member): boolean {

@@ -6,22 +6,20 @@
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { someOf } from '../../drain/blockers.ts'
-import type { Note } from '../../plan.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
-import type { NodeAction } from './action.ts'
 import { takesNodeDown } from './action.ts'
+import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
 import { isRestart } from './restart.ts'
 import { batchDeadline, isServing, type RunFacts } from './run-facts.ts'
-import { aboutNode, note, POLL_MS, type Step } from './step.ts'
+import { note, POLL_MS, type Step } from './step.ts'
 import type { StepView } from './step-view.ts'
-import { truncate } from './step-view.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const rival = rivalOperation(facts.observed)
@@ -63,7 +61,7 @@ function remember(facts: RunFacts, batch: Batch, views: readonly StepView[]): St
   return write(facts, views, { ...withProgress(facts, views), batch: remaining(batch, kept) })
 }
 
-const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
+export const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
   ...batch,
   nodes: kept.map(({ entry, change }): BatchNode => ({ ...entry, ...change })),
 })
@@ -117,14 +115,16 @@ function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], k
     ...(facts.holder.skipped ?? []),
     ...kept.map(({ entry }) => ({ name: entry.name, message: (entry.skipped ?? '').slice(0, 250) })),
   ]
-  if (skipped.length > MAX_BATCH) {
-    const message = `${skipped.length} nodes were skipped, more than ${MAX_BATCH} are not remembered`
-    const outcome = { phase: 'Failed' as const, reason: NodeReason.TooManySkipped, message }
-    return write(facts, views, { ...rest, ...over, outcome })
-  }
+  const outcome = tooManySkipped(skipped.length)
+  if (outcome !== undefined) return write(facts, views, { ...rest, ...over, outcome })
   const next = write(facts, views, { ...rest, ...over, ...(skipped.length === 0 ? {} : { skipped }) })
   const message = `batch ${over.batches} is over: ${done} node(s) of the run are done`
   return { ...next, notes: [...(next.notes ?? []), note(NodeReason.BatchDone, message)] }
+}
+
+export function tooManySkipped(count: number): Outcome | undefined {
+  const message = `${count} nodes were skipped, more than ${MAX_BATCH} are not remembered`
+  return count > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined
 }
 
 function takeSteps(facts: RunFacts, views: readonly StepView[]): Step {
@@ -183,58 +183,4 @@ function overBudget(facts: RunFacts, { member }: StepView, stops: number): strin
   return unavailable < budget
     ? undefined
     : `${unavailable} node(s) of ${group} are unavailable, at most ${budget} may be`
-}
-
-const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
-  MarkNode: NodeReason.Marking,
-  CordonNode: NodeReason.Cordoning,
-  DrainNode: NodeReason.Draining,
-  StopMachine: NodeReason.Stopping,
-  RebootMachine: NodeReason.Restarting,
-  UpgradeCluster: NodeReason.Upgrading,
-  UpgradeMachine: NodeReason.Upgrading,
-  ApplySettings: NodeReason.Changing,
-  StartMachine: NodeReason.Starting,
-  ReleaseNode: NodeReason.Uncordoning,
-}
-
-function returnedPodsNote({ entry, member }: StepView): Note[] {
-  const pods = member?.drain?.returned ?? []
-  if (pods.length === 0) return []
-  const message = `${entry.name}: ${someOf(pods)} came back after eviction despite the cordon, and will go down with the node`
-  return [note(NodeReason.PodsReturned, message, 'Warning', aboutNode(entry.name, member?.node?.uid))]
-}
-
-function noteOf({ entry, member, step, action, waits, change, done, gone }: StepView): Note[] {
-  const about = aboutNode(entry.name, member?.node?.uid)
-  const say = (reason: NodeReason, message: string, level: Note['level']) => [
-    note(reason, `${entry.name}: ${message}`, level, about),
-  ]
-  if (done) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
-  if (gone) return say(NodeReason.NodeGone, 'deleted with its machine; continuing without it', 'Warning')
-  if (change?.failed !== undefined) return say(change.failed.reason as NodeReason, change.failed.message, 'Warning')
-  if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, 'Warning')
-  if (change?.restoreCause !== undefined) return say(NodeReason.Restoring, change.restoreCause, 'Warning')
-  if (action === undefined) return waits === undefined ? [] : say(NodeReason.Verifying, `${step}: ${waits}`, 'Debug')
-  const reason = step === 'Restoring' ? NodeReason.Restoring : REASONS[action.kind]
-  return say(reason ?? NodeReason.Verifying, step, 'Info')
-}
-
-function nodeOf({ entry, member, step, waits, change }: StepView): Omit<NonNullable<Step['nodes']>[number], 'since'> {
-  const message =
-    change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
-  const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
-  return omitUndefined({
-    name: entry.name,
-    group: member?.group ?? 'unknown',
-    step: shown,
-    message,
-  })
-}
-
-function summary(views: readonly StepView[]): string {
-  const counts = new Map<string, number>()
-  for (const { step } of views) counts.set(step, (counts.get(step) ?? 0) + 1)
-  const steps = [...counts].map(([step, number]) => `${number} ${step}`).join(', ')
-  return `${views.length} node(s) in progress: ${steps}`
 }

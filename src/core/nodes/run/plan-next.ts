@@ -11,12 +11,17 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
+import { awaitJobs } from '../limits/long-jobs.ts'
 import type { Work } from '../limits/pick-batch.ts'
 import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { Member } from '../model.ts'
+import { withFailure } from '../replace/auto-freeze.ts'
+import { isCordonedInAdvance } from '../replace/node-labels.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
+import { cancellation, isCancelled } from './cancellation.ts'
 import { isHeld } from './node-step.ts'
 import { isRestart } from './restart.ts'
 import {
@@ -30,8 +35,18 @@ import {
 } from './run-facts.ts'
 import { aboutNode, foreignCordonNotes, note, POLL_MS, type Step } from './step.ts'
 
-export function planNext(facts: RunFacts): Step {
-  return resume(facts) ?? cancelled(facts) ?? proceed(facts)
+/** Where strategies differ between batches. */
+export interface Procedure {
+  readonly pick: (facts: RunFacts, work: Work) => BatchSelection | undefined
+  /** Called once nothing speaks against the batch. */
+  readonly start: (facts: RunFacts, pick: BatchSelection) => Step
+  readonly beforeSuccess?: (facts: RunFacts) => Step | undefined
+}
+
+const IN_PLACE: Procedure = { pick: pickBatch, start: (facts, pick) => awaitJobs(facts, pick) ?? claim(facts, pick) }
+
+export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
+  return resume(facts) ?? cancelled(facts) ?? proceed(facts, procedure)
 }
 
 /** A marked node that came back, or that never restarted and is no longer out of date: it is put back in use. */
@@ -58,6 +73,7 @@ function resume(facts: RunFacts): Step | undefined {
 function isHealthy(facts: RunFacts, member: Member): boolean {
   const { node, machine } = member
   if (node === undefined || machine?.state !== 'Running' || !node.ready) return false
+  if (isReplace(facts.observed)) return !isCordonedInAdvance(node)
   return node.mark !== node.bootId || !differs(facts, member)
 }
 
@@ -65,38 +81,35 @@ function isHealthy(facts: RunFacts, member: Member): boolean {
 const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
   isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
-export const isCancelled = ({ operation }: NodesObserved): boolean =>
-  operation.spec.cancel || operation.metadata.deletionTimestamp !== undefined
-
 export const end = (facts: RunFacts, outcome: Outcome): Step => ({
   actions: [setOutcome(facts.observed.cluster, facts.holder, outcome)],
   reason: outcome.reason as NodeReason,
   message: outcome.message,
 })
 
-function cancelled(facts: RunFacts): Step | undefined {
+export function cancelled(facts: RunFacts): Step | undefined {
   if (!isCancelled(facts.observed)) return undefined
-  const done = facts.holder.done ?? 0
-  const message = `cancelled after ${done} node(s)`
-  return end(facts, { phase: 'Cancelled', reason: NodeReason.Cancelled, message })
+  const { done = 0, freeze } = facts.holder
+  const failure = freeze === undefined ? '' : ` and a failure: ${freeze.message}`
+  return end(facts, cancellation(facts.observed, `after ${done} node(s)${failure}`))
 }
 
-function proceed(facts: RunFacts): Step {
+function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
   const rival = rivalOperation(facts.observed)
   if (rival !== undefined) return end(facts, { phase: 'Failed', ...rival })
   const work = workOf(facts)
   const undecided = awaitRestartAnswers(facts, work)
   if (undecided !== undefined) return undecided
-  const pick = pickBatch(facts, work)
+  const pick = procedure.pick(facts, work)
   const notes = work.leftOut.map(({ name, reason, message }) =>
     note(reason, `${name} is left out: ${message}`, 'Warning', aboutNode(name)),
   )
-  if (pick === undefined) return nothingLeft(facts, notes)
+  if (pick === undefined) return procedure.beforeSuccess?.(facts) ?? nothingLeft(facts, notes)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
   const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
-  const next = problems.length > 0 ? wait(facts, problems) : claim(facts, pick)
+  const next = problems.length > 0 ? wait(facts, problems) : procedure.start(facts, pick)
   return { ...next, notes: [...notes, ...(next.notes ?? [])] }
 }
 
@@ -110,8 +123,8 @@ function awaitRestartAnswers({ holder, now }: RunFacts, { leftOut }: Work): Step
 
 function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.holder
-  if (done > 0 || leftOut > 0 || gone !== undefined)
-    return `${done} node(s) ${isRestart(facts) ? 'restarted' : 'updated'}`
+  const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
+  if (done > 0 || leftOut > 0 || gone !== undefined) return `${done} node(s) ${isRestart(facts) ? 'restarted' : verb}`
   return isRestart(facts) ? 'no node needed a restart' : 'every node was up to date'
 }
 
@@ -185,6 +198,8 @@ export const spent = ({ members, message }: BatchSelection): Problem[] =>
 
 /** Nothing new starts; when it takes too long the run ends, and the next one picks up what is left. */
 export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
+  const freezes = freezesOf(facts)
+  if (freezes.length > 0) return frozen(facts, freezes, [])
   const { cluster } = facts.observed
   const message = problems.map((problem) => problem.message).join('; ')
   const reason = problems[0]?.reason ?? NodeReason.NoData
@@ -198,7 +213,13 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const until = momentOf(since, facts.now) + nodeTimeoutMs(facts)
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
   const text = `blocked for ${facts.spec.nodeTimeout}: ${message}`.slice(0, 4000)
-  return end(facts, { phase: 'Failed', reason, message: text })
+  return giveUp(facts, { reason, message: text })
+}
+
+/** A hard failure between batches freezes a rotation, and ends any other operation. */
+export function giveUp(facts: RunFacts, problem: Problem): Step {
+  if (!isReplace(facts.observed)) return end(facts, { phase: 'Failed', ...problem })
+  return { ...problem, actions: [setHolder(facts.observed.cluster, withFailure(facts, problem))] }
 }
 
 export function claim(facts: RunFacts, pick: BatchSelection): Step {

@@ -72,7 +72,11 @@ describe('P1, P2: taking the cluster', () => {
       { operation: aNodeOperation({ type: 'Upgrade', version: 'v1' }) },
       'not supported',
     ],
-    ['a strategy that is not carried out', { operation: aNodeOperation({ strategy: 'Replace' }) }, 'use Restart'],
+    [
+      'a strategy that the provider lacks',
+      { operation: aNodeOperation({ strategy: 'Replace' }) },
+      'which strategy Replace needs',
+    ],
     ['a provider that cannot restart', { capabilities: { ...CAN_RESTART, restart: false } }, 'cannot stop and start'],
     [
       'a setting that the provider cannot change',

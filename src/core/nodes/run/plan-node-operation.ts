@@ -3,10 +3,13 @@
  * outcome stored -> clean up; settings not stored yet -> wait; batch claimed -> one step per node; otherwise pick the next
  * batch.
  */
+
+import { ConditionType } from '../../../api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationOutcome } from '../../../api/v1alpha1/node-phases.ts'
+import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
@@ -14,11 +17,14 @@ import { requeueAt } from '../../requeue.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
+import { planReplace } from '../replace/plan-replace.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import type { NodeAction } from './action.ts'
+import { cancellation, isCancelled } from './cancellation.ts'
 import { hasEnded, operationStatus } from './operation-status.ts'
 import { planBatch } from './plan-batch.ts'
-import { isCancelled, planNext } from './plan-next.ts'
+import { freezesOf, planNext } from './plan-next.ts'
 import { planPower } from './plan-power.ts'
 import { lastAction, planRelease, releaseActions } from './release.ts'
 import { momentOf, nodeTimeoutMs, type RunFacts, runFacts } from './run-facts.ts'
@@ -32,13 +38,24 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
   const facts = mine ? runFacts(observed, holder, now) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
-  const step = facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, planHeld(facts))
+  const step =
+    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planHeld(facts)))
   return {
     actions: step.actions ?? [],
     notes: step.notes ?? [],
     status: operationStatus(omitUndefined({ operation: observed.operation, step, now, facts })),
     ...requeue(now, step),
   }
+}
+
+/** Housekeeping while frozen, and the cleanup after a cancellation, must not look like a resume. */
+function stayFrozen(facts: RunFacts, step: Step): Step {
+  const { phase, conditions } = facts.observed.operation.status ?? {}
+  if (phase !== OperationPhase.Frozen || step.phase !== undefined) return step
+  const goesOn = !isCancelled(facts.observed) && facts.holder.outcome === undefined && facts.holder.freeze === undefined
+  if (goesOn && freezesOf(facts).length === 0) return step
+  const reason = conditions?.find(({ type }) => type === ConditionType.Ready)?.reason as NodeReason | undefined
+  return { ...step, phase, reason: reason ?? NodeReason.Frozen }
 }
 
 function requeue(now: number, step: Step): { requeueAfterMs?: number } {
@@ -72,6 +89,7 @@ function planHeld(facts: RunFacts): Step {
   if (type !== 'Rollout') return planPower(facts)
   const storing = whileStoring(facts)
   if (storing !== undefined) return storing
+  if (isReplace(facts.observed)) return planReplace(facts)
   return batch === undefined ? planNext(facts) : planBatch(facts, batch)
 }
 
@@ -84,7 +102,8 @@ function whileStoring(facts: RunFacts): Step | undefined {
     reason,
     message,
   })
-  if (isCancelled(observed)) return giveUp('Cancelled', 'cancelled before the settings were stored')
+  const stopped = cancellation(observed, 'before the settings were stored')
+  if (isCancelled(observed)) return giveUp(stopped.phase, stopped.message)
   const { settingsStored } = observed.operation.spec
   const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
   const unchecked = settingsStored ? cannotCheckYet(observed) : undefined

@@ -11,8 +11,9 @@ import { clusterProblem } from '../limits/health.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { MachineState, Member, NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'
+import { isCancelled } from './cancellation.ts'
 import { describeFailure } from './machine-step.ts'
-import { freezesOf, isCancelled } from './plan-next.ts'
+import { freezesOf } from './plan-next.ts'
 import { hasMachine, isRunning, isStopped, momentOf, nodeTimeoutMs, type RunFacts } from './run-facts.ts'
 import { note, POLL_MS, type Step } from './step.ts'
 
@@ -98,8 +99,12 @@ function proceed(facts: RunFacts, open: readonly Member[], message: string, unti
   if (freezes.length > 0)
     return { phase: OperationPhase.Frozen, reason: NodeReason.Frozen, message: `frozen: ${freezes.join('; ')}`, wakeAt }
   const { reason, action, actsOn } = courseOf(holder)
+  // Otherwise a scaling group would replace every machine.
+  const shrink = action === 'TerminateMachine' && observed.capabilities.scalingGroups ? { shrinkTo: 0 } : {}
   const actions = (observed.machinesKnown ? open : []).flatMap(({ name, machine }): NodeAction[] =>
-    machine !== undefined && actsOn(machine.state) ? [{ kind: action, node: name, machineId: machine.id }] : [],
+    machine !== undefined && actsOn(machine.state)
+      ? [{ kind: action, node: name, machineId: machine.id, ...shrink }]
+      : [],
   )
   return { actions, reason, message, notes: [note(reason, message)], wakeAt }
 }

@@ -18,16 +18,26 @@ import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { missingData } from '../limits/preflight.ts'
 import type { Member, NodeFacts } from '../model.ts'
+import type { Ledger } from '../replace/ledger.ts'
+import { describeLedger, settledLedger } from '../replace/ledger.ts'
+import { unmarkOldNodes } from '../replace/node-labels.ts'
+import { isReplace } from '../replace/strategy.ts'
 import type { NodeAction } from './action.ts'
 import { releaseNode } from './action.ts'
 import { hasRestarted, isHeld, neverWentDown } from './node-step.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { restartIdOf } from './restart.ts'
-import { isProviderLost, isStopped, type RunFacts } from './run-facts.ts'
+import { isProviderLost, isServing, isStopped, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
 
-/** One action for each node that can be released. */
+/** Cordons first, then taints: two writes to one node would conflict. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
+  const releases = releaseHeldNodes(facts)
+  return releases.length > 0 ? releases : unmarkOldNodes(facts)
+}
+
+/** One action for each node that can be released. */
+export function releaseHeldNodes(facts: RunFacts): NodeAction[] {
   return facts.observed.members.flatMap((member) => {
     const { node } = member
     if (node === undefined || !isHeld(node) || !canRelease(facts, member, node)) return []
@@ -37,6 +47,7 @@ export function releaseActions(facts: RunFacts): NodeAction[] {
 
 function canRelease(facts: RunFacts, member: Member, node: NodeFacts): boolean {
   if (isProviderLost(facts)) return node.ready
+  if (isReplace(facts.observed)) return isServing(member)
   const entry = facts.entries.get(member.name)
   if (entry !== undefined) {
     if (neverWentDown(facts, entry, member)) return true
@@ -139,6 +150,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const error = giveBack ? before : lastError(facts, outcome)
   const next: ManagedClusterStatus = omitUndefined({
     ...status,
+    ...ledgerAfter(facts, outcome),
     state: endOf(facts, facts.holder, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
@@ -152,6 +164,12 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
     upgrade: facts.holder.type === 'Upgrade' && outcome.phase === 'Succeeded' ? undefined : status.upgrade,
   })
   return setCluster(cluster, next)
+}
+
+/** Scaling sets the size of a group anew, whatever an earlier rotation meant to return to. */
+function ledgerAfter({ observed, holder }: RunFacts, { phase }: Outcome): Ledger {
+  const isResized = holder.type === 'Scale' && phase === 'Succeeded'
+  return isResized ? { replacements: undefined, surges: undefined } : settledLedger(observed)
 }
 
 function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): ReturnType<typeof endState> {
@@ -178,6 +196,7 @@ export function lastError(facts: RunFacts, outcome: Outcome): string | undefined
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
     ...list('left out', leftOut(facts, outcome)),
+    ...list('left for the next rotation', isReplace(facts.observed) ? describeLedger(facts.observed) : []),
     ...list('needs attention', leftBehind(facts)),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)
@@ -187,7 +206,7 @@ const list = (title: string, parts: readonly string[]): string[] =>
   parts.length === 0 ? [] : [`${title}: ${parts.join('; ')}`]
 
 function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
-  if (phase === 'Cancelled') return []
+  if (phase === 'Cancelled' || phase === 'Superseded') return []
   const unlisted = facts.holder.type === 'Rollout' && facts.observed.machinesKnown ? unlistedMachines(facts) : []
   return [
     ...workOf(facts).leftOut.map(({ name, message }) => `${name}: ${message}`),

@@ -10,8 +10,12 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
+import { ROTATION_LABEL } from '../../../api/v1alpha1/replacement-status.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
-import { outOfDate } from '../settings/out-of-date.ts'
+import { isFailedReplacement, scalingGroupOf } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
+import type { ReplacementTarget } from '../settings/out-of-date.ts'
+import { outOfDate, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
 import { restartReason } from './restart.ts'
 
@@ -64,10 +68,35 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
 /** The settings are fixed when the work begins: a group that appears later waits for the next run. */
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
 
+/** Where the group names no image, the one that its scaling group launches is the target. */
+export function replacementTarget(facts: RunFacts, member: Member): ReplacementTarget {
+  const { version, createdBefore } = facts.observed.operation.spec
+  const wanted = wantedOf(facts, member)
+  const image = scalingGroupOf(facts.observed, member.group)?.settings.image
+  return {
+    settings: image === undefined ? wanted : { image, ...wanted },
+    version,
+    // An instant in the future would make the replacements outdated too.
+    createdBefore:
+      createdBefore === undefined
+        ? undefined
+        : Math.min(momentOf(createdBefore, 0), momentOf(facts.holder.startedAt, 0)),
+  }
+}
+
+export const reasonsToUpdate = (facts: RunFacts, member: Member): string[] =>
+  isReplace(facts.observed)
+    ? replacementReasons(member, replacementTarget(facts, member))
+    : outOfDate(member.machine, wantedOf(facts, member))
+
+/** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
+export const isOrphan = ({ machine, node }: Member): boolean =>
+  machine === undefined && node?.ready === false && node.labels?.[ROTATION_LABEL] !== undefined
+
 export const differs = (facts: RunFacts, member: Member): boolean =>
   facts.holder.type === 'Upgrade'
     ? isBehind(member, facts.observed.operation.spec.version ?? '')
-    : outOfDate(member.machine, wantedOf(facts, member)).length > 0
+    : reasonsToUpdate(facts, member).length > 0
 
 const needsRestart = (facts: RunFacts, member: Member): boolean =>
   differs(facts, member) || restartReason(facts, member) !== undefined
@@ -100,7 +129,10 @@ export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<M
 /** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
 export function isWork(facts: RunFacts, member: Member): boolean {
   if (facts.holder.type === 'Upgrade') return differs(facts, member)
+  const replaces = isReplace(facts.observed)
+  if (replaces && isFailedReplacement(facts.observed, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
+  if (replaces) return isOrphan(member) || differs(facts, member)
   return isStopped(member) || needsRestart(facts, member)
 }
 

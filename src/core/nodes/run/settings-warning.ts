@@ -4,18 +4,22 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
 import { named } from '../limits/preflight.ts'
 import type { Settings } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
 import type { RunFacts } from './run-facts.ts'
 import type { Step } from './step.ts'
 import { note } from './step.ts'
 
 export function withSettingsWarning(facts: RunFacts, step: Step): Step {
+  if (facts.observed.operation.spec.supersededBy !== undefined) return step
+  const replaces = isReplace(facts.observed)
   const changed = facts.spec.nodeGroups.filter(({ name, settings }) => {
     const wanted = facts.wanted.get(name)
-    return wanted !== undefined && !sameStatus(comparable(wanted), comparable(settings))
+    if (wanted === undefined) return false
+    return (replaces && wanted.image !== settings.image) || !sameStatus(comparable(wanted), comparable(settings))
   })
   if (changed.length === 0) return step
   const cluster = facts.observed.cluster.metadata.name
-  const rollout = `\`kobe node rollout ${cluster}\``
+  const rollout = `\`kobe node ${replaces ? 'rotate' : 'rollout'} ${cluster}\``
   const advice =
     facts.holder.outcome === undefined
       ? `it still applies the earlier ones. To switch, run \`kobe node cancel ${cluster} --wait\`, then ${rollout}`

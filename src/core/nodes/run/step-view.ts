@@ -11,7 +11,18 @@ export interface NextStep {
   /** What the step is waiting for. */
   readonly waits?: string
   /** Must be stored in the batch before anything else is done. */
-  readonly change?: Pick<BatchNode, 'upgrade' | 'stopped' | 'failed' | 'skipped' | 'restoring' | 'restoreCause'>
+  readonly change?: Pick<
+    BatchNode,
+    | 'stopRequestedAt'
+    | 'terminateRequestedAt'
+    | 'withdrawn'
+    | 'upgrade'
+    | 'stopped'
+    | 'failed'
+    | 'skipped'
+    | 'restoring'
+    | 'restoreCause'
+  >
   readonly done?: true
   /** Both its Node and its machine were deleted. */
   readonly gone?: true

@@ -1,7 +1,9 @@
 /** Whether a machine differs from what its group wants. */
 
+import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { MachineFacts, Settings } from '../model.ts'
+import type { MachineFacts, Member, Settings } from '../model.ts'
+import { isBehind } from '../upgrade/version.ts'
 
 /**
  * Why a restart would change the machine, in words; empty when it would not. A disk that is larger than wanted is fine, and
@@ -11,6 +13,35 @@ import type { MachineFacts, Settings } from '../model.ts'
 export function outOfDate(machine: MachineFacts | undefined, wanted: Settings): string[] {
   if (machine === undefined) return []
   return DIFFERENCES.flatMap((difference) => difference(machine.settings, wanted) ?? [])
+}
+
+/** Like `outOfDate`, with the image. */
+export function settingsDrift(has: Settings | undefined, wanted: Settings): string[] {
+  if (has === undefined) return []
+  const otherImage = wanted.image !== undefined && has.image !== undefined && has.image !== wanted.image
+  const others = DIFFERENCES.flatMap((difference) => difference(has, wanted) ?? [])
+  return otherImage ? [`image ${has.image}, wanted ${wanted.image}`, ...others] : others
+}
+
+export interface ReplacementTarget {
+  readonly settings: Settings
+  readonly version?: string | undefined
+  /** Epoch milliseconds. */
+  readonly createdBefore?: number | undefined
+}
+
+export const createdAtOf = ({ machine, node }: Member): number | undefined =>
+  machine?.createdAt ?? parseTimestamp(node?.createdAt)
+
+/** Why a rotation would replace the node; empty when it would not. */
+export function replacementReasons(member: Member, { settings, version, createdBefore }: ReplacementTarget): string[] {
+  if (member.machine === undefined) return []
+  const reasons = settingsDrift(member.machine.settings, settings)
+  if (version !== undefined && isBehind(member, version))
+    reasons.push(`kubelet ${member.node?.kubeletVersion}, wanted ${version}`)
+  if (createdBefore !== undefined && (createdAtOf(member) ?? createdBefore) < createdBefore)
+    reasons.push(`created before ${formatTimestamp(createdBefore)}`)
+  return reasons
 }
 
 type Difference = (has: Settings, wanted: Settings) => string | undefined

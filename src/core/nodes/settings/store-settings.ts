@@ -84,7 +84,8 @@ export function groupsToStore(
 export const refuseStored = (
   observed: ClusterFacts & Pick<ManagedClusterObserved, 'cluster'>,
   problems: ProviderProblems,
-): Problem[] => settingsProblems(observed, { rollout: true, nodeGroups: observed.cluster.spec.nodeGroups, problems })
+  inPlace = true,
+): Problem[] => settingsProblems(observed, { rollout: inPlace, nodeGroups: observed.cluster.spec.nodeGroups, problems })
 
 /** Storing is fine in every state but while an operation holds the cluster, or it is being destroyed. */
 export function refuseStoring(cluster: ManagedCluster): Problem | undefined {

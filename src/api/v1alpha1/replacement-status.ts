@@ -1,0 +1,27 @@
+/**
+ * What a rotation has asked its provider for. It is stored before the request and outlives the operation, so that the next
+ * rotation restores the size of a group that was left with a node too many or too few.
+ */
+import type { Static } from '@sinclair/typebox'
+import { count, name, object, optional, timestamp } from '../field.ts'
+import { NodeSettingsSchema } from './node-group.ts'
+
+export const ReplacementSchema = object('A machine that Kobe creates in place of another.', {
+  name: name('Name of the new machine.', { maxLength: 253 }),
+  replaces: name('Name of its predecessor.', { maxLength: 253 }),
+  group: name('Name of the group.'),
+  zone: optional(name('Zone of its predecessor.')),
+  settings: NodeSettingsSchema,
+})
+
+export const SurgeSchema = object('A scaling group that was grown temporarily.', {
+  group: name('Name of the group.'),
+  size: count('The size to return to.'),
+  peak: count('The size it was grown to.'),
+  startedAt: timestamp('When it was grown.'),
+})
+
+export type Replacement = Static<typeof ReplacementSchema>
+export type Surge = Static<typeof SurgeSchema>
+
+export const ROTATION_LABEL = 'kobe.kunobi.ninja/rotation'

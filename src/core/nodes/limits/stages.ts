@@ -1,0 +1,55 @@
+/**
+ * Splits the work into stages; a batch never spans two. Each group goes by service tier. Nodes with long jobs follow the other
+ * groups of their type. A rotation also takes nodes that are down first, alternates between zones, and ends with the operator's node.
+ */
+
+import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
+import type { Member } from '../model.ts'
+import { notInService } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { isServing } from '../run/run-facts.ts'
+import { isPostponed } from './long-jobs.ts'
+
+export interface Stage {
+  readonly group: NodeGroup
+  readonly candidates: readonly Member[]
+}
+
+const DOWN = -1
+
+export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
+  const replaces = isReplace(facts.observed)
+  const stages = groups.flatMap(({ group, candidates }, index) => {
+    const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
+    const positionOf = (member: Member): number => {
+      if (replaces && member.node?.holdsOperator && tierOf(facts, member) !== DOWN) return groups.length
+      return isPostponed(facts, member) ? endOfType : index
+    }
+    return [...Map.groupBy(candidates, positionOf)].flatMap(([position, members]) =>
+      [...Map.groupBy(members, (member) => tierOf(facts, member))].map(([tier, own]) => ({
+        position,
+        tier,
+        group,
+        own,
+      })),
+    )
+  })
+  return stages
+    .sort((a, b) => a.position - b.position || a.tier - b.tier)
+    .map(({ group, own }) => ({ group, candidates: replaces ? acrossZones(own) : own }))
+}
+
+function tierOf({ observed }: RunFacts, member: Member): number {
+  if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN
+  return isServing(member) ? (member.workload?.tier ?? 0) : 0
+}
+
+/** The zone with the most nodes left goes next, which needs no memory of earlier batches. */
+function acrossZones(members: readonly Member[]): Member[] {
+  return [...Map.groupBy(members, ({ zone }) => zone ?? '')]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, own]) => own.map((member, index) => ({ member, left: own.length - index })))
+    .sort((a, b) => b.left - a.left)
+    .map(({ member }) => member)
+}

@@ -1,0 +1,19 @@
+/** Why a node cannot be replaced safely. Such nodes are left out and named; the others are still replaced. */
+
+import { holdsEtcd } from '../limits/quorum.ts'
+import type { Member } from '../model.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { scalingGroupOf } from './ledger.ts'
+
+export function cannotReplace(facts: RunFacts, member: Member): string | undefined {
+  const { observed } = facts
+  const { capabilities } = observed
+  if (holdsEtcd(facts, member) && !capabilities.etcdMembership)
+    return `it hosts etcd, and provider ${facts.spec.provider.type} cannot remove etcd members`
+  if (facts.groups.get(member.group)?.selector.names !== undefined)
+    return `group ${member.group} selects nodes by name, so a replacement would not belong to it`
+  if (!capabilities.scalingGroups) return undefined
+  const isInGroup =
+    scalingGroupOf(observed, member.group) !== undefined && (member.machine?.group ?? member.group) === member.group
+  return isInGroup ? undefined : `it is not in the scaling group of node group ${member.group}`
+}

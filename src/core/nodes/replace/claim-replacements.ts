@@ -1,0 +1,165 @@
+/** Claims a batch of a rotation. The same write enters its replacements in the ledger, before any of them is requested. */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
+import { fnv1a } from '../../../base/fnv1a.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { setCluster } from '../cluster/held-cluster.ts'
+import { isPostponed } from '../limits/long-jobs.ts'
+import type { BatchSelection, Work } from '../limits/pick-batch.ts'
+import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
+import { named } from '../limits/preflight.ts'
+import type { Member } from '../model.ts'
+import { leavesOut } from '../run/left-out.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { differs, hasMachine } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { note } from '../run/step.ts'
+import type { Ledger } from './ledger.ts'
+import {
+  aliveIn,
+  baseSize,
+  isAlive,
+  isSpare,
+  notInService,
+  predecessorOf,
+  replacementsOf,
+  scalingGroupOf,
+  settledLedger,
+  successorOf,
+  surgeRoom,
+} from './ledger.ts'
+import { newestOf, othersInGroup } from './new-machines.ts'
+
+/** Nodes that are down go first, then a spare of an earlier batch is used or removed, then the regular order applies. */
+export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | undefined {
+  const { observed } = facts
+  const pick = pickBatch(facts, work)
+  if (pick?.members.some((member) => notInService(observed, member) !== undefined)) return pick
+  const next = work.queue[0]?.candidates.filter((member) => !isPostponed(facts, member)) ?? []
+  const member = [...resolveSpares(facts, next), ...surplusOfGroups(facts, next)].find(
+    (one) => leavesOut(facts, one) === undefined,
+  )
+  const group = facts.groups.get(member?.group ?? '')
+  if (member === undefined || group === undefined) return pick
+  return { group, members: [member], message: `an earlier batch left an extra machine in group ${group.name}` }
+}
+
+/** For each spare: its predecessor if that is due now, otherwise the spare itself. */
+function resolveSpares(facts: RunFacts, next: readonly Member[]): Member[] {
+  return replacementsOf(facts.observed).flatMap((replacement) => {
+    const spare = successorOf(facts.observed, replacement)
+    if (spare === undefined || !isSpare(facts.observed, replacement)) return []
+    return differs(facts, spare) ? spare : (next.find(({ name }) => name === replacement.replaces) ?? spare)
+  })
+}
+
+/** A scaling group that is next anyway uses its surplus as surge. */
+function surplusOfGroups({ observed }: RunFacts, next: readonly Member[]): Member[] {
+  return (observed.scalingGroups ?? []).flatMap((group) => {
+    const alive = aliveIn(observed, group.name)
+    const hasSurplus = Math.min(alive.length, group.size) > baseSize(observed, group)
+    return (hasSurplus && next[0]?.group !== group.name && newestOf(alive)) || []
+  })
+}
+
+export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
+  const { observed } = facts
+  const { members } = pick
+  const group = pick.group.name
+  const nodes = members.map((member) => entryFor(facts, member))
+  const batch = omitUndefined<Batch>({
+    startedAt: formatTimestamp(facts.now),
+    group,
+    nodes,
+    surge: surges(facts, pick) || undefined,
+    outdated: othersInGroup(facts, { group, nodes }).filter((member) => differs(facts, member)).length,
+  })
+  const { holdSince: _over, ...holder } = facts.holder
+  const ledger = observed.capabilities.scalingGroups ? withSurge(facts, batch) : withReplacements(facts, members)
+  const status = omitUndefined<ManagedClusterStatus>({
+    ...observed.cluster.status,
+    ...ledger,
+    operation: { ...holder, batch },
+  })
+  const message = `next: ${named(members) || 'no node'} (${pick.message})`
+  return {
+    actions: [setCluster(observed.cluster, status)],
+    reason: NodeReason.BatchClaimed,
+    message,
+    notes: [note(NodeReason.BatchClaimed, message)],
+  }
+}
+
+const recordOf = ({ observed }: RunFacts, { machine }: Member): Replacement | undefined =>
+  replacementsOf(observed).find(({ name }) => name === machine?.name)
+
+function isSpareMember(facts: RunFacts, member: Member): boolean {
+  const record = recordOf(facts, member)
+  return record !== undefined && isAlive(predecessorOf(facts.observed, record))
+}
+
+/** There is no point in keeping a node that is down until its replacement is Ready. */
+const surges = (facts: RunFacts, { group, members }: BatchSelection): boolean =>
+  members.length > 0 &&
+  surgeRoom(facts.observed, group.name) > 0 &&
+  members.every(
+    (member) =>
+      notInService(facts.observed, member) === undefined && differs(facts, member) && !isSpareMember(facts, member),
+  )
+
+const entryFor = (facts: RunFacts, member: Member): BatchNode =>
+  omitUndefined({
+    name: member.name,
+    ...bootIdOf(member),
+    machineId: member.machine?.id ?? facts.observed.etcd?.members.find(({ name }) => name === member.name)?.machineId,
+    surplus: (hasMachine(member) && !differs(facts, member)) || undefined,
+  })
+
+function withSurge({ observed }: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
+  const ledger = settledLedger(observed)
+  const scaling = scalingGroupOf(observed, group)
+  if (!surge || scaling === undefined) return ledger
+  const size = baseSize(observed, scaling)
+  const others = (ledger.surges ?? []).filter((one) => one.group !== group)
+  return {
+    ...ledger,
+    surges: [...others, { group, size, peak: Math.max(scaling.size, size + nodes.length), startedAt }],
+  }
+}
+
+function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {
+  const ledger = settledLedger(facts.observed)
+  const toReplace = members.filter((member) => !isSpareMember(facts, member))
+  // A failed replacement hands its place in the ledger to its own successor.
+  const kept = (ledger.replacements ?? []).filter(
+    ({ name }) => !toReplace.some(({ machine }) => machine?.name === name),
+  )
+  const added = toReplace
+    .filter(({ name }) => !kept.some(({ replaces }) => replaces === name))
+    .map((member) => replacementFor(facts, member))
+  return { ...ledger, replacements: [...kept, ...added] }
+}
+
+/** Leaves room for the suffix in a host name of 63 characters. */
+const MAX_PREFIX = 46
+
+/** The name depends on the predecessor only, so a request whose outcome was never learned cannot lead to a second machine. */
+function replacementFor({ observed }: RunFacts, { name, group, zone, machine, node }: Member): Replacement {
+  const { metadata } = observed.cluster
+  const prefix = `${metadata.name}-${group}`.replaceAll('.', '-').slice(0, MAX_PREFIX)
+  const suffix = [name, node?.uid ?? machine?.id]
+    .map((seed) => fnv1a(`${seed} ${metadata.uid}`).toString(36).slice(-5))
+    .join('')
+  const { affinityGroups, ...settings } = (machine ?? aliveIn(observed, group)[0]?.machine)?.settings ?? {}
+  return omitUndefined({
+    name: `${prefix}-${suffix}`,
+    replaces: name,
+    group,
+    zone,
+    settings: omitUndefined<NodeSettings>({ ...settings, affinityGroups: affinityGroups?.slice() }),
+  })
+}

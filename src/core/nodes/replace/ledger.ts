@@ -1,0 +1,119 @@
+/**
+ * The ledger is `status.replacements` and `status.surges`: the machines that a rotation asked for. A batch may end at any point,
+ * and the ledger tells what that left behind:
+ *
+ *   spare     a new machine whose predecessor is still there
+ *   missing   the predecessor is gone and the new machine does not exist
+ *   failed    the new machine exists but never went into service
+ */
+
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
+import { holderOf } from '../cluster/held-cluster.ts'
+import type { ClusterFacts, Member, NodesObserved, ScalingGroupFacts } from '../model.ts'
+import { createdAtOf } from '../settings/out-of-date.ts'
+
+export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
+
+export const scalingGroupOf = ({ scalingGroups }: ClusterFacts, group: string): ScalingGroupFacts | undefined =>
+  scalingGroups?.find(({ name }) => name === group)
+
+export const replacementsOf = ({ cluster }: ClusterView): readonly Replacement[] => cluster.status?.replacements ?? []
+
+export const surgeOf = ({ cluster }: ClusterView, group: string): Surge | undefined =>
+  cluster.status?.surges?.find((surge) => surge.group === group)
+
+export const isAlive = (member: Member | undefined): boolean =>
+  member?.machine !== undefined && member.machine.state !== 'Terminating'
+
+export const aliveIn = ({ members }: ClusterFacts, group: string): Member[] =>
+  members.filter((member) => member.group === group && isAlive(member))
+
+export const successorOf = ({ members }: ClusterFacts, { name }: Replacement): Member | undefined =>
+  members.find(({ machine }) => machine?.name === name)
+
+export const predecessorOf = ({ members }: ClusterFacts, { replaces }: Replacement): Member | undefined =>
+  members.find(({ name }) => name === replaces)
+
+export const isSpare = (view: ClusterView, replacement: Replacement): boolean =>
+  isAlive(predecessorOf(view, replacement)) && isAlive(successorOf(view, replacement))
+
+export const isMissing = (view: ClusterView, replacement: Replacement): boolean =>
+  !isAlive(predecessorOf(view, replacement)) && !isAlive(successorOf(view, replacement))
+
+/** The size of a scaling group without our surge. Growth beyond the peak is somebody else's, and is kept. */
+export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): number {
+  const surge = surgeOf(view, name)
+  return surge === undefined ? size : size - Math.max(0, Math.min(size, surge.peak) - surge.size)
+}
+
+/** How many machines may be added to the group. */
+export function surgeRoom(observed: NodesObserved, group: string): number {
+  if (Number.parseInt(String(observed.operation.spec.maxSurge), 10) === 0) return 0
+  const scaling = scalingGroupOf(observed, group)
+  return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
+}
+
+/** What keeps a machine from doing its job; undefined if it is in service. */
+export function notInService({ members, etcd }: ClusterFacts, { type, machine, node }: Member): string | undefined {
+  if (machine?.state !== 'Running') return `its machine is ${machine?.state ?? 'gone'}`
+  if (type !== 'etcd' && node === undefined) return 'its Node has not registered'
+  if (node?.ready === false) return 'its Node is not Ready'
+  if (type === 'worker' || (type === 'control' && members.some((other) => other.type === 'etcd'))) return undefined
+  const own = etcd?.members.find(({ machineId }) => machineId === machine.id)
+  return etcd === undefined || own?.voter ? undefined : 'it is not a voting member of etcd'
+}
+
+/** An earlier batch created it, and it is not in service. */
+export function isFailedReplacement(view: ClusterView, member: Member): boolean {
+  if (!isAlive(member) || notInService(view, member) === undefined) return false
+  const batch = holderOf(view.cluster)?.batch
+  const surge = surgeOf(view, member.group)
+  if (surge !== undefined) return !batch?.surge && (createdAtOf(member) ?? 0) >= (parseTimestamp(surge.startedAt) ?? 0)
+  const replacement = replacementsOf(view).find(({ name }) => name === member.machine?.name)
+  return replacement !== undefined && !batch?.nodes.some(({ name }) => name === replacement.replaces)
+}
+
+export interface Ledger {
+  readonly replacements: Replacement[] | undefined
+  readonly surges: Surge[] | undefined
+}
+
+/** The ledger without what is complete. Not to be stored while a batch is running. */
+export function settledLedger(view: ClusterView): Ledger {
+  const { replacements, surges } = view.cluster.status ?? {}
+  if (!view.machinesKnown || !view.nodesKnown) return { replacements, surges }
+  const open = replacements?.filter((replacement) => isOpen(view, replacement))
+  const grown = surges?.flatMap((surge) => {
+    const group = scalingGroupOf(view, surge.group)
+    return group === undefined || group.size <= surge.size
+      ? []
+      : { ...surge, size: baseSize(view, group), peak: group.size }
+  })
+  return { replacements: open?.length ? open : undefined, surges: grown?.length ? grown : undefined }
+}
+
+function isOpen(view: ClusterView, replacement: Replacement): boolean {
+  if (!view.cluster.spec.nodeGroups.some(({ name }) => name === replacement.group)) return false
+  const successor = successorOf(view, replacement)
+  if (successor === undefined || !isAlive(successor)) return isMissing(view, replacement)
+  return predecessorOf(view, replacement) !== undefined || notInService(view, successor) !== undefined
+}
+
+/** For the final message of a rotation. */
+export function describeLedger(view: ClusterView): string[] {
+  const { replacements = [], surges = [] } = settledLedger(view)
+  const describe = (replacement: Replacement): string => {
+    const { name, replaces, group } = replacement
+    if (isMissing(view, replacement)) return `group ${group} lacks a replacement for ${replaces}`
+    return isSpare(view, replacement)
+      ? `group ${group} has the extra machine ${name}`
+      : `${name} has not taken over from ${replaces}`
+  }
+  return [
+    ...replacements.map(describe),
+    ...surges.map(({ group, size, peak }) => `group ${group} has size ${peak} instead of ${size}`),
+  ]
+}

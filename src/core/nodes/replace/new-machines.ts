@@ -1,0 +1,193 @@
+/** Gets the replacements of a batch: Kobe creates them by name, or a scaling group launches them and they are counted. */
+
+import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Problem } from '../limits/preflight.ts'
+import { holdsEtcd } from '../limits/quorum.ts'
+import type { MachineFailure, Member, ScalingGroupFacts } from '../model.ts'
+import type { NewMachine, NodeAction, ProviderAction } from '../run/action.ts'
+import { lastFailure } from '../run/action.ts'
+import { isLeftover } from '../run/left-out.ts'
+import { isPermanent } from '../run/machine-step.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { batchDeadline, differs, momentOf, reasonsToUpdate } from '../run/run-facts.ts'
+import { createdAtOf } from '../settings/out-of-date.ts'
+import { withLeadingV } from '../upgrade/version.ts'
+import {
+  aliveIn,
+  baseSize,
+  isAlive,
+  isSpare,
+  notInService,
+  replacementsOf,
+  scalingGroupOf,
+  successorOf,
+  surgeOf,
+} from './ledger.ts'
+import { isStaying, oldMemberOf } from './old-node-step.ts'
+
+export interface Supply {
+  readonly actions: readonly NodeAction[]
+  /** Absent: every replacement that is due is in service. */
+  readonly waits?: string | undefined
+  readonly failure?: Problem | undefined
+}
+
+/** A scaling group retries in other zones, and keeps reporting its last failure until a launch succeeds. */
+const LAUNCH_PATIENCE_MS = 60_000
+const MAX_CLEANUP_ATTEMPTS = 5
+
+export function supplyOf(facts: RunFacts, batch: Batch): Supply {
+  const group = scalingGroupOf(facts.observed, batch.group)
+  const supply = group === undefined ? createdByKobe(facts, batch) : launchedByGroup(facts, batch, group)
+  return { ...supply, failure: supply.failure ?? offTarget(facts, batch) }
+}
+
+/** Live members of the batch's group that are not in the batch. */
+export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): Member[] {
+  const claimed = new Set(nodes.map(({ machineId }) => machineId))
+  return aliveIn(observed, group).filter(({ machine }) => !claimed.has(machine?.id))
+}
+
+const needsReplacement = (facts: RunFacts, batch: Batch, entry: BatchNode): boolean =>
+  (batch.surge === true && !isStaying(entry)) || oldMemberOf(facts, entry)?.machine === undefined
+
+/** Without this check, a provider that ignores the settings would have its machines replaced forever. */
+function offTarget(facts: RunFacts, batch: Batch): Problem | undefined {
+  const outdated = othersInGroup(facts, batch).filter((member) => differs(facts, member))
+  const member = outdated.length > (batch.outdated ?? 0) ? newestOf(outdated) : undefined
+  return (
+    member && {
+      reason: NodeReason.SettingsNotTaken,
+      message: `the new machine ${member.name} is outdated too: ${reasonsToUpdate(facts, member).join(', ')}`,
+    }
+  )
+}
+
+export const newestOf = (members: readonly Member[]): Member | undefined =>
+  members.toSorted((a, b) => (createdAtOf(a) ?? 0) - (createdAtOf(b) ?? 0)).at(-1)
+
+function unverified(facts: RunFacts, member: Member): string | undefined {
+  const { observed } = facts
+  const why = notInService(observed, member)
+  if (why !== undefined) return why
+  if (member.type === 'control' && !observed.serving.has(member.name)) return 'its API server does not respond'
+  if (!holdsEtcd(facts, member)) return undefined
+  const isHealthy = observed.etcd?.members.some(({ machineId, healthy }) => healthy && machineId === member.machine?.id)
+  return isHealthy ? undefined : 'its etcd member is not healthy'
+}
+
+export function providerProblem(what: string, { code, message }: MachineFailure): Problem {
+  const reason = code === 'InsufficientCapacity' ? NodeReason.InsufficientCapacity : NodeReason.ProviderRefused
+  return { reason, message: `${what} (${code}): ${message}` }
+}
+
+/** `what` completes "the provider could not ...". */
+export function requestSupply({ observed }: RunFacts, action: ProviderAction, what: string): Supply {
+  const failure = lastFailure(observed, action)
+  if (failure === undefined) return { actions: [action], waits: `asking the provider to ${what}` }
+  const problem = providerProblem(`the provider could not ${what}`, failure)
+  return isPermanent(failure)
+    ? { actions: [], failure: problem }
+    : { actions: [action], waits: `retrying: ${problem.message}` }
+}
+
+function createdByKobe(facts: RunFacts, batch: Batch): Supply {
+  const { observed } = facts
+  const isDue = (replacement: Replacement): boolean => {
+    if (batch.nodes.length === 0) return replacement.group === batch.group && !isSpare(observed, replacement)
+    const entry = facts.entries.get(replacement.replaces)
+    return entry !== undefined && needsReplacement(facts, batch, entry)
+  }
+  const each = replacementsOf(observed)
+    .filter(isDue)
+    .map((replacement) => createOne(facts, replacement))
+  return {
+    actions: each.flatMap(({ actions }) => actions),
+    waits: each.find(({ waits }) => waits)?.waits,
+    failure: each.find(({ failure }) => failure)?.failure,
+  }
+}
+
+function createOne(facts: RunFacts, replacement: Replacement): Supply {
+  const { name, replaces, group, zone } = replacement
+  const what = `create a replacement for ${replaces}${zone === undefined ? '' : ` in zone ${zone}`}`
+  const member = successorOf(facts.observed, replacement)
+  if (member === undefined) {
+    if (facts.observed.ungrouped.includes(name))
+      return { actions: [], waits: `replacement ${name} does not match the selector of group ${group}` }
+    const { version } = facts.observed.operation.spec
+    const settings = { ...replacement.settings, ...facts.wanted.get(group) }
+    const type = facts.groups.get(group)?.type ?? 'worker'
+    const machine = omitUndefined<NewMachine>({
+      name,
+      type,
+      group,
+      zone,
+      settings,
+      kubernetesVersion: version && withLeadingV(version),
+    })
+    return requestSupply(facts, { kind: 'CreateMachine', machine }, what)
+  }
+  const { state, failure = { code: 'Error', message: 'it gave no reason' } } = member.machine ?? {}
+  if (state === 'Error') return { actions: [], failure: providerProblem(`the provider could not ${what}`, failure) }
+  const why = unverified(facts, member)
+  return { actions: [], waits: why && `waiting for replacement ${member.name}: ${why}` }
+}
+
+function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
+  const base = surgeOf(facts.observed, group.name)?.size ?? group.size
+  const size = base + batch.nodes.filter((entry) => !isStaying(entry) && isAlive(oldMemberOf(facts, entry))).length
+  // Terminations shrink the group again, which must not be undone.
+  if (batch.surge && batch.drainStartedAt === undefined && group.size < size)
+    return requestSupply(
+      facts,
+      { kind: 'UpdateGroup', group: group.name, update: { size } },
+      `grow group ${group.name} to ${size}`,
+    )
+  const due = batch.nodes.filter((entry) => needsReplacement(facts, batch, entry)).length
+  const needed = Math.min(base, group.size) - (batch.nodes.length - due)
+  const others = othersInGroup(facts, batch)
+  const pending = others.filter((member) => unverified(facts, member) !== undefined && !isLeftover(facts, member))
+  if (due === 0 || others.length - pending.length >= needed) return { actions: [] }
+  const [first] = pending
+  if (first === undefined || others.length < needed) return awaitLaunch(facts, batch, group)
+  return { actions: [], waits: `waiting for ${first.name}: ${unverified(facts, first)}` }
+}
+
+function awaitLaunch(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
+  const problem = launchProblem(group)
+  const since = Math.max(
+    momentOf(batch.startedAt, 0),
+    ...batch.nodes.map((entry) => momentOf(entry.terminateRequestedAt, 0)),
+  )
+  const isOverdue = facts.now >= Math.min(since + LAUNCH_PATIENCE_MS, batchDeadline(facts))
+  const hasFailed = isOverdue && group.failure !== undefined && isPermanent(group.failure)
+  return hasFailed ? { actions: [], failure: problem } : { actions: [], waits: problem.message }
+}
+
+export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
+  failure === undefined
+    ? { reason: NodeReason.Provisioning, message: `group ${name} has yet to launch a machine` }
+    : providerProblem(`group ${name} cannot launch a machine`, failure)
+
+/** Takes back requests that produced no usable machine. What the provider will not take back stays in the ledger. */
+export function cancelFailedLaunches({ observed }: RunFacts): ProviderAction[] {
+  const terminations = replacementsOf(observed).flatMap((replacement): ProviderAction[] => {
+    const { name = '', machine, node } = successorOf(observed, replacement) ?? {}
+    const hasJoined = node !== undefined || observed.etcd?.members.some(({ machineId }) => machineId === machine?.id)
+    return machine?.state === 'Error' && !hasJoined
+      ? [{ kind: 'TerminateMachine', node: name, machineId: machine.id }]
+      : []
+  })
+  const resizes = (observed.scalingGroups ?? []).flatMap((group): ProviderAction[] => {
+    const size = Math.max(baseSize(observed, group), aliveIn(observed, group.name).length)
+    return size < group.size ? [{ kind: 'UpdateGroup', group: group.name, update: { size } }] : []
+  })
+  return [...terminations, ...resizes].filter((action) => {
+    const failure = lastFailure(observed, action)
+    return failure === undefined || (!isPermanent(failure) && (failure.attempts ?? 0) < MAX_CLEANUP_ATTEMPTS)
+  })
+}

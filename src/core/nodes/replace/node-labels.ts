@@ -1,0 +1,64 @@
+/** The label, soft taint and optional cordon of nodes outside of the batch. The taint steers evicted pods to nodes that will stay. */
+
+import { ROTATION_LABEL } from '../../../api/v1alpha1/replacement-status.ts'
+import { workOf } from '../limits/pick-batch.ts'
+import type { Member, NodeFacts, RotationLabel } from '../model.ts'
+import type { NodeAction } from '../run/action.ts'
+import { nodeFence, releaseNode } from '../run/action.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { differs, hasMachine, isSelected } from '../run/run-facts.ts'
+import { isReplace } from './strategy.ts'
+
+/** Bounds the concurrent writes to the API server. */
+const WRITES_PER_PASS = 50
+
+/** Undefined if the node already has this label, and the taint that goes with it. */
+export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeAction | undefined {
+  const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
+  if (node.labels?.[ROTATION_LABEL] === rotation && hasRotationTaint(node) === tainted) return undefined
+  const others = (node.taints ?? []).filter(({ key }) => key !== ROTATION_LABEL)
+  const taints = tainted ? [...others, { key: ROTATION_LABEL, value: 'old', effect: 'PreferNoSchedule' }] : others
+  return { kind: 'LabelNode', ...nodeFence(node), rotation, taints }
+}
+
+const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === ROTATION_LABEL)
+
+/** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
+export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
+
+function forNodes(
+  facts: RunFacts,
+  actionFor: (node: NodeFacts, member: Member) => NodeAction | undefined,
+): NodeAction[] {
+  return facts.observed.members
+    .flatMap((member) => (member.node && actionFor(member.node, member)) ?? [])
+    .slice(0, WRITES_PER_PASS)
+}
+
+/** Before each batch. */
+export function markOldNodes(facts: RunFacts): NodeAction[] {
+  const old = new Set(workOf(facts).queue.flatMap(({ candidates }) => candidates))
+  const { cordonAllOld } = facts.observed.operation.spec
+  return forNodes(facts, (node, member) => {
+    if (!old.has(member)) return unmark(facts, node, member)
+    const cordon = cordonAllOld && node.cordon === 'none'
+    return labelNode(node, 'old') ?? (cordon ? { kind: 'CordonNode', ...nodeFence(node) } : undefined)
+  })
+}
+
+/** At the end of every operation, so that the taints of a rotation that was force-deleted go as well. */
+export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
+  forNodes(facts, (node, member) => unmark(facts, node, member))
+
+function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | undefined {
+  const { observed, wanted } = facts
+  if (isReplace(observed) && isCordonedInAdvance(node)) return releaseNode(node)
+  const isCovered =
+    isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member)
+  if (isCovered) return labelNode(node, differs(facts, member) ? 'uninitialized' : 'updated')
+  return hasRotationTaint(node) ? labelNode(node, 'uninitialized') : undefined
+}
+
+/** A freeze may last for days, and pods must be able to schedule meanwhile. */
+export const liftAdvanceCordons = (facts: RunFacts): NodeAction[] =>
+  forNodes(facts, (node) => (isCordonedInAdvance(node) ? releaseNode(node) : undefined))

@@ -1,0 +1,126 @@
+/**
+ * The next step of a node that is being replaced:
+ *
+ *   mark -> cordon -> drain -> store the intent -> leave etcd -> terminate -> delete the Node
+ *
+ * The Node is deleted last: a running kubelet does not register again, so a refused termination would otherwise lose the node.
+ */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
+import type { EtcdMemberFacts, Member } from '../model.ts'
+import type { MachineAction } from '../run/action.ts'
+import { lastFailure, nodeFence, releaseNode } from '../run/action.ts'
+import { describeFailure, isPermanent } from '../run/machine-step.ts'
+import { drainStep, isHeld, markAndCordon, mayStillGoDown } from '../run/node-step.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import type { MemberWithMachine, NextStep, StepView } from '../run/step-view.ts'
+import { failStep } from '../run/step-view.ts'
+import { isAlive, surgeOf } from './ledger.ts'
+import { labelNode } from './node-labels.ts'
+
+/** Undefined once it is gone. A cloud may hand its name to another machine. */
+export function oldMemberOf({ byName }: RunFacts, { name, machineId }: BatchNode): Member | undefined {
+  const member = byName.get(name)
+  return member?.machine === undefined || member.machine.id === machineId ? member : undefined
+}
+
+export const isStaying = ({ failed, skipped, withdrawn }: BatchNode): boolean =>
+  (failed ?? skipped ?? withdrawn) !== undefined
+
+export function oldNodeStep(facts: RunFacts, entry: BatchNode): StepView {
+  const member = oldMemberOf(facts, entry)
+  return { entry, member, ...nextStep(facts, entry, member) }
+}
+
+function nextStep(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+  const machine = member?.machine
+  if (member === undefined || machine === undefined || !isAlive(member)) return afterTermination(facts, entry, member)
+  const on = { member, machine }
+  if (isStaying(entry)) return returnToService(entry, on)
+  const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
+  // There is no way back into etcd, so nothing may pause this step.
+  if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on)
+  return { ...(evacuate(facts, entry, member) ?? retire(facts, entry, on)), beforeStop: true }
+}
+
+function hostsEtcd(facts: RunFacts): boolean {
+  const group = facts.groups.get(facts.batch?.group ?? '')
+  return group !== undefined && holdsEtcd(facts, group)
+}
+
+const etcdMemberOf = ({ observed }: RunFacts, entry: BatchNode): EtcdMemberFacts | undefined =>
+  observed.etcd?.members.find(({ machineId, name }) =>
+    machineId === undefined ? name === entry.name : machineId === entry.machineId,
+  )
+
+/** Undefined once the node is drained. */
+function evacuate(facts: RunFacts, entry: BatchNode, member: Member): NextStep | undefined {
+  const { node } = member
+  if (node === undefined) return undefined
+  const cordon = markAndCordon(entry, node)
+  if (cordon !== undefined) return cordon
+  const drain = drainStep(facts, member)
+  const action = labelNode(node, drain === undefined ? 'drained' : 'draining')
+  return action === undefined ? drain : { step: 'Draining', action }
+}
+
+function retire(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
+  const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
+  if (entry.terminateRequestedAt === undefined)
+    return { step, change: { terminateRequestedAt: formatTimestamp(facts.now) } }
+  return hostsEtcd(facts) ? leaveEtcd(facts, entry.name, on.machine.id) : terminate(facts, on)
+}
+
+const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =>
+  askProvider(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
+
+function terminate(facts: RunFacts, { member, machine }: MemberWithMachine): NextStep {
+  const action = { kind: 'TerminateMachine', node: member.name, machineId: machine.id } as const
+  const surge = surgeOf(facts.observed, member.group)
+  return askProvider(facts, 'Terminating', surge === undefined ? action : { ...action, shrinkTo: surge.size })
+}
+
+function askProvider({ observed }: RunFacts, step: NodeStep, action: MachineAction): NextStep {
+  const failure = lastFailure(observed, action)
+  if (failure === undefined) return { step, action }
+  if (isPermanent(failure)) return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  return { step, action, waits: `retrying: ${describeFailure(failure)}` }
+}
+
+/** Also when somebody else terminated it. */
+function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+  const step = 'Terminating'
+  const { machine, node } = member ?? {}
+  const looksAlive = node?.ready || etcdMemberOf(facts, entry)?.healthy
+  // A provider's list may be incomplete.
+  if (machine === undefined && looksAlive && entry.terminateRequestedAt === undefined)
+    return { step, waits: 'the provider does not list its machine, but the node still responds' }
+  const leaving = hostsEtcd(facts) ? removeDeadMember(facts, entry) : undefined
+  if (leaving !== undefined) return leaving
+  if (machine !== undefined)
+    return { step, waits: `its machine is terminating${machine.activity ? `: ${machine.activity}` : ''}` }
+  if (node !== undefined) return { step, action: { kind: 'DeleteNode', ...nodeFence(node) } }
+  return { step: 'Provisioning', done: true }
+}
+
+function removeDeadMember(facts: RunFacts, entry: BatchNode): NextStep | undefined {
+  const step = 'LeavingEtcd'
+  if (facts.observed.etcd === undefined) return { step, waits: etcdUnknown(facts.observed) }
+  const member = etcdMemberOf(facts, entry)
+  if (member === undefined) return undefined
+  if (member.healthy) return { step, waits: 'its machine is going away, but its etcd member still responds' }
+  if (entry.failed !== undefined) return { step: 'Failed', settled: true }
+  if (entry.machineId !== undefined) return leaveEtcd(facts, entry.name, entry.machineId)
+  return failStep(NodeReason.QuorumAtRisk, `its machine is gone: remove member ${member.name} from etcd`)
+}
+
+function returnToService(entry: BatchNode, { member: { node }, machine }: MemberWithMachine): NextStep {
+  const step = entry.failed === undefined ? 'Skipped' : 'Failed'
+  if (mayStillGoDown(entry, machine)) return { step, waits: 'the provider may still terminate the machine' }
+  const action = node && (isHeld(node) ? releaseNode(node) : labelNode(node, 'old'))
+  return action === undefined ? { step, settled: true } : { step, action }
+}

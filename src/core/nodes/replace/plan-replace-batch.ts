@@ -1,0 +1,175 @@
+/**
+ * One pass over a batch of a rotation. First match: store a new failure; store changes to the batch; close it; take the next
+ * steps. After a failure, nodes that are still up return to service and the batch closes, so a frozen rotation holds no node.
+ */
+
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { Batch, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { setCluster, setHolder } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
+import { isPostponed } from '../limits/long-jobs.ts'
+import type { Problem } from '../limits/preflight.ts'
+import { missingData, named, preflight } from '../limits/preflight.ts'
+import type { Member } from '../model.ts'
+import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
+import { cancellation, isCancelled } from '../run/cancellation.ts'
+import { isLeftover } from '../run/left-out.ts'
+import { remaining, tooManySkipped } from '../run/plan-batch.ts'
+import { end } from '../run/plan-next.ts'
+import { releaseHeldNodes } from '../run/release.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { batchDeadline, differs, isProviderLost, isServing } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { note, POLL_MS } from '../run/step.ts'
+import type { StepView } from '../run/step-view.ts'
+import { withFailure } from './auto-freeze.ts'
+import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from './ledger.ts'
+import type { Supply } from './new-machines.ts'
+import { cancelFailedLaunches, launchProblem, othersInGroup, supplyOf } from './new-machines.ts'
+import { isStaying, oldNodeStep } from './old-node-step.ts'
+
+export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
+  const unreadable = missingData(facts.observed)
+  if (unreadable !== undefined) return withoutData(facts, unreadable)
+  const supply = supplyOf(facts, batch)
+  const steps = batch.nodes.map((entry) => oldNodeStep(facts, entry))
+  const hold = holdOf(facts, batch, steps, supply)
+  const views = steps.map((view) => restrain(facts, view, hold))
+  const failure = facts.holder.freeze === undefined ? failureOf(facts, views, supply, hold) : undefined
+  const message = hold?.message ?? supply.waits ?? summary(views)
+  const step = {
+    reason: hold?.reason ?? NodeReason.BatchClaimed,
+    message,
+    nodes: views.map(nodeOf),
+    notes: views.filter(({ done }) => !done).flatMap(noteOf),
+  }
+  const updated = updatedBatch(facts, batch, views, supply)
+  if (failure !== undefined || updated !== undefined) {
+    const holder = failure === undefined ? facts.holder : withFailure(facts, failure)
+    return { ...step, actions: [setHolder(facts.observed.cluster, { ...holder, batch: updated ?? batch })] }
+  }
+  return { ...step, wakeAt: [batchDeadline(facts), facts.now + POLL_MS], ...advance(facts, views, supply) }
+}
+
+const isOverdue = (facts: RunFacts): boolean => facts.now >= batchDeadline(facts)
+
+function withoutData(facts: RunFacts, problem: Problem): Step {
+  const { observed, holder, now } = facts
+  const step = { reason: problem.reason, message: `paused: ${problem.message}`, wakeAt: [now + POLL_MS] }
+  if (isCancelled(observed) && isProviderLost(facts))
+    return end(facts, cancellation(observed, `while ${problem.message}`))
+  if (holder.freeze === undefined)
+    return isOverdue(facts) ? { ...step, actions: [setHolder(observed.cluster, withFailure(facts, problem))] } : step
+  return isProviderLost(facts) ? { ...step, actions: releaseHeldNodes(facts) } : step
+}
+
+/** Why no node may take another step towards its termination. */
+function holdOf(facts: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Problem | undefined {
+  if (!views.some(({ beforeStop }) => beforeStop)) return undefined
+  if (batch.surge && supply.waits !== undefined) return { reason: NodeReason.Provisioning, message: supply.waits }
+  // A replacement that is still booting takes the place of its predecessor in the budget.
+  const vacancies = batch.surge ? 0 : views.filter(({ member }) => !isAlive(member)).length
+  const others = othersInGroup(facts, batch)
+  const booting = others.filter((member) => !isServing(member) && !differs(facts, member)).slice(0, vacancies)
+  const [problem] = [
+    ...preflight(facts, [...views.flatMap(({ member }) => member ?? []), ...booting]),
+    ...belowSize(facts, batch.group, others.length - booting.length + views.length),
+  ]
+  return problem && { ...problem, message: `paused: ${problem.message}` }
+}
+
+/** Machines that a scaling group lacks are unavailable too. */
+export function belowSize({ observed }: RunFacts, name: string, machines: number): Problem[] {
+  const group = scalingGroupOf(observed, name)
+  return group !== undefined && machines < baseSize(observed, group) ? [launchProblem(group)] : []
+}
+
+/** Pauses or withdraws a node that is still up. */
+function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined): StepView {
+  const { entry, member, step } = view
+  if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
+  const withdrawn = { entry, member, step, change: { withdrawn: true } }
+  if (!view.beforeStop) return facts.holder.freeze !== undefined && isOverdue(facts) ? withdrawn : view
+  if (mustWithdraw(facts, member, hold)) return withdrawn
+  if (hold === undefined) return view
+  return { entry, member, step: hold.reason === NodeReason.Provisioning ? 'Provisioning' : step, waits: hold.message }
+}
+
+function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined): boolean {
+  const { observed, holder, batch } = facts
+  if (holder.freeze !== undefined || rivalOperation(observed) !== undefined) return true
+  // Giving up before the replacement is Ready would leave a half-built machine behind.
+  if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
+  if (isPostponed(facts, member) || (hold !== undefined && isCancelled(observed))) return true
+  return (!batch?.surge || hold !== undefined) && yieldsToDeadNode(facts, member)
+}
+
+/** Another node went down meanwhile. It uses up the budget, and only a new batch can replace it. */
+function yieldsToDeadNode(facts: RunFacts, member: Member): boolean {
+  const { observed, entries } = facts
+  if (notInService(observed, member) !== undefined) return false
+  return (facts.byGroup.get(member.group) ?? []).some((other) => !entries.has(other.name) && isLeftover(facts, other))
+}
+
+function failureOf(
+  facts: RunFacts,
+  views: readonly StepView[],
+  supply: Supply,
+  hold: Problem | undefined,
+): Problem | undefined {
+  for (const { entry, change } of views) {
+    if (change?.failed)
+      return { reason: change.failed.reason as NodeReason, message: `${entry.name}: ${change.failed.message}` }
+  }
+  if (supply.failure !== undefined || !isOverdue(facts)) return supply.failure
+  const open = views.find(
+    ({ done, entry, member, change }) => !done && !(isStaying({ ...entry, ...change }) && isAlive(member)),
+  )
+  const what = open === undefined ? supply.waits : `${open.entry.name}: ${open.waits ?? open.step}`
+  if (what === undefined) return undefined
+  const reason = hold === undefined || hold.reason === NodeReason.Provisioning ? NodeReason.NodeTimeout : hold.reason
+  return { reason, message: `not done within ${facts.spec.nodeTimeout}: ${what}` }
+}
+
+/** Undefined if nothing changes. */
+function updatedBatch({ now }: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Batch | undefined {
+  const isSupplied = supply.waits === undefined && supply.failure === undefined
+  const startsDrain = batch.surge && batch.drainStartedAt === undefined && isSupplied
+  if (startsDrain) return { ...remaining(batch, views), drainStartedAt: formatTimestamp(now) }
+  return views.some(({ change }) => change !== undefined) ? remaining(batch, views) : undefined
+}
+
+function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): Pick<Step, 'actions' | 'notes'> {
+  const givesUp = facts.holder.freeze !== undefined && isOverdue(facts)
+  const open = views.filter(({ done, settled, member }) => !done && !settled && (!givesUp || isAlive(member)))
+  if (open.length > 0 || (supply.waits !== undefined && !givesUp))
+    return { actions: [...open.flatMap(({ action }) => action ?? []), ...supply.actions] }
+  const actions = cancelFailedLaunches(facts)
+  return actions.length > 0 ? { actions } : closeBatch(facts, views)
+}
+
+function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'actions' | 'notes'> {
+  const { cluster } = facts.observed
+  const { batch: _closed, done = 0, batches = 0, skipped: earlier = [], ...holder } = facts.holder
+  const replaced = views.filter((view) => view.done && !view.entry.surplus)
+  const skipped = [
+    ...earlier,
+    ...views.flatMap(({ entry: { name, skipped: why } }) =>
+      why === undefined ? [] : { name, message: why.slice(0, 250) },
+    ),
+  ]
+  const operation = omitUndefined<OperationHolder>({
+    ...holder,
+    done: done + replaced.length,
+    batches: batches + 1,
+    lastBatchAt: formatTimestamp(facts.now),
+    skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
+    outcome: tooManySkipped(skipped.length),
+  })
+  const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...settledLedger(facts.observed), operation })
+  const message = `batch ${batches + 1} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
+  return { actions: [setCluster(cluster, status)], notes: [note(NodeReason.BatchDone, message)] }
+}

@@ -1,0 +1,93 @@
+/**
+ * One pass of a rotation (strategy Replace). Between batches, first match: stay frozen; point scaling groups at the target; create
+ * machines that an earlier batch left missing; pick the next batch like any rollout; at the end, retry skipped nodes and check health.
+ */
+
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { setHolder } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
+import { awaitJobs } from '../limits/long-jobs.ts'
+import type { BatchSelection } from '../limits/pick-batch.ts'
+import { missingData, named, preflight } from '../limits/preflight.ts'
+import type { NodeAction } from '../run/action.ts'
+import { isCancelled } from '../run/cancellation.ts'
+import { freezesOf, giveUp, planNext, wait } from '../run/plan-next.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { isSelected } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { settingsDrift } from '../settings/out-of-date.ts'
+import { planAutoFreeze } from './auto-freeze.ts'
+import { claimReplacements, pickReplacements } from './claim-replacements.ts'
+import { aliveIn, isMissing, replacementsOf } from './ledger.ts'
+import { requestSupply } from './new-machines.ts'
+import { liftAdvanceCordons, markOldNodes } from './node-labels.ts'
+import { belowSize, planReplaceBatch } from './plan-replace-batch.ts'
+
+export function planReplace(facts: RunFacts): Step {
+  const { batch, freeze } = facts.holder
+  const inBatch = batch && planReplaceBatch(facts, batch)
+  if (isCancelled(facts.observed)) return inBatch ?? planNext(facts)
+  if (freeze !== undefined) return planAutoFreeze(facts, freeze, inBatch ?? uncordonOld(facts))
+  if (inBatch !== undefined) return inBatch
+  const first = freezesOf(facts).length > 0 ? uncordonOld(facts) : prepare(facts)
+  return first ?? planNext(facts, { pick: pickReplacements, start, beforeSuccess })
+}
+
+const labelling = (actions: readonly NodeAction[], message: string): Step | undefined =>
+  actions.length === 0 ? undefined : { actions, reason: NodeReason.Labelling, message }
+
+const uncordonOld = (facts: RunFacts): Step | undefined =>
+  labelling(liftAdvanceCordons(facts), 'uncordoning the outdated nodes')
+
+/** These only add capacity, so they do not wait for the cluster to be healthy: it may be unhealthy for lack of them. */
+function prepare(facts: RunFacts): Step | undefined {
+  const { observed } = facts
+  if ((missingData(observed) ?? rivalOperation(observed)) !== undefined) return undefined
+  const missing = replacementsOf(observed).find((replacement) => isMissing(observed, replacement))
+  const group = facts.groups.get(missing?.group ?? '')
+  if (group === undefined) return updateLaunchSettings(facts)
+  return claimReplacements(facts, { group, members: [], message: `${missing?.replaces} still lacks its replacement` })
+}
+
+function updateLaunchSettings(facts: RunFacts): Step | undefined {
+  const { observed, wanted, byGroup } = facts
+  const isCovered = (name: string): boolean =>
+    observed.operation.spec.selector === undefined ||
+    (byGroup.get(name) ?? []).some((member) => isSelected(observed, member))
+  const group = observed.scalingGroups?.find(
+    ({ name, settings }) => isCovered(name) && settingsDrift(settings, wanted.get(name) ?? {}).length > 0,
+  )?.name
+  if (group === undefined) return undefined
+  const action = { kind: 'UpdateGroup', group, update: { settings: wanted.get(group) ?? {} } } as const
+  const { actions, waits = '', failure } = requestSupply(facts, action, `update the launch settings of group ${group}`)
+  if (failure !== undefined) return giveUp(facts, failure)
+  return { actions, ...wait(facts, [{ reason: NodeReason.Provisioning, message: waits }]), notes: [] }
+}
+
+function start(facts: RunFacts, pick: BatchSelection): Step {
+  const { name } = pick.group
+  const short = belowSize(facts, name, facts.byGroup.get(name)?.length ?? 0)
+  if (short.length > 0) return wait(facts, short)
+  return (
+    labelling(markOldNodes(facts), 'labelling and tainting the outdated nodes') ??
+    awaitJobs(facts, pick) ??
+    claimReplacements(facts, pick)
+  )
+}
+
+function beforeSuccess(facts: RunFacts): Step | undefined {
+  const { observed, holder } = facts
+  const { skipped, ...rest } = holder
+  if (skipped !== undefined && !holder.retriedSkipped) {
+    const message = `trying the skipped nodes once more: ${named(skipped)}`
+    return {
+      actions: [setHolder(observed.cluster, { ...rest, retriedSkipped: true })],
+      reason: NodeReason.DrainSkipped,
+      message,
+    }
+  }
+  if (holder.batches === undefined) return undefined
+  const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
+  const problems = [...short, ...preflight(facts, [])]
+  return problems.length === 0 ? undefined : wait(facts, problems)
+}

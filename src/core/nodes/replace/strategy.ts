@@ -1,0 +1,13 @@
+/** Whether an operation replaces nodes. */
+
+import type { NodesObserved } from '../model.ts'
+
+/** Without a strategy, nodes are replaced only if the provider cannot restart them. */
+export function isReplace({
+  operation: { spec },
+  capabilities,
+}: Pick<NodesObserved, 'operation' | 'capabilities'>): boolean {
+  if (spec.type !== 'Rollout') return false
+  if (spec.strategy !== undefined) return spec.strategy === 'Replace'
+  return spec.restart === undefined && capabilities.replace && !capabilities.restart && !capabilities.reboot
+}

@@ -1,0 +1,75 @@
+/** The steps of a batch as notes and as rows of the status. */
+
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { someOf } from '../../drain/blockers.ts'
+import type { Note } from '../../plan.ts'
+import type { NodeAction } from './action.ts'
+import type { Step } from './step.ts'
+import { aboutNode, note } from './step.ts'
+import type { StepView } from './step-view.ts'
+import { truncate } from './step-view.ts'
+
+const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
+  MarkNode: NodeReason.Marking,
+  CordonNode: NodeReason.Cordoning,
+  DrainNode: NodeReason.Draining,
+  LabelNode: NodeReason.Draining,
+  RemoveEtcdMember: NodeReason.LeavingEtcd,
+  TerminateMachine: NodeReason.Terminating,
+  DeleteNode: NodeReason.Terminating,
+  StopMachine: NodeReason.Stopping,
+  RebootMachine: NodeReason.Restarting,
+  UpgradeCluster: NodeReason.Upgrading,
+  UpgradeMachine: NodeReason.Upgrading,
+  ApplySettings: NodeReason.Changing,
+  StartMachine: NodeReason.Starting,
+  ReleaseNode: NodeReason.Uncordoning,
+}
+
+export function returnedPodsNote({ entry, member }: StepView): Note[] {
+  const pods = member?.drain?.returned ?? []
+  if (pods.length === 0) return []
+  const message = `${entry.name}: ${someOf(pods)} came back after eviction despite the cordon, and will go down with the node`
+  return [note(NodeReason.PodsReturned, message, 'Warning', aboutNode(entry.name, member?.node?.uid))]
+}
+
+export function noteOf({ entry, member, step, action, waits, change, done, gone }: StepView): Note[] {
+  const about = aboutNode(entry.name, member?.node?.uid)
+  const say = (reason: NodeReason, message: string, level: Note['level']) => [
+    note(reason, `${entry.name}: ${message}`, level, about),
+  ]
+  if (done) return [note(NodeReason.NodeDone, `${entry.name} is done`, 'Info', about)]
+  if (gone) return say(NodeReason.NodeGone, 'deleted with its machine; continuing without it', 'Warning')
+  if (change?.failed !== undefined) return say(change.failed.reason as NodeReason, change.failed.message, 'Warning')
+  if (change?.skipped !== undefined) return say(NodeReason.DrainSkipped, change.skipped, 'Warning')
+  if (change?.restoreCause !== undefined) return say(NodeReason.Restoring, change.restoreCause, 'Warning')
+  if (action === undefined) return waits === undefined ? [] : say(NodeReason.Verifying, `${step}: ${waits}`, 'Debug')
+  const reason = step === 'Restoring' ? NodeReason.Restoring : REASONS[action.kind]
+  return say(reason ?? NodeReason.Verifying, step, 'Info')
+}
+
+export function nodeOf({
+  entry,
+  member,
+  step,
+  waits,
+  change,
+}: StepView): Omit<NonNullable<Step['nodes']>[number], 'since'> {
+  const message =
+    change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
+  const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
+  return omitUndefined({
+    name: entry.name,
+    group: member?.group ?? 'unknown',
+    step: shown,
+    message,
+  })
+}
+
+export function summary(views: readonly StepView[]): string {
+  const counts = new Map<string, number>()
+  for (const { step } of views) counts.set(step, (counts.get(step) ?? 0) + 1)
+  const steps = [...counts].map(([step, number]) => `${number} ${step}`).join(', ')
+  return `${views.length} node(s) in progress: ${steps}`
+}
