@@ -1,6 +1,5 @@
 /** API errors for requests that a cluster cannot accept right now. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
 import { refuseStoring } from '../../core/nodes/settings/store-settings.ts'
@@ -38,13 +37,18 @@ function settingsRefused(refusals: readonly Refusal[]): ApiError {
   const passing = refusals.find(({ temporary }) => temporary === true)
   if (passing !== undefined)
     return new ApiError('cluster_unreachable', { detail: passing.message, retryAfterSeconds: 5 })
-  const groups = new Set(refusals.map(({ group }) => group))
-  const [only] = groups
-  return new ApiError(
-    'settings_refused',
-    omitUndefined({
+  return new SettingsRefusedError(refusals)
+}
+
+export class SettingsRefusedError extends ApiError {
+  readonly refusals: readonly Refusal[]
+
+  constructor(refusals: readonly Refusal[]) {
+    const [group, ...others] = new Set(refusals.map((refusal) => refusal.group))
+    super('settings_refused', {
       detail: refusals.map(({ message }) => message).join('; '),
-      field: groups.size === 1 && only !== undefined ? `settings.${only}` : 'settings',
-    }),
-  )
+      field: group !== undefined && others.length === 0 ? `settings.${group}` : 'settings',
+    })
+    this.refusals = refusals
+  }
 }

@@ -25,6 +25,13 @@ export function installErrorHandler(app: FastifyInstance, log: Log): void {
 }
 
 export function answer(error: unknown, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {
+  const apiError = reportError(error, request, reply, log)
+  if (apiError.status === 401) reply.header('www-authenticate', 'Bearer')
+  return reply.status(apiError.status).header('x-request-id', request.id).send(errorBody(apiError))
+}
+
+/** Logs the error and sets `Retry-After`; the caller sends the body. */
+export function reportError(error: unknown, request: FastifyRequest, reply: FastifyReply, log: Log): ApiError {
   const apiError = withStorageHint(toApiError(error))
   if (apiError.status >= 500) {
     const cause = apiError.cause ?? error
@@ -32,8 +39,7 @@ export function answer(error: unknown, request: FastifyRequest, reply: FastifyRe
   }
   const { retryAfterSeconds } = apiError.details
   if (retryAfterSeconds !== undefined) reply.header('retry-after', String(retryAfterSeconds))
-  if (apiError.status === 401) reply.header('www-authenticate', 'Bearer')
-  return reply.status(apiError.status).header('x-request-id', request.id).send(errorBody(apiError))
+  return apiError
 }
 
 /** A full host disk is the one infrastructure failure that the caller may be able to fix. */

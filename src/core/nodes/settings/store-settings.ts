@@ -21,6 +21,7 @@ interface SettingsRequest {
 /** A rule that settings break, and the group whose they are. */
 export interface SettingsProblem extends Problem {
   readonly group?: string
+  readonly fields?: readonly (keyof Settings)[]
 }
 
 /** `problems`: what names neither a group nor a type. */
@@ -56,9 +57,10 @@ export function settingsProblems(
   return request.nodeGroups.flatMap((group) => {
     const members = observed.members.filter((member) => member.group === group.name)
     const question = { observed, request, group, before: before.get(group.name) ?? {}, members }
-    return RULES.flatMap((rule) => rule(question)).map((message) => ({
+    return RULES.flatMap((rule) => rule(question)).map(({ fields, message }) => ({
       ...refused(`group ${group.name}: ${message}`),
       group: group.name,
+      fields,
     }))
   })
 }
@@ -107,14 +109,18 @@ interface RuleInput {
   readonly members: readonly Member[]
 }
 
+const violation = (message: string, ...fields: (keyof Settings)[]) => ({ message, fields })
+
 /** What is wrong with the settings of one group, in words. */
-const RULES: readonly ((question: RuleInput) => string[])[] = [
+const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[] = [
   function namesAreNotBlank({ group: { settings } }) {
     return (['offering', 'image', 'affinityGroups'] as const).flatMap((field) =>
       [settings[field] ?? []]
         .flat()
         .filter((name) => name === '' || name !== name.trim())
-        .map((name) => `${field} ${JSON.stringify(name)} is blank, or starts or ends with whitespace`),
+        .map((name) =>
+          violation(`${field} ${JSON.stringify(name)} is blank, or starts or ends with whitespace`, field),
+        ),
     )
   },
   function providerAgrees({ request, group, members }) {
@@ -127,20 +133,27 @@ const RULES: readonly ((question: RuleInput) => string[])[] = [
         // Settings that the machines have already are no change.
         return request.rollout && members.some((member) => isChanged(member, group.settings, field))
       })
-      .map(({ field, message }) => `${field}: ${message}`)
+      .map(({ field, message }) => violation(`${field}: ${message}`, field))
   },
   function noDiskShrinks({ request, group, members }) {
     const larger = request.rollout ? shrunk(group, members) : undefined
     if (larger === undefined) return []
     const size = group.settings.rootDiskSizeGB
     const has = larger.machine?.settings.rootDiskSizeGB
-    return [`the disk of ${larger.name} has ${has} GB and cannot shrink to ${size} GB: want ${has} GB or more`]
+    return [
+      violation(
+        `the disk of ${larger.name} has ${has} GB and cannot shrink to ${size} GB: want ${has} GB or more`,
+        'rootDiskSizeGB',
+      ),
+    ]
   },
   function noDedicationGroupIsNamed({ request, group, observed }) {
     if (request.problems.get(group.name)?.some(({ field }) => field === 'affinityGroups')) return []
     const dedication = new Set(observed.members.flatMap(({ machine }) => machine?.dedicationGroups ?? []))
     const named = (group.settings.affinityGroups ?? []).filter((name) => dedication.has(name))
-    return named.map((name) => `affinity group ${name} dedicates hosts and is kept by itself: leave it out`)
+    return named.map((name) =>
+      violation(`affinity group ${name} dedicates hosts and is kept by itself: leave it out`, 'affinityGroups'),
+    )
   },
   function noTypeThatCanLoseNoneIsRolled({ observed, request, group, before, members }) {
     if (!request.rollout) return []
@@ -152,7 +165,11 @@ const RULES: readonly ((question: RuleInput) => string[])[] = [
     const next = members.find(
       (member) => !isStopped(member) && !differs(member, before) && differs(member, group.settings),
     )
-    return next === undefined ? [] : [`${next.name} would have to be restarted: ${why}`]
+    if (next === undefined) return []
+    const fields = (['offering', 'rootDiskSizeGB', 'affinityGroups'] as const).filter((field) =>
+      differs(next, { [field]: group.settings[field] }),
+    )
+    return [violation(`${next.name} would have to be restarted: ${why}`, ...fields)]
   },
 ]
 

@@ -1,22 +1,21 @@
 /** `/v1/clusters/{name}`: one cluster, its nodes, its stored settings and rollout previews. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
 import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
-import { requireVerbs } from '../../auth/cluster-access.ts'
 import { amountOf } from '../../operations/amount.ts'
 import { requireFieldsOfType } from '../../operations/operation-request.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
+import { storeAsCaller } from '../caller-actions.ts'
 import { ClusterDetail, ClusterView, StoreSettingsBody } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
 import { clusterDetail, clusterView } from '../cluster-view.ts'
 import { visibleCluster } from '../find-cluster.ts'
-import { recordChange } from '../record-change.ts'
 import { PlanBody, RolloutPlanView } from '../rollout-plan-schema.ts'
 import { rolloutPlanView } from '../rollout-plan-view.ts'
-import { keepSettings } from '../store-settings.ts'
 
 const ClusterParams = Type.Object({ name: Type.String({ description: 'Name of the cluster.' }) })
 type Params = Static<typeof ClusterParams>
@@ -149,9 +148,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     { schema: STORE_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
       const found = await visible(request)
-      requireVerbs(sessions.principalOf(request), request.params.name, 'set')
-      const stored = await keepSettings(services, found, request.body.groups)
-      recordChange(services, request, { ManagedCluster: request.params.name, change: 'set' })
+      const stored = await storeAsCaller(services, request, found, request.body.groups)
       return clusterView(stored)
     },
   )

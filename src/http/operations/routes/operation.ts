@@ -1,18 +1,17 @@
 /** `/v1/operations/{name}`: get, wait, explain, cancel. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
-import { requireVerbs, verbsFor } from '../../auth/cluster-access.ts'
+import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperation, visibleOperationNow } from '../../clusters/find-cluster.ts'
-import { recordChange } from '../../clusters/record-change.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
 import { explainOperation } from '../explain-operation.ts'
 import type { OperationNotes } from '../operation-notes.ts'
 import { OperationExplanation, OperationView } from '../operation-schema.ts'
 import { operationView } from '../operation-view.ts'
-import { cancelOperation } from '../operation-writes.ts'
 
 export const OperationParams = Type.Object({ name: Type.String({ description: 'Name of the operation.' }) })
 type Params = Static<typeof OperationParams>
@@ -91,12 +90,7 @@ export function operationRoutes(app: FastifyInstance, services: ClusterServices,
     { ...options, schema: CANCEL_SCHEMA },
     async (request, reply) => {
       const found = await visible(request)
-      const { clusterRef, type } = found.spec
-      const principal = sessions.principalOf(request)
-      requireVerbs(principal, clusterRef.name, ...verbsFor(type))
-      const cancelled = await cancelOperation(services, found, `asked for by ${principal.identity}`)
-      const { name } = request.params
-      recordChange(services, request, { ManagedCluster: clusterRef.name, NodeOperation: name, change: 'cancel' })
+      const cancelled = await cancelAsCaller(services, request, found)
       return reply.status(202).send(operationView(cancelled, deps.clock.now()))
     },
   )

@@ -1,14 +1,12 @@
 /** `/v1/operations`: create and list. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
-import { requireVerbs, verbsFor } from '../../auth/cluster-access.ts'
+import { startAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
-import { visibleCluster, visibleOperations } from '../../clusters/find-cluster.ts'
-import { recordChange } from '../../clusters/record-change.ts'
+import { visibleOperations } from '../../clusters/find-cluster.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
-import { beginOperation } from '../begin-operation.ts'
-import { createOperation } from '../create-operation.ts'
 import { parseOperationRequest } from '../operation-request.ts'
 import { CreateOperationBody, OperationList, OperationView } from '../operation-schema.ts'
 import { operationView } from '../operation-view.ts'
@@ -100,13 +98,7 @@ export function operationsRoutes(app: FastifyInstance, services: ClusterServices
     async (request, reply) => {
       const principal = sessions.principalOf(request)
       const asked = parseOperationRequest(principal, request.body, request.headers['idempotency-key'])
-      const cluster = await visibleCluster(services, principal, asked.cluster)
-      requireVerbs(principal, asked.cluster, ...verbsFor(asked.type, asked.settings !== undefined))
-      const { operation, created } = await createOperation(services, asked, cluster)
-      const { name } = operation.metadata
-      if (created)
-        recordChange(services, request, { ManagedCluster: asked.cluster, NodeOperation: name, change: asked.type })
-      const begun = await beginOperation(services, operation, asked.settings)
+      const begun = await startAsCaller(services, request, asked)
       return reply.status(202).send(operationView(begun, deps.clock.now()))
     },
   )
