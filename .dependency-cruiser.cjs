@@ -91,6 +91,7 @@ module.exports = {
       to: { path: '^src/control-plane/(?!index\\.ts$)' },
     },
     only('http', 'http/ writes objects and reads caches; it never calls a controller.', '^src/http/', [
+      '^src/net/',
       '^src/api/',
       '^src/core/',
       '^src/kube/',

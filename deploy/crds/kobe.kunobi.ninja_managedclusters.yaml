@@ -213,9 +213,207 @@ spec:
                           description: Groups launch and name their own machines, like Auto Scaling groups.
                           type: boolean
                     cloudstack:
-                      type: object
-                      description: Settings of the CloudStack provider.
+                      description: The VMs of a Kubernetes cluster in Apache CloudStack.
                       x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                      properties:
+                        url:
+                          description: The API endpoint, such as `https://cloud.example.com/client/api`.
+                          minLength: 1
+                          maxLength: 2048
+                          pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
+                          type: string
+                        secretRef:
+                          description: Secret with `api-key` and `secret-key`.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          required:
+                            - name
+                        caSecretRef:
+                          description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            key:
+                              description: Key in it.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                              default: ca.crt
+                          required:
+                            - name
+                        clusterId:
+                          description: ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.
+                          minLength: 1
+                          maxLength: 64
+                          pattern: ^[-A-Za-z0-9]+$
+                          type: string
+                        projectId:
+                          description: ID of the project that owns it.
+                          minLength: 1
+                          maxLength: 64
+                          pattern: ^[-A-Za-z0-9]+$
+                          type: string
+                        timeout:
+                          description: Timeout for each request.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 15s
+                        etcdSecretRef:
+                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped."
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          required:
+                            - name
+                        etcdPort:
+                          description: Client port of etcd on the VMs.
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          type: integer
+                          default: 2379
+                        apiServerPort:
+                          description: Port of the API server on the control VMs.
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          type: integer
+                          default: 6443
+                        ssh:
+                          description: SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            secretRef:
+                              description: Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.
+                              x-kubernetes-preserve-unknown-fields: true
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the namespace of the ManagedCluster.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            user:
+                              description: Login name.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                              default: cloud
+                            port:
+                              description: Port on the VM. If the cluster's network has a port forwarding rule for it, the rule is used.
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                              type: integer
+                              default: 22
+                            etcdCertificateDir:
+                              description: Directory on the VM with `ca.crt`, `healthcheck-client.crt` and `healthcheck-client.key`. If it does not exist, etcd is probed over plain HTTP.
+                              minLength: 1
+                              pattern: ^/
+                              maxLength: 1024
+                              type: string
+                              default: /etc/kubernetes/pki/etcd
+                            upgradeCommand:
+                              description: "Enables upgrades of an ExternalManaged cluster. Runs as root with two more arguments: `cluster` or `node`, and the version."
+                              x-kubernetes-list-type: atomic
+                              minItems: 1
+                              maxItems: 64
+                              type: array
+                              items:
+                                description: One word.
+                                minLength: 1
+                                maxLength: 4096
+                                type: string
+                          required:
+                            - secretRef
+                        newMachines:
+                          description: Enables creating and destroying the VMs of an ExternalManaged cluster.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            templateId:
+                              description: Template for groups without the setting `image`.
+                              minLength: 1
+                              maxLength: 64
+                              pattern: ^[-A-Za-z0-9]+$
+                              type: string
+                            networkIds:
+                              description: "Default: the cluster's network."
+                              x-kubernetes-list-type: atomic
+                              minItems: 1
+                              maxItems: 16
+                              type: array
+                              items:
+                                description: Network ID.
+                                minLength: 1
+                                maxLength: 64
+                                pattern: ^[-A-Za-z0-9]+$
+                                type: string
+                            keyPair:
+                              description: Name of an SSH key pair in CloudStack.
+                              minLength: 1
+                              maxLength: 255
+                              type: string
+                            userDataSecretRef:
+                              description: Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.
+                              x-kubernetes-preserve-unknown-fields: true
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the namespace of the ManagedCluster.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            expunge:
+                              description: Expunge destroyed VMs at once. Turn it off if the account may not.
+                              type: boolean
+                              default: true
+                          required:
+                            - templateId
+                            - userDataSecretRef
+                        configuration:
+                          description: Timeouts under CloudStack's names.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            cloud.kubernetes.cluster.update.node.timeout:
+                              description: Seconds; overrides `nodeTimeout`.
+                              format: int32
+                              minimum: 1
+                              maximum: 2147483647
+                              type: integer
+                            cloud.kubernetes.cluster.node.drain.timeout:
+                              description: Seconds; overrides `drain.timeout`.
+                              format: int32
+                              minimum: 1
+                              maximum: 2147483647
+                              type: integer
+                      required:
+                        - url
+                        - secretRef
+                        - clusterId
                     awsAutoScaling:
                       description: "Instances of EC2 Auto Scaling groups: docs/guides/aws.md."
                       x-kubernetes-preserve-unknown-fields: true

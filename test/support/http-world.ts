@@ -222,6 +222,7 @@ export const QUIET_INSIGHT: ClusterInsight = {
 
 function checkAnswers(app: FastifyInstance, misfits: string[]): void {
   app.addHook('onSend', async (request, reply, payload) => {
+    if (request.routeOptions.schema?.hide) return payload
     const misfit = checkAnswer({
       method: request.method,
       url: request.raw.url ?? '',

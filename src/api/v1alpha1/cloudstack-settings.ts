@@ -44,9 +44,9 @@ const NewMachinesSchema = block('Enables creating and destroying the VMs of an E
   templateId: id('Template for groups without the setting `image`.'),
   networkIds: optional(list("Default: the cluster's network.", id('Network ID.'), { minItems: 1, maxItems: 16 })),
   keyPair: optional(name('Name of an SSH key pair in CloudStack.', { maxLength: 255 })),
-  userDataSecretRef: secretKey(
-    'Secret with the user data that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
-    'user-data',
+  // The key is fixed: the value is sent to `url`, so a free choice would let the author read any Secret.
+  userDataSecretRef: secret(
+    'Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
   ),
   expunge: defaulted(flag('Expunge destroyed VMs at once. Turn it off if the account may not.'), true),
 })

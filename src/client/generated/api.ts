@@ -4622,7 +4622,7 @@ export interface Operations {
          */
         methods: {
           /**
-           * `token`, `serviceAccount`, `oidc` or `ssh`.
+           * `token`, `serviceAccount`, `cloudstack`, `oidc` or `ssh`.
            */
           type: string
           /**

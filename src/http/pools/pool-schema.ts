@@ -69,7 +69,7 @@ export const StatusView = Type.Object(
         methods: Type.Array(
           Type.Object(
             {
-              type: text('`token`, `serviceAccount`, `oidc` or `ssh`.'),
+              type: text('`token`, `serviceAccount`, `cloudstack`, `oidc` or `ssh`.'),
               description: Type.Optional(text('Name of the AccessPolicy.')),
             },
             { description: 'One way to authenticate.' },

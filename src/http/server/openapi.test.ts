@@ -44,7 +44,7 @@ function routesOf(printed: string): string[] {
 }
 
 describe('the OpenAPI document', () => {
-  it('describes every route, and nothing else', async () => {
+  it('describes every route but the CloudStack API, and nothing else', async () => {
     const world = await createHttpWorld()
     await world.app.ready()
     const routes = routesOf(world.app.printRoutes({ commonPrefix: false }))
@@ -54,7 +54,7 @@ describe('the OpenAPI document', () => {
       operations()
         .map(([route]) => route)
         .sort(),
-    ).toEqual(routes.sort())
+    ).toEqual(routes.filter((route) => !route.endsWith('/client/api')).sort())
   })
 
   it('gives each operation a unique id, a summary and described answers', () => {

@@ -82,10 +82,10 @@ async function zoneId(cloud: CloudStackClient, name: string): Promise<string> {
 }
 
 async function userData(cloud: CloudStackClient, { type, group, kubernetesVersion }: MachineRequest): Promise<string> {
-  const { name, key } = requireNewMachines(cloud).userDataSecretRef
+  const { name } = requireNewMachines(cloud).userDataSecretRef
   const control = cloud.target.api?.nodes.list().find(isControlNode)
   const values = { type, group, version: kubernetesVersion ?? control?.status?.nodeInfo?.kubeletVersion }
-  const template = (await cloud.secretKeys(name))(key)
+  const template = (await cloud.secretKeys(name))('user-data')
   const text = template.replace(/\{\{kobe\.(type|group|version)\}\}/g, (placeholder, field: keyof typeof values) => {
     const value = values[field] ?? ''
     // User data is a script, and a kubelet can report any version.

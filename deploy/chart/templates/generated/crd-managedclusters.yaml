@@ -221,9 +221,207 @@ spec:
                           description: Groups launch and name their own machines, like Auto Scaling groups.
                           type: boolean
                     cloudstack:
-                      type: object
-                      description: Settings of the CloudStack provider.
+                      description: The VMs of a Kubernetes cluster in Apache CloudStack.
                       x-kubernetes-preserve-unknown-fields: true
+                      type: object
+                      properties:
+                        url:
+                          description: The API endpoint, such as `https://cloud.example.com/client/api`.
+                          minLength: 1
+                          maxLength: 2048
+                          pattern: ^https?://[^/?#@\s]+([/?][^\s]*)?$
+                          type: string
+                        secretRef:
+                          description: Secret with `api-key` and `secret-key`.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          required:
+                            - name
+                        caSecretRef:
+                          description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                            key:
+                              description: Key in it.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                              default: ca.crt
+                          required:
+                            - name
+                        clusterId:
+                          description: ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.
+                          minLength: 1
+                          maxLength: 64
+                          pattern: ^[-A-Za-z0-9]+$
+                          type: string
+                        projectId:
+                          description: ID of the project that owns it.
+                          minLength: 1
+                          maxLength: 64
+                          pattern: ^[-A-Za-z0-9]+$
+                          type: string
+                        timeout:
+                          description: Timeout for each request.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 15s
+                        etcdSecretRef:
+                          description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped."
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            name:
+                              description: Name of the Secret, in the namespace of the ManagedCluster.
+                              minLength: 1
+                              maxLength: 253
+                              type: string
+                          required:
+                            - name
+                        etcdPort:
+                          description: Client port of etcd on the VMs.
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          type: integer
+                          default: 2379
+                        apiServerPort:
+                          description: Port of the API server on the control VMs.
+                          format: int32
+                          minimum: 1
+                          maximum: 65535
+                          type: integer
+                          default: 6443
+                        ssh:
+                          description: SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            secretRef:
+                              description: Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.
+                              x-kubernetes-preserve-unknown-fields: true
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the namespace of the ManagedCluster.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            user:
+                              description: Login name.
+                              minLength: 1
+                              maxLength: 64
+                              type: string
+                              default: cloud
+                            port:
+                              description: Port on the VM. If the cluster's network has a port forwarding rule for it, the rule is used.
+                              format: int32
+                              minimum: 1
+                              maximum: 65535
+                              type: integer
+                              default: 22
+                            etcdCertificateDir:
+                              description: Directory on the VM with `ca.crt`, `healthcheck-client.crt` and `healthcheck-client.key`. If it does not exist, etcd is probed over plain HTTP.
+                              minLength: 1
+                              pattern: ^/
+                              maxLength: 1024
+                              type: string
+                              default: /etc/kubernetes/pki/etcd
+                            upgradeCommand:
+                              description: "Enables upgrades of an ExternalManaged cluster. Runs as root with two more arguments: `cluster` or `node`, and the version."
+                              x-kubernetes-list-type: atomic
+                              minItems: 1
+                              maxItems: 64
+                              type: array
+                              items:
+                                description: One word.
+                                minLength: 1
+                                maxLength: 4096
+                                type: string
+                          required:
+                            - secretRef
+                        newMachines:
+                          description: Enables creating and destroying the VMs of an ExternalManaged cluster.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            templateId:
+                              description: Template for groups without the setting `image`.
+                              minLength: 1
+                              maxLength: 64
+                              pattern: ^[-A-Za-z0-9]+$
+                              type: string
+                            networkIds:
+                              description: "Default: the cluster's network."
+                              x-kubernetes-list-type: atomic
+                              minItems: 1
+                              maxItems: 16
+                              type: array
+                              items:
+                                description: Network ID.
+                                minLength: 1
+                                maxLength: 64
+                                pattern: ^[-A-Za-z0-9]+$
+                                type: string
+                            keyPair:
+                              description: Name of an SSH key pair in CloudStack.
+                              minLength: 1
+                              maxLength: 255
+                              type: string
+                            userDataSecretRef:
+                              description: Secret with the `user-data` that joins a VM to the cluster. `{{ "{{" }}kobe.type}}`, `{{ "{{" }}kobe.group}}` and `{{ "{{" }}kobe.version}}` are replaced.
+                              x-kubernetes-preserve-unknown-fields: true
+                              type: object
+                              properties:
+                                name:
+                                  description: Name of the Secret, in the namespace of the ManagedCluster.
+                                  minLength: 1
+                                  maxLength: 253
+                                  type: string
+                              required:
+                                - name
+                            expunge:
+                              description: Expunge destroyed VMs at once. Turn it off if the account may not.
+                              type: boolean
+                              default: true
+                          required:
+                            - templateId
+                            - userDataSecretRef
+                        configuration:
+                          description: Timeouts under CloudStack's names.
+                          x-kubernetes-preserve-unknown-fields: true
+                          type: object
+                          properties:
+                            cloud.kubernetes.cluster.update.node.timeout:
+                              description: Seconds; overrides `nodeTimeout`.
+                              format: int32
+                              minimum: 1
+                              maximum: 2147483647
+                              type: integer
+                            cloud.kubernetes.cluster.node.drain.timeout:
+                              description: Seconds; overrides `drain.timeout`.
+                              format: int32
+                              minimum: 1
+                              maximum: 2147483647
+                              type: integer
+                      required:
+                        - url
+                        - secretRef
+                        - clusterId
                     awsAutoScaling:
                       description: "Instances of EC2 Auto Scaling groups: docs/guides/aws.md."
                       x-kubernetes-preserve-unknown-fields: true
@@ -420,6 +618,21 @@ spec:
                       description: Whether pods without a controller may be evicted.
                       type: boolean
                       default: false
+                    waitCompleted:
+                      description: "Postpones nodes that run long jobs: pods labelled `kobe.kunobi.ninja/drain: wait-completed`, or matched here. Always in effect for strategy Replace."
+                      type: object
+                      properties:
+                        matchLabels:
+                          type: object
+                          description: Pods with all of these labels are long jobs too.
+                          additionalProperties:
+                            type: string
+                        timeout:
+                          description: Time from the start of the operation after which long jobs are evicted like other pods.
+                          pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                          maxLength: 64
+                          type: string
+                          default: 24h
                     onTimeout:
                       type: string
                       enum:
@@ -705,14 +918,14 @@ spec:
                       type: string
                   default: {}
                 order:
-                  description: Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker.
+                  description: "Rollout order, as group types or names. Unlisted groups go last, in the order etcd, control, worker. Entries of the form `label=value` are service tiers: within a group, a node goes with the last listed tier that it runs a pod of."
                   x-kubernetes-list-type: atomic
                   maxItems: 64
                   type: array
                   items:
-                    description: A type or the name of a group.
+                    description: A type, the name of a group, or a pod label.
                     minLength: 1
-                    maxLength: 63
+                    maxLength: 128
                     type: string
                   default:
                     - etcd
@@ -973,8 +1186,8 @@ spec:
                       - name
                       - type
               x-kubernetes-validations:
-                - rule: self.order.all(o, o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
-                  message: order names the types etcd, control and worker, and groups of nodeGroups
+                - rule: self.order.all(o, o.contains('=') || o in ['etcd', 'control', 'worker'] || self.nodeGroups.exists(g, g.name == o))
+                  message: order names the types etcd, control and worker, and groups of nodeGroups, or pod labels as label=value
                   reason: FieldValueInvalid
                   fieldPath: .order
                 - rule: self.nodeGroups.all(g, !(g.name in ['etcd', 'control', 'worker']) || g.name == g.type)
@@ -1191,6 +1404,19 @@ spec:
                           description: The group of the batch's nodes, or the first if there are several.
                           minLength: 1
                           type: string
+                        surge:
+                          description: "Replace: the replacements must be Ready before these nodes are cordoned."
+                          type: boolean
+                        drainStartedAt:
+                          description: "Replace: when the replacements were Ready; the drain timeout runs from here."
+                          format: date-time
+                          type: string
+                        outdated:
+                          description: "Replace: outdated nodes of the group outside of the batch. It must not grow."
+                          format: int32
+                          minimum: 0
+                          maximum: 2147483647
+                          type: integer
                         nodes:
                           description: The nodes.
                           x-kubernetes-list-type: map
@@ -1246,6 +1472,20 @@ spec:
                                     minLength: 1
                                     maxLength: 512
                                     type: string
+                              stopRequestedAt:
+                                description: Stored before the provider is asked to stop or restart the machine.
+                                format: date-time
+                                type: string
+                              terminateRequestedAt:
+                                description: Stored before the machine leaves etcd or is terminated.
+                                format: date-time
+                                type: string
+                              withdrawn:
+                                description: "Replace: it returns to service unchanged, and may be picked again."
+                                type: boolean
+                              surplus:
+                                description: "Replace: it is a replacement that failed or is not needed, so it does not count as progress."
+                                type: boolean
                               stopped:
                                 description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
                                 type: boolean
@@ -1288,6 +1528,39 @@ spec:
                         - startedAt
                         - group
                         - nodes
+                    freeze:
+                      description: "Replace: the failure that froze the operation."
+                      type: object
+                      properties:
+                        reason:
+                          description: Stable reason code.
+                          minLength: 1
+                          maxLength: 64
+                          type: string
+                        message:
+                          description: Human-readable message.
+                          maxLength: 512
+                          type: string
+                        at:
+                          description: When it happened.
+                          format: date-time
+                          type: string
+                        created:
+                          description: "The freeze object was seen, so its absence now means: resume."
+                          type: boolean
+                      required:
+                        - reason
+                        - message
+                        - at
+                    resumes:
+                      description: How often the operation resumed after a failure.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    retriedSkipped:
+                      description: "Replace: the skipped nodes have had their second turn."
+                      type: boolean
                     lastBatchAt:
                       description: When the last batch was done; `bakeTime` runs from here.
                       format: date-time
@@ -1380,6 +1653,106 @@ spec:
                     - type
                     - startedAt
                     - from
+                replacements:
+                  description: Replacements that are not complete yet.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 1000
+                  type: array
+                  items:
+                    description: A machine that Kobe creates in place of another.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the new machine.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      replaces:
+                        description: Name of its predecessor.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        type: string
+                      zone:
+                        description: Zone of its predecessor.
+                        minLength: 1
+                        type: string
+                      settings:
+                        description: Desired settings for every node in the group. Omitted settings are unchanged.
+                        type: object
+                        properties:
+                          offering:
+                            description: Machine size, in the provider's terms.
+                            minLength: 1
+                            maxLength: 256
+                            type: string
+                          rootDiskSizeGB:
+                            description: Size of the root disk in GB. Disks grow and never shrink.
+                            format: int32
+                            minimum: 1
+                            maximum: 2147483647
+                            type: integer
+                          affinityGroups:
+                            description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                            x-kubernetes-list-type: atomic
+                            maxItems: 64
+                            type: array
+                            items:
+                              description: One group.
+                              minLength: 1
+                              maxLength: 256
+                              type: string
+                          image:
+                            description: Image of the machine. Only a replacement changes it, never a restart.
+                            minLength: 1
+                            maxLength: 512
+                            type: string
+                    required:
+                      - name
+                      - replaces
+                      - group
+                      - settings
+                surges:
+                  description: Scaling groups that are above their size.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - group
+                  maxItems: 64
+                  type: array
+                  items:
+                    description: A scaling group that was grown temporarily.
+                    type: object
+                    properties:
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        type: string
+                      size:
+                        description: The size to return to.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      peak:
+                        description: The size it was grown to.
+                        format: int32
+                        minimum: 0
+                        maximum: 2147483647
+                        type: integer
+                      startedAt:
+                        description: When it was grown.
+                        format: date-time
+                        type: string
+                    required:
+                      - group
+                      - size
+                      - peak
+                      - startedAt
                 lastOperation:
                   description: The previous operation.
                   type: object

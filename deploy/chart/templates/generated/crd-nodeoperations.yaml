@@ -316,6 +316,10 @@ spec:
                   message: strategy is only for an operation of type Rollout or Upgrade
                   reason: FieldValueForbidden
                   fieldPath: .strategy
+                - rule: "!has(self.supersededBy) || self.type == 'Rollout' || self.type == 'Upgrade'"
+                  message: supersededBy is only for an operation of type Rollout or Upgrade
+                  reason: FieldValueForbidden
+                  fieldPath: .supersededBy
                 - rule: "!has(self.selector) || self.type == 'Rollout'"
                   message: selector is only for an operation of type Rollout
                   reason: FieldValueForbidden

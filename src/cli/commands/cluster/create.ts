@@ -21,7 +21,7 @@ export const createClusterCommand = defineCommand({
   details: [
     'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed. Whatever the',
     'options do not say comes from --file: a ManagedCluster, or only its spec, in YAML or JSON; docs/reference/kinds.md has every',
-    'field. Without any group there are `control` and `workers`.',
+    'field. Without any group there are `control` and `workers`, and for CloudStack `etcd`.',
     '',
     'A kubeconfig is kept in a Secret and never shown again. One that runs programs, signs in through a provider, or names files is',
     'refused: `kubectl config view --flatten --minify --raw` writes one that holds everything itself.',
@@ -72,13 +72,15 @@ async function bodyOf({ cwd }: CommandContext, input: CommandInput): Promise<Clu
   const endpoints = listOption(input, 'apiServer')
   const secretFile = stringOption(input, 'webhookSecretFile')
   const caFile = stringOption(input, 'webhookCaFile')
+  const connection = givenConnection(input, cwd) ?? describedConnection({ kubeconfig, kubeconfigSecret, inCluster })
+  const provider = providerOf(input, described.provider)
   return omitUndefined({
     ...described,
-    ...(givenConnection(input, cwd) ?? describedConnection({ kubeconfig, kubeconfigSecret, inCluster })),
+    ...connection,
     ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),
     name: input.args[0] ?? '',
-    provider: providerOf(input, described.provider),
-    nodeGroups: groupsOf(input, described.nodeGroups ?? []),
+    provider,
+    nodeGroups: groupsOf(input, described.nodeGroups ?? [], provider.type),
     webhookSecret:
       secretFile === undefined ? described.webhookSecret : readText('--webhook-secret-file', secretFile, cwd),
     webhookCa: caFile === undefined ? described.webhookCa : readText('--webhook-ca-file', caFile, cwd),
@@ -116,10 +118,15 @@ function readText(option: string, path: string, cwd: string): string {
   }
 }
 
-function groupsOf(input: CommandInput, described: ClusterDescription['nodeGroups']): ClusterDescription['nodeGroups'] {
+function groupsOf(
+  input: CommandInput,
+  described: ClusterDescription['nodeGroups'],
+  provider: string,
+): ClusterDescription['nodeGroups'] {
   const groups = [...described, ...listOption(input, 'group').map(groupOf)]
   if (groups.length > 0) return groups
   return [
+    ...(provider === 'cloudstack' ? [{ name: 'etcd', type: 'etcd' } as const] : []),
     { name: 'control', type: 'control' },
     { name: 'workers', type: 'worker' },
   ]
