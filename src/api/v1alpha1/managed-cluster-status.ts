@@ -62,7 +62,9 @@ const ScaleSchema = object('What a Scale does, fixed when it acquired the cluste
     name('Name.'),
     { maxItems: MAX_BATCH },
   ),
-  joined: optional(list('New nodes that have become Ready.', name('Node name.'), { maxItems: MAX_BATCH })),
+  settings: optional(NodeSettingsSchema),
+  creatingSince: optional(timestamp('When the creation of machines began.')),
+  joined: optional(list('New machines whose Node has become Ready.', name('Machine name.'), { maxItems: MAX_BATCH })),
   removingSince: optional(timestamp('When the removal of machines began. From then on it cannot be cancelled.')),
   aborted: optional(
     object('Why a scale-up was given up. Its machines that never joined are being removed.', {

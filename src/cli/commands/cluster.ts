@@ -2,8 +2,10 @@ import { defineCommand } from '../define-command.ts'
 import { createClusterCommand } from './cluster/create.ts'
 import { listClustersCommand } from './cluster/list.ts'
 import { destroyCommand, startCommand, stopCommand } from './cluster/power.ts'
+import { scaleCommand } from './cluster/scale.ts'
 import { setSettingsCommand } from './cluster/set.ts'
 import { showClusterCommand } from './cluster/show.ts'
+import { upgradeCommand } from './cluster/upgrade.ts'
 
 export const clusterCommand = defineCommand({
   details: [
@@ -27,6 +29,8 @@ export const clusterCommand = defineCommand({
       load: async () => setSettingsCommand,
     },
     { name: 'create', summary: 'Register an existing cluster', load: async () => createClusterCommand },
+    { name: 'scale', summary: 'Add or remove workers', load: async () => scaleCommand },
+    { name: 'upgrade', summary: 'Upgrade Kubernetes, node by node', load: async () => upgradeCommand },
     { name: 'start', summary: 'Start all machines of a cluster', load: async () => startCommand },
     { name: 'stop', summary: 'Stop all machines of a cluster', load: async () => stopCommand },
     { name: 'destroy', summary: 'Destroy a cluster and its machines', load: async () => destroyCommand },

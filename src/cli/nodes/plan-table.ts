@@ -76,18 +76,22 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
 }
 
 /** A few lines, for before the work begins. */
-export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan): void {
+export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
-  if (totalNodes === 0) output.line(`${cluster}: no node to update or restart`)
+  if (totalNodes === 0) output.line(`${cluster}: no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`)
   else output.line(`${cluster}: ${totalNodes} node(s) in ${batches.length} batch(es), about ${elapsed(estimateMs)}`)
   for (const { group, names, most } of groupsOf(batches)) {
     output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)
   }
   for (const { node, message } of leftOut.slice(0, SHOWN)) output.line(`  left out: ${node}: ${message}`)
   if (leftOut.length > SHOWN) output.line(`  left out: ${leftOut.length - SHOWN} more`)
+  printBlocked(output, batches, type === 'Rollout' ? `kobe node plan ${cluster}` : '--dry-run')
+}
+
+function printBlocked(output: CommandContext['output'], batches: readonly Batch[], preview: string): void {
   const blocked = batches.flatMap(({ nodes }) => nodes).filter(({ findings }) => findings.some(({ blocks }) => blocks))
   for (const { name, findings } of blocked.slice(0, SHOWN)) output.line(`  blocked: ${name}: ${blockedBy(findings)}`)
-  if (blocked.length > 0) output.note(`\`kobe node plan ${cluster}\` says more about what blocks`)
+  if (blocked.length > 0) output.note(`\`${preview}\` says more about what blocks`)
 }
 
 interface GroupInShort {

@@ -8,6 +8,15 @@ import { SETTINGS_OPTIONS, settingsOptions } from './settings-options.ts'
 
 export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
 
+export const BUDGET_OPTIONS: readonly OptionDefinition[] = [
+  {
+    flags: '--max-unavailable <amount>',
+    description:
+      'maximum unavailable workers per group, a number or a percentage (default: the maxUnavailable of the group)',
+  },
+  { flags: '--allow-last-worker', description: 'allow taking down the only worker, which interrupts its workloads' },
+]
+
 export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   ...SETTINGS_OPTIONS,
   { flags: '--restart', description: 'restart the nodes even if their settings are up to date' },
@@ -30,12 +39,7 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
     flags: '--restart-id <id>',
     description: 'with --restart: skip nodes already restarted under this ID, to resume (default: a new ID)',
   },
-  {
-    flags: '--max-unavailable <amount>',
-    description:
-      'maximum unavailable workers per group, a number or a percentage (default: the maxUnavailable of the group)',
-  },
-  { flags: '--allow-last-worker', description: 'allow taking down the only worker, which interrupts its workloads' },
+  ...BUDGET_OPTIONS,
   { flags: '--node <name>', description: 'only this node; may be repeated', repeatable: true },
   { flags: '--zone <name>', description: 'only nodes of this zone; may be repeated', repeatable: true },
   { flags: '--label <key=value>', description: 'only nodes with this label; may be repeated', repeatable: true },

@@ -20,6 +20,7 @@ import { groupsToStore, settingsProblems as problemsWith } from '../../core/node
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
+import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains } from '../node-operation/preview.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
@@ -107,6 +108,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   const verdict = await askProvider(seen, cluster, request.settings)
   const observed: RolloutObserved = omitUndefined({
     ...seen.facts,
+    ...(await observeUpgrade(seen, request)),
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),
@@ -116,7 +118,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   })
   const found = planRollout(observed, request, deps.clock.now())
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  return await withDrains(planner, { cluster, seen }, withProvider)
+  return await withDrains(planner, { cluster, seen, removesNodes: request.type === 'Scale' }, withProvider)
 }
 
 const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
@@ -127,11 +129,12 @@ const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
 interface PlanSubject {
   readonly cluster: ManagedCluster
   readonly seen: ObservedCluster
+  readonly removesNodes: boolean
 }
 
 async function withDrains(
   { deps, tryAll }: Planner,
-  { cluster, seen }: PlanSubject,
+  { cluster, seen, removesNodes }: PlanSubject,
   found: RolloutPlan,
 ): Promise<RolloutPlan> {
   const { session, facts } = seen
@@ -143,7 +146,7 @@ async function withDrains(
       return member === undefined ? [] : [member]
     }),
   )
-  const { findings, notes } = await previewDrains(deps, { cluster, session, members }, tryAll)
+  const { findings, notes } = await previewDrains(deps, { cluster, session, members, removesNodes }, tryAll)
   return withFindings(found, findings, notes)
 }
 

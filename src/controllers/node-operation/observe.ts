@@ -14,6 +14,7 @@ import type { NodeDeps } from '../cluster/deps.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
 import type { Drains } from './drains.ts'
+import { observeUpgrade } from './observe-upgrade.ts'
 
 export interface OperationView extends ObservedCluster {
   readonly observed: NodesObserved
@@ -89,13 +90,24 @@ export async function observeOperation(
       ? facts.members
       : await drains.observe({ cluster, session, members: facts.members }, goingDown)
   const validation = await validateSettings(seen, { operation, cluster })
+  const mayClaim = cluster.status?.operation === undefined && !hasEnded(operation)
+  const upgrade = mayClaim ? await observeUpgrade(seen, operation.spec) : {}
   // Read last and past the cache: a lagging watch must not let another node start.
   const triggers =
     freshness === Freshness.Cached ? deps.caches.triggers.list() : await listTriggers(deps.client, cluster)
   const freezes = freezesFor(cluster, triggers)
   return {
     ...seen,
-    observed: { ...facts, ...validation, members, cluster, operation, capabilities: capabilitiesOf(seen), freezes },
+    observed: {
+      ...facts,
+      ...validation,
+      ...upgrade,
+      members,
+      cluster,
+      operation,
+      capabilities: capabilitiesOf(seen),
+      freezes,
+    },
   }
 }
 

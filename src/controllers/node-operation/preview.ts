@@ -6,6 +6,7 @@ import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial
 import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import { isStopped, runFacts } from '../../core/nodes/run/run-facts.ts'
+import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import type { Note } from '../../core/plan.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
@@ -30,11 +31,12 @@ interface PreviewSubject {
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
   readonly members: readonly Member[]
+  readonly removesNodes?: boolean
 }
 
 export async function previewDrains(
   { clock }: Pick<NodeDeps, 'clock'>,
-  { cluster, session, members }: PreviewSubject,
+  { cluster, session, members, removesNodes = false }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
@@ -42,7 +44,7 @@ export async function previewDrains(
   const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
   const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
   const notes = nodes.length < drained.length ? [info(part)] : []
-  const previews = previewFromCaches(cluster, session, { nodes, now: clock.now() })
+  const previews = previewFromCaches(cluster, session, { nodes, removesNodes, now: clock.now() })
   const findings = previews.flatMap((preview) => preview.findings)
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
@@ -56,11 +58,16 @@ export async function previewDrains(
 function previewFromCaches(
   cluster: ManagedCluster,
   session: ClusterSession,
-  { nodes, now }: { readonly nodes: readonly string[]; readonly now: number },
+  {
+    nodes,
+    removesNodes,
+    now,
+  }: { readonly removesNodes: boolean; readonly nodes: readonly string[]; readonly now: number },
 ): readonly NodePreview[] {
   return previewDrain(
     {
       nodes,
+      removesNodes,
       allNodes: session.nodes.list(),
       pods: session.pods.list(),
       budgets: session.budgets.list(),
@@ -103,10 +110,14 @@ export function createPreviews(deps: Pick<NodeDeps, 'clock'>): Previews {
 function subjectOf({ observed, session }: OperationView, now: number): PreviewSubject | undefined {
   const { cluster, operation } = observed
   const holder = cluster.status?.operation
-  if (session === undefined || holder?.uid !== operation.metadata.uid || holder?.type !== 'Rollout') return undefined
+  if (session === undefined || holder?.uid !== operation.metadata.uid) return undefined
   const isNew = holder.batch === undefined && holder.done === undefined && holder.outcome === undefined
-  if (!isNew || holder.wanted === undefined) return undefined
-  const { queue } = workOf(runFacts(observed, holder, now))
+  if (!isNew) return undefined
+  const facts = runFacts(observed, holder, now)
+  if (holder.scale !== undefined)
+    return { cluster, session, members: leavingMembers(facts, holder.scale), removesNodes: true }
+  if (holder.wanted === undefined && holder.type !== 'Upgrade') return undefined
+  const { queue } = workOf(facts)
   return { cluster, session, members: queue.flatMap(({ candidates }) => candidates) }
 }
 

@@ -47,6 +47,8 @@ export interface Finding {
 export interface PreviewInput {
   /** Nodes to be drained. */
   readonly nodes: readonly string[]
+  /** They do not come back, so all of their pods must fit on the other nodes at once. */
+  readonly removesNodes?: boolean
   readonly allNodes: readonly RoomNode[]
   /** Of the whole cluster. */
   readonly pods: readonly RoomPod[]
@@ -67,7 +69,9 @@ export interface NodePreview {
 export function previewDrain(input: PreviewInput, now: number): readonly NodePreview[] {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
   const budgetsByNamespace = Map.groupBy(input.budgets, ({ metadata }) => metadata.namespace ?? '')
-  const cluster = { ...input, rooms: roomsOf(input.allNodes, byNode), budgetsByNamespace, now }
+  const staying = input.allNodes.filter(({ metadata }) => !input.removesNodes || !input.nodes.includes(metadata.name))
+  const rooms = { ...roomsOf(staying, byNode), taken: input.removesNodes ? new Map() : undefined }
+  const cluster = { ...input, rooms, budgetsByNamespace, now }
   return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
@@ -91,7 +95,6 @@ function previewNode(input: PreviewContext, node: string, pods: readonly RoomPod
   for (const pod of running) noteEviction(found, pod, input)
   const findings = [...found].map(([kind, group]) => finding(input, { kind, node, group }))
   const movable = running.filter((pod) => !isCritical(pod))
-  // The other nodes of a run come back before this one goes, or after.
   const lost = podsWithoutRoom(movable, node, input.rooms)
   const room = lost.length === 0 ? [] : [noRoom(node, lost)]
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings: [...findings, ...room] }

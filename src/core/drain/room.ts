@@ -30,6 +30,8 @@ export interface RoomNode extends KubeObject {
 /** What is free on each node that takes pods, worked out once for many questions. */
 export interface Rooms {
   readonly rooms: readonly Room[]
+  /** If present, the pods placed for one question stay placed for the next. */
+  readonly taken?: Map<Room, Request> | undefined
 }
 
 interface Room {
@@ -48,8 +50,11 @@ export function roomsOf(nodes: readonly RoomNode[], podsByNode: ReadonlyMap<stri
  * Pods of a node that find no room on the others, as `namespace/name`. The largest are placed first, each on the first node that
  * has room.
  */
-export function podsWithoutRoom(evicted: readonly RoomPod[], from: string, { rooms }: Rooms): readonly string[] {
-  const taken = new Map<Room, Request>()
+export function podsWithoutRoom(
+  evicted: readonly RoomPod[],
+  from: string,
+  { rooms, taken = new Map() }: Rooms,
+): readonly string[] {
   const bySize = evicted
     .map((pod) => ({ pod, request: { cpu: requestOf(pod, 'cpu'), memory: requestOf(pod, 'memory'), pods: 1 } }))
     .toSorted((a, b) => b.request.memory - a.request.memory || b.request.cpu - a.request.cpu)

@@ -4,6 +4,7 @@
  */
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
 /** What a machine has. A field that is absent is not known. Fits `MachineSettings` of the provider interface. */
 export interface Settings {
@@ -272,6 +273,10 @@ export interface NodesObserved extends ClusterFacts {
   readonly capabilities: Capabilities
   /** The provider's objections to the stored settings; `unknown` if it did not answer. Absent once the rollout has pinned them. */
   readonly problems?: ProviderProblems | 'unknown'
+  /** Only for an Upgrade that has not acquired its cluster yet. */
+  readonly upgrade?: UpgradeFacts
+  /** Why `upgrade` could not be read. */
+  readonly upgradeError?: string
   /** Why `problems` is unknown. */
   readonly problemsError?: string
 }

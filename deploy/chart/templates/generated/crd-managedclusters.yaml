@@ -1358,13 +1358,47 @@ spec:
                             description: Name.
                             minLength: 1
                             type: string
+                        settings:
+                          description: Desired settings for every node in the group. Omitted settings are unchanged.
+                          type: object
+                          properties:
+                            offering:
+                              description: Machine size, in the provider's terms.
+                              minLength: 1
+                              maxLength: 256
+                              type: string
+                            rootDiskSizeGB:
+                              description: Size of the root disk in GB. Disks grow and never shrink.
+                              format: int32
+                              minimum: 1
+                              maximum: 2147483647
+                              type: integer
+                            affinityGroups:
+                              description: The complete list of the machine's affinity groups, except those that dedicate hosts to an account, which are always kept.
+                              x-kubernetes-list-type: atomic
+                              maxItems: 64
+                              type: array
+                              items:
+                                description: One group.
+                                minLength: 1
+                                maxLength: 256
+                                type: string
+                            image:
+                              description: Image of the machine. Only a replacement changes it, never a restart.
+                              minLength: 1
+                              maxLength: 512
+                              type: string
+                        creatingSince:
+                          description: When the creation of machines began.
+                          format: date-time
+                          type: string
                         joined:
-                          description: New nodes that have become Ready.
+                          description: New machines whose Node has become Ready.
                           x-kubernetes-list-type: atomic
                           maxItems: 250
                           type: array
                           items:
-                            description: Node name.
+                            description: Machine name.
                             minLength: 1
                             type: string
                         removingSince:

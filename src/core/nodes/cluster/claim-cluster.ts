@@ -13,7 +13,10 @@ import { isReplace } from '../replace/strategy.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
+import { scaleRefusal, scaleTarget } from '../scale/scale-target.ts'
 import { refuseStored } from '../settings/store-settings.ts'
+import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
+import { withLeadingV } from '../upgrade/version.ts'
 import { entryOf } from './cluster-state.ts'
 import { holderOf, setCluster, stateOf } from './held-cluster.ts'
 import { rivalOperation } from './rival-operation.ts'
@@ -33,8 +36,11 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   return { reason: NodeReason.SettingsRefused, message }
 }
 
-/** Types that this operator carries out. */
-const CARRIED_OUT: ReadonlySet<OperationType> = new Set(['Rollout', 'Start', 'Stop', 'Destroy'])
+/** Types with rules of their own. They need the nodes and machines to decide. */
+const OWN_RULES: Partial<Record<OperationType, (observed: NodesObserved) => Problem | undefined>> = {
+  Scale: scaleRefusal,
+  Upgrade: upgradeRefusal,
+}
 
 export function planClaim(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
@@ -66,6 +72,7 @@ function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: num
 /** Why the settings or the selector cannot be validated now; undefined if they can. */
 export function cannotCheckYet(observed: NodesObserved): string | undefined {
   const unreadable = missingData(observed)?.message
+  if (observed.operation.spec.type in OWN_RULES) return unreadable ?? observed.upgradeError
   if (observed.problems !== 'unknown') return observed.operation.spec.selector === undefined ? undefined : unreadable
   return unreadable ?? `the provider could not validate the settings: ${observed.problemsError ?? 'no answer'}`
 }
@@ -105,19 +112,18 @@ export function refusal(observed: NodesObserved): Problem | undefined {
   if (observed.providerMissing !== undefined) return missingData(observed)
   const entry = entryOf(type, stateOf(cluster))
   if (!entry.allowed) return { reason: NodeReason.StateRefused, message: entry.message }
+  if (type in OWN_RULES) return rivalOperation(observed) ?? OWN_RULES[type]?.(observed)
   const missing = unsupported(observed)
   if (missing !== undefined) return { reason: NodeReason.Unsupported, message: missing }
   return rivalOperation(observed) ?? selectionRefusal(observed)
 }
 
 function unsupported(observed: NodesObserved): string | undefined {
-  const { type, strategy = 'Restart' } = observed.operation.spec
-  if (!CARRIED_OUT.has(type)) return `operations of type ${type} are not supported by this operator`
+  const { type } = observed.operation.spec
   const own = observed.members.find(({ node }) => node?.holdsOperator === true)
   if (own !== undefined && (type === 'Destroy' || type === 'Stop'))
     return `this operator runs on ${own.name}: it would shut itself down before finishing`
   if (isReplace(observed)) return replaceRefusal(observed)
-  if (strategy !== 'Restart') return `strategy ${strategy} is only for a Rollout: an ${type} works in place`
   return beyondProvider(observed) ?? (type === 'Rollout' ? unchangeable(observed) : undefined)
 }
 
@@ -154,11 +160,13 @@ function take(observed: NodesObserved, now: number): Step {
     startedAt: formatTimestamp(now),
     from: state,
     entered,
+    scale: scaleTarget(observed),
     wanted: settingsStored && type === 'Rollout' ? wantedNow(observed) : undefined,
   })
   const status = {
     ...cluster.status,
     operation: holder,
+    ...(type === 'Upgrade' ? { upgrade: { version: withLeadingV(operation.spec.version ?? '') } } : {}),
     ...(entered === undefined ? {} : { state: entered }),
     ...(type === 'Rollout' ? { rotation: 'Rotate' as const } : {}),
   }

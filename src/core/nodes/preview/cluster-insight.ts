@@ -23,7 +23,11 @@ export interface ClusterInsight {
 /** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
 export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof NodeSettings]?: NodeSettings[K] | null }>>
 
-export interface RolloutRequest extends Pick<NodeOperationSpec, 'strategy' | 'version' | keyof typeof REPLACE_FIELDS> {
+export interface RolloutRequest
+  extends Pick<NodeOperationSpec, 'strategy' | 'version' | keyof typeof REPLACE_FIELDS>,
+    Pick<NodeOperationSpec, 'allowApiDowntime' | 'allowRemovedApis' | 'allowNewTarget' | 'group' | 'size' | 'nodes'> {
+  /** Default `Rollout`. */
+  readonly type?: 'Rollout' | 'Upgrade' | 'Scale'
   readonly settings?: SettingsChanges
   /** Instead of what the groups say. */
   readonly maxUnavailable?: number | string

@@ -58,7 +58,7 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   const { drain: _over, ...rest } = recovered(member)
   const { machine, node } = rest
   if (machine === undefined) return rest
-  if (isReplace(facts.observed)) return replacedMember(facts, rest, machine)
+  if (isReplace(facts.observed) || facts.holder.type === 'Upgrade') return replacedMember(facts, rest, machine)
   const wanted = changesOf(machine, wantedOf(facts, member))
   const disk = Math.max(machine.settings.rootDiskSizeGB ?? 0, wanted.rootDiskSizeGB ?? 0)
   const settings = { ...machine.settings, ...wanted, ...(disk === 0 ? {} : { rootDiskSizeGB: disk }) }
@@ -69,7 +69,7 @@ function renewedMember(facts: RunFacts, member: Member): Member {
   }
 }
 
-/** The replacement, under the name of its predecessor. */
+/** The upgraded node, or the replacement under the name of its predecessor. */
 function replacedMember(facts: RunFacts, member: Member, machine: MachineFacts): Member {
   const { settings, version = member.node?.kubeletVersion ?? '' } = replacementTarget(facts, member)
   return omitUndefined({

@@ -32,6 +32,7 @@ import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
 import { differs, isRunning, isStopped, isWork, type RunFacts, reasonsToUpdate, runFacts } from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
+import { previewScale } from '../scale/preview-scale.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../settings/store-settings.ts'
 import type {
   PlannedBatch,
@@ -45,7 +46,7 @@ import { estimateBatch, type Pace, paceOf } from './estimate.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
-export interface RolloutObserved extends ManagedClusterObserved {
+export interface RolloutObserved extends ManagedClusterObserved, Pick<NodesObserved, 'upgrade' | 'upgradeError'> {
   readonly capabilities: Capabilities
   readonly freezes: readonly Freeze[]
   /** Settings of the cluster as a whole, from before its groups had their own. */
@@ -58,7 +59,10 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   const { facts, unknown } = factsOf(observed, request, now)
   const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
   const pace = paceOf(observed)
-  const batches = predictBatches(facts, work).map((batch) => plannedBatch(facts, pace, batch))
+  const batches =
+    request.type === 'Scale'
+      ? previewScale(facts, estimateBatch(pace, 'worker'))
+      : predictBatches(facts, work).map((batch) => plannedBatch(facts, pace, batch))
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return omitUndefined({
     cluster: observed.cluster.metadata.name,
@@ -91,10 +95,10 @@ function factsOf(
   const holder: OperationHolder = {
     name: '',
     uid: '',
-    type: 'Rollout',
+    type: operation.spec.type,
     startedAt: formatTimestamp(now),
     from: stateOf(cluster),
-    wanted: wantedNow(asked),
+    wanted: operation.spec.type === 'Rollout' ? wantedNow(asked) : [],
   }
   const facts = runFacts(asked, holder, now)
   const back = new Set(
@@ -133,6 +137,8 @@ function refusals(observed: RolloutObserved, facts: RunFacts, request: RolloutRe
   const blind = [missingData(observed) ?? []].flat()
   const entering = refusal(facts.observed)
   if (entering !== undefined) return [entering, ...blind]
+  if (observed.upgradeError !== undefined) return [{ reason: NodeReason.NoData, message: observed.upgradeError }]
+  if (facts.holder.type !== 'Rollout') return blind
   return [...settingsRefusals(observed, facts, request), ...blind]
 }
 

@@ -13,6 +13,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type Finding, withFindings } from '../../findings.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { workOf } from '../limits/pick-batch.ts'
+import { scaleCounts } from '../scale/scale-progress.ts'
 import { hasMachine, momentOf, type RunFacts } from './run-facts.ts'
 import type { Step } from './step.ts'
 
@@ -89,6 +90,7 @@ function nodesOf(
 }
 
 function countsOf(facts: RunFacts): OperationCounts {
+  if (facts.holder.scale !== undefined) return scaleCounts(facts, facts.holder.scale)
   const { queue, leftOut } = workOf(facts)
   const entries = facts.batch?.nodes ?? []
   const failed = entries.filter((entry) => entry.failed !== undefined).length

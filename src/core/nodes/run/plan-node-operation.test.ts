@@ -68,9 +68,9 @@ describe('P1, P2: taking the cluster', () => {
       'starts from Running, Alert',
     ],
     [
-      'a type that is not carried out',
+      'an upgrade to an incomplete version',
       { operation: aNodeOperation({ type: 'Upgrade', version: 'v1' }) },
-      'not supported',
+      'not a full Kubernetes version',
     ],
     [
       'a strategy that the provider lacks',

@@ -19,6 +19,7 @@ import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { planScale } from '../scale/plan-scale.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import type { NodeAction } from './action.ts'
 import { cancellation, isCancelled } from './cancellation.ts'
@@ -85,6 +86,7 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.holder
   if (outcome !== undefined) return planRelease(facts, outcome)
+  if (facts.holder.scale !== undefined) return planScale(facts, facts.holder.scale)
   if (type === 'Upgrade') return planUpgrade(facts)
   if (type !== 'Rollout') return planPower(facts)
   const storing = whileStoring(facts)

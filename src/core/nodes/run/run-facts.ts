@@ -84,10 +84,13 @@ export function replacementTarget(facts: RunFacts, member: Member): ReplacementT
   }
 }
 
-export const reasonsToUpdate = (facts: RunFacts, member: Member): string[] =>
-  isReplace(facts.observed)
+export function reasonsToUpdate(facts: RunFacts, member: Member): string[] {
+  const { version } = facts.observed.operation.spec
+  if (facts.holder.type === 'Upgrade') return replacementReasons(member, { settings: {}, version })
+  return isReplace(facts.observed)
     ? replacementReasons(member, replacementTarget(facts, member))
     : outOfDate(member.machine, wantedOf(facts, member))
+}
 
 /** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
 export const isOrphan = ({ machine, node }: Member): boolean =>

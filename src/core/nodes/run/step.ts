@@ -42,7 +42,7 @@ export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
   return nodes
     .filter(({ cordon }) => cordon === 'foreign')
     .map(({ name, uid }) => {
-      const message = `${name} was cordoned by somebody else: it is rolled, and stays cordoned`
+      const message = `${name} was cordoned by somebody else: Kobe will not uncordon it`
       return note(NodeReason.ForeignCordon, message, 'Info', aboutNode(name, uid))
     })
 }

@@ -14,7 +14,8 @@ export function unfinishedUpgrade(
 ): ManagedClusterStatus['upgrade'] {
   const { cluster, members, nodesKnown, machinesKnown } = observed
   const record = cluster.status?.upgrade
-  if (record === undefined) return undefined
+  // The provider may still be upgrading a node that was left marked.
+  if (record === undefined || members.some(({ node }) => node?.mark !== undefined)) return record
   const isSettled = nodesKnown && machinesKnown && holderOf(cluster) === undefined && stateOf(cluster) === 'Running'
   return isSettled && !isPartlyUpgraded(members, record.version) ? undefined : record
 }

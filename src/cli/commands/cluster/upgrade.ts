@@ -1,0 +1,45 @@
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { defineCommand, stringOption } from '../../define-command.ts'
+import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
+import { BUDGET_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
+import { EXIT, UserError } from '../../user-error.ts'
+
+export const upgradeCommand = defineCommand({
+  details: [
+    'Upgrades Kubernetes in place: control nodes one at a time, then workers. Each node is drained, upgraded, verified and',
+    'uncordoned. Version skew and removed APIs are checked first. Run it again with the same version to resume.',
+    '',
+    'Ctrl-C and --timeout stop watching, not the upgrade. Codes: 0 done, 9 failed, 10 cancelled, 11 refused.',
+  ].join('\n'),
+  examples: [
+    ['kobe cluster upgrade prod-1 --to 1.34.2 --dry-run', 'run the checks and list the batches'],
+    ['kobe cluster upgrade prod-1 --to 1.34.2 --max-unavailable 2', 'upgrade two workers at a time'],
+  ],
+  args: [CLUSTER_ARGUMENT],
+  options: [
+    { flags: '--to <version>', description: 'the full Kubernetes version, such as 1.34.2 (required)' },
+    ...BUDGET_OPTIONS,
+    { flags: '--allow-api-downtime', description: 'accept that a control plane of one or two nodes is interrupted' },
+    { flags: '--allow-removed-apis', description: 'skip the check for API versions that the target no longer serves' },
+    { flags: '--allow-new-target', description: 'abandon the target of an unfinished upgrade' },
+    ...PREVIEW_OR_RUN_OPTIONS,
+  ],
+  async run(context, input) {
+    const version = stringOption(input, 'to')
+    if (!version) throw new UserError('no target version is given', { fix: 'add --to <version>', exitCode: EXIT.usage })
+    const flag = (name: string) => input.options[name] === true || undefined
+    return await previewOrRun(
+      context,
+      input,
+      omitUndefined({
+        ...rolloutRequest(input),
+        type: 'Upgrade',
+        version,
+        allowApiDowntime: flag('allowApiDowntime'),
+        allowRemovedApis: flag('allowRemovedApis'),
+        allowNewTarget: flag('allowNewTarget'),
+      }),
+    )
+  },
+})

@@ -1,0 +1,40 @@
+/** Prints the plan of an operation and, unless this is a dry run, starts and follows it. */
+import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
+import { EXIT, type ExitCode } from '../user-error.ts'
+import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
+import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
+import type { RolloutRequest } from './rollout-options.ts'
+
+export const PREVIEW_OR_RUN_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--dry-run', description: 'print the plan and change nothing; exits with 11 if it would be refused' },
+  ...FOLLOW_OPTIONS,
+]
+
+export async function previewOrRun(
+  context: CommandContext,
+  input: CommandInput,
+  body: RolloutRequest,
+): Promise<ExitCode> {
+  const { output, format, signal } = context
+  const following = followingOf(input)
+  const cluster = input.args[0] ?? ''
+  const { type = 'Rollout' } = body
+  const plan = await (await context.api()).call(
+    'planRolloutOfSettings',
+    { params: { name: cluster }, body },
+    { signal },
+  )
+  if (input.options['dryRun'] === true) return await printDryRun(context, plan)
+  // A refusal is reported by the operation itself, since the plan may already be out of date.
+  if (format === 'json') output.event({ event: 'plan', plan })
+  else if (format !== 'yaml' && plan.refused === undefined) printPlanInShort(context, plan, type)
+  const expectedMs = Object.fromEntries(plan.batches.map(({ group, estimateMs }) => [group, estimateMs]))
+  return await beginAndFollow(context, { ...body, cluster, type }, { ...following, expectedMs })
+}
+
+async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {
+  const { output, format } = context
+  if (format === 'json' || format === 'yaml') await output.data(plan, format)
+  else printPlan(context, plan)
+  return plan.refused === undefined ? EXIT.ok : EXIT.refused
+}

@@ -1,0 +1,71 @@
+/** Reads what decides whether an upgrade may start: versions, and objects in API versions that the target no longer serves. */
+import { isControlNode } from '../../api/node-facts.ts'
+import type { KubeObject } from '../../api/resource.ts'
+import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
+import { isRecord } from '../../base/is-record.ts'
+import type { NodesObserved } from '../../core/nodes/model.ts'
+import { KNOWN_MINORS, REMOVED_APIS, type RemovedApi, writerUsing } from '../../core/nodes/upgrade/removed-apis.ts'
+import type { UpgradeFacts } from '../../core/nodes/upgrade/upgrade-facts.ts'
+import { raisesControlPlaneMinor } from '../../core/nodes/upgrade/upgrade-refusal.ts'
+import { parseVersion } from '../../core/nodes/upgrade/version.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { objectKey } from '../../kube/object-key.ts'
+import { listInPages } from '../cluster/list-in-pages.ts'
+import type { ObservedCluster } from '../cluster/observe-cluster.ts'
+
+export async function observeUpgrade(
+  { session, facts }: ObservedCluster,
+  { type, version = '', allowRemovedApis }: Partial<Pick<NodeOperationSpec, 'type' | 'version' | 'allowRemovedApis'>>,
+): Promise<Pick<NodesObserved, 'upgrade' | 'upgradeError'>> {
+  if (type !== 'Upgrade' || session === undefined) return {}
+  const ungroupedNodes = facts.ungrouped.flatMap((name) => {
+    const node = session.nodes.get(undefined, name)
+    return node ? { name, version: node.status?.nodeInfo?.kubeletVersion, isControl: isControlNode(node) } : []
+  })
+  const isChecked = !allowRemovedApis && raisesControlPlaneMinor(facts.members, version)
+  try {
+    const server = await session.client.raw('GET', '/version')
+    const serverVersion = isRecord(server) ? String(server['gitVersion']) : ''
+    const uses = isChecked ? await findRemovedApiUses(session.client, version) : { removedApiUses: [] }
+    return { upgrade: { serverVersion, ungroupedNodes, ...uses } }
+  } catch (error) {
+    if (isKubeError(error)) return { upgradeError: `the upgrade checks could not read the cluster: ${error.message}` }
+    throw error
+  }
+}
+
+export async function findRemovedApiUses(
+  client: KubeClient,
+  target: string,
+): Promise<Pick<UpgradeFacts, 'removedApiUses' | 'removedApiError'>> {
+  const minor = parseVersion(target)?.minor ?? 0
+  const { first, last } = KNOWN_MINORS
+  if (minor < first || minor > last)
+    return { removedApiUses: [], removedApiError: `Kobe knows only the removals of 1.${first} to 1.${last}` }
+  try {
+    const uses = await Promise.all(REMOVED_APIS.filter((api) => api.minor === minor).map((api) => usesOf(client, api)))
+    return { removedApiUses: uses.flat() }
+  } catch (error) {
+    if (!isKubeError(error, 'Forbidden')) throw error
+    return { removedApiUses: [], removedApiError: `${error.message} (deploy/rbac/nodes.yaml grants this)` }
+  }
+}
+
+async function usesOf(client: KubeClient, { group, version, plural }: RemovedApi): Promise<string[]> {
+  const describe = (object: KubeObject): string[] => {
+    const writer = writerUsing(object, `${group}/${version}`)
+    return writer === undefined ? [] : [`${plural} ${objectKey(object)} (${group}/${version}, by ${writer})`]
+  }
+  // Reading through the deprecated version would itself show up as a use in the cluster's metrics, so it is the last resort.
+  for (const served of [version.replace(/beta\d+$/, ''), version]) {
+    try {
+      return (
+        await listInPages(client, { group, version: served, plural, kind: plural, namespaced: false }, describe)
+      ).flat()
+    } catch (error) {
+      if (!isKubeError(error, 'NotFound')) throw error
+    }
+  }
+  return []
+}

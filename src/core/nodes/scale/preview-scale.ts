@@ -1,0 +1,25 @@
+/** The single batch of a Scale, for a dry run. */
+
+import { missingData } from '../limits/preflight.ts'
+import type { PlannedBatch } from '../preview/cluster-insight.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { removalBlockers } from './scale-down.ts'
+import { scaleTarget } from './scale-target.ts'
+import { newMachines } from './scale-up.ts'
+
+export function previewScale(facts: RunFacts, estimateMs: number): PlannedBatch[] {
+  const scale = scaleTarget(facts.observed)
+  if (scale === undefined || scale.to === scale.from || missingData(facts.observed) !== undefined) return []
+  const { group, from, to } = scale
+  const change = `${from} -> ${to} nodes`
+  if (to < from) {
+    const nodes = scale.nodes.map((name) => ({ name, reasons: [`removed (${change})`], findings: [] }))
+    return [{ group, nodes, waitsFor: removalBlockers(facts, scale).map(({ message }) => message), estimateMs }]
+  }
+  const machines = newMachines(facts, scale)
+  const nodes = Array.from({ length: to - from }, (_, at) => {
+    const zone = machines[at]?.zone
+    return { name: `(new ${at + 1})`, reasons: [`added${zone ? ` in zone ${zone}` : ''} (${change})`], findings: [] }
+  })
+  return [{ group, nodes, waitsFor: [], estimateMs }]
+}

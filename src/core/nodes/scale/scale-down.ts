@@ -1,0 +1,212 @@
+/**
+ * Removes workers, all in one batch:
+ *
+ *   cordon all -> drain all     a failure, the deadline or a cancellation ends the operation, and the release uncordons them all
+ *   terminate -> delete Node    runs to its end; a node whose machine cannot be terminated is uncordoned
+ *
+ * No drain starts before all are cordoned, so that no pod moves to a node that is about to go.
+ */
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { Batch, BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { setHolder } from '../cluster/held-cluster.ts'
+import { rivalOperation } from '../cluster/rival-operation.ts'
+import { missingData, named, type Problem, preflight } from '../limits/preflight.ts'
+import type { MachineFacts, Member } from '../model.ts'
+import { type MachineAction, nodeFence } from '../run/action.ts'
+import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
+import { isCancelled } from '../run/cancellation.ts'
+import { describeFailure, isPermanent, request } from '../run/machine-step.ts'
+import { drainStep, markAndCordon } from '../run/node-step.ts'
+import { cancelled, claim, end, freezesOf, wait } from '../run/plan-next.ts'
+import { batchDeadline, type RunFacts } from '../run/run-facts.ts'
+import { note, POLL_MS, type Step } from '../run/step.ts'
+import { failStep, type NextStep, type StepView } from '../run/step-view.ts'
+import { isOverdue, storeScale } from './scale-progress.ts'
+import { noWorkerRemains, type ScaleTarget } from './scale-target.ts'
+
+export const leavingMembers = (facts: RunFacts, { nodes, from, to }: ScaleTarget): Member[] =>
+  to > from ? [] : nodes.flatMap((name) => facts.byName.get(name) ?? [])
+
+/** What keeps the nodes from being drained or removed now. */
+export function removalBlockers(facts: RunFacts, scale: ScaleTarget): Problem[] {
+  const leaving = leavingMembers(facts, scale)
+  const problems = preflight(facts, leaving)
+  if (problems.length > 0) return problems
+  const unlisted = leaving.filter(({ machine }) => machine === undefined)
+  if (unlisted.length > 0)
+    return [{ reason: NodeReason.PreflightFailed, message: `the provider lists no machine for ${named(unlisted)}` }]
+  const annotated = leaving.filter(({ node }) => node?.doNotDisrupt)
+  if (annotated.length > 0)
+    return [{ reason: NodeReason.DoNotDisrupt, message: `${named(annotated)} is annotated do-not-disrupt` }]
+  const message = noWorkerRemains(facts.observed, scale.nodes)
+  return message === undefined ? [] : [{ reason: NodeReason.LastWorker, message }]
+}
+
+export function beginScaleDown(facts: RunFacts, scale: ScaleTarget): Step {
+  const group = facts.groups.get(scale.group)
+  const members = leavingMembers(facts, scale)
+  if (group === undefined || members.length < scale.nodes.length || members.some((one) => one.group !== group.name)) {
+    const message = `group ${scale.group} changed before the scale-down began; no node was removed`
+    return end(facts, { phase: 'Failed', reason: NodeReason.ScaleRefused, message })
+  }
+  const blockers = removalBlockers(facts, scale)
+  if (blockers.length > 0) return wait(facts, blockers)
+  return claim(facts, { group, members, message: `group ${scale.group} goes from ${scale.from} to ${scale.to}` })
+}
+
+export function planScaleDown(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
+  if (scale.removingSince !== undefined) return remove(facts, scale, batch)
+  return cancelled(facts) ?? drainAll(facts, scale, batch)
+}
+
+/** Undefined once the node is cordoned and empty. A scale-down cannot skip a node, so `onTimeout: Skip` fails it. */
+function emptying(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep | undefined {
+  if (member?.node === undefined) return undefined
+  const next = markAndCordon(entry, member.node) ?? drainStep(facts, member)
+  return next?.change?.skipped === undefined ? next : failStep(NodeReason.DrainFailed, next.change.skipped)
+}
+
+const withoutAction = ({ action: _withheld, ...view }: StepView): StepView => view
+const isCordoning = ({ step }: StepView): boolean => step === 'Marking' || step === 'Cordoning'
+const hasFailed = ({ change }: StepView): boolean => change?.failed !== undefined
+
+function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
+  const views = batch.nodes.map((entry): StepView => {
+    const member = facts.byName.get(entry.name)
+    return { entry, member, ...(emptying(facts, entry, member) ?? { step: 'Draining', waits: 'it is drained' }) }
+  })
+  const failAll = (reason: NodeReason, message: (view: StepView) => string): Step =>
+    fail(
+      facts,
+      batch,
+      views.map((view) => ({ ...view, ...failStep(reason, message(view)) })),
+    )
+  const rival = rivalOperation(facts.observed)
+  if (rival !== undefined) return failAll(rival.reason, () => rival.message)
+  if (views.some(hasFailed)) return fail(facts, batch, views)
+  const freezes = freezesOf(facts).map(({ reason }) => ({ reason: NodeReason.Frozen, message: `frozen: ${reason}` }))
+  const [blocker] = [...freezes, ...removalBlockers(facts, scale)]
+  if (blocker === undefined && views.every(({ action }) => action === undefined)) {
+    const message = `${named(batch.nodes)} drained; removing the machines`
+    return storeScale(
+      facts,
+      { ...scale, removingSince: formatTimestamp(facts.now) },
+      { reason: NodeReason.Terminating, message },
+    )
+  }
+  if (facts.now >= batchDeadline(facts))
+    return failAll(
+      NodeReason.NodeTimeout,
+      ({ waits, step }) => `not removed within ${facts.spec.nodeTimeout}: ${blocker?.message ?? waits ?? step}`,
+    )
+  if (blocker !== undefined) return paused(facts, views, blocker)
+  const allCordoned = !views.some(isCordoning)
+  return progress(
+    facts,
+    NodeReason.Draining,
+    views.map((view) => (allCordoned || isCordoning(view) ? view : withoutAction(view))),
+  )
+}
+
+function paused(facts: RunFacts, views: readonly StepView[], { reason, message: why }: Problem): Step {
+  const message = `paused: ${why}`
+  return {
+    ...progress(
+      facts,
+      reason,
+      views.map((view) => ({ ...withoutAction(view), waits: message })),
+    ),
+    phase: reason === NodeReason.Frozen ? OperationPhase.Frozen : OperationPhase.Running,
+    notes: [note(reason, message, 'Warning')],
+    message,
+  }
+}
+
+const progress = (facts: RunFacts, reason: NodeReason, views: readonly StepView[]): Step => ({
+  actions: views.flatMap(({ action }) => action ?? []),
+  notes: views.flatMap(noteOf),
+  reason,
+  message: summary(views),
+  nodes: views.map(nodeOf),
+  wakeAt: [facts.now + POLL_MS],
+})
+
+/** The nodes stay in the batch, which is how the release knows that it may uncordon them. */
+function fail(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
+  const bystander = { reason: NodeReason.BatchFailed, message: 'kept, because another node could not be drained' }
+  const nodes = views.map(({ entry, change }) => ({ ...entry, failed: change?.failed ?? bystander }))
+  const causes = nodes.filter(({ failed }) => failed !== bystander)
+  const details = causes.map(({ name, failed }) => `${name}: ${failed.message}`).join('; ')
+  const outcome: Outcome = {
+    phase: 'Failed',
+    reason: causes[0]?.failed.reason ?? bystander.reason,
+    message: `${facts.holder.done ?? 0} node(s) removed; ${details}`.slice(0, 4_000),
+  }
+  const step = end({ ...facts, holder: { ...facts.holder, batch: { ...batch, nodes } } }, outcome)
+  return { ...step, notes: views.filter(hasFailed).flatMap(noteOf) }
+}
+
+function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
+  const views = batch.nodes.map((entry): StepView => {
+    const member = facts.byName.get(entry.name)
+    return { entry, member, ...removalStep(facts, scale, entry, member) }
+  })
+  if (views.length === 0) {
+    const size = facts.byGroup.get(scale.group)?.length ?? 0
+    const message = `removed ${named(scale.nodes.map((name) => ({ name })))}; group ${scale.group} has ${size} node(s)`
+    return end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message })
+  }
+  if (views.every(hasFailed)) return fail(facts, batch, views)
+  const step = progress(facts, NodeReason.Terminating, views)
+  const nodes = views.filter(({ done }) => !done).map(({ entry }) => entry)
+  if (nodes.length < views.length) {
+    const holder = { ...facts.holder, batch: { ...batch, nodes }, done: scale.nodes.length - nodes.length }
+    return { ...step, actions: [setHolder(facts.observed.cluster, holder)] }
+  }
+  // A provider's list can be incomplete. Without this, deleting the Node could leave a running machine behind.
+  const unlisted = views.flatMap(({ entry: { name, machineId }, action }) =>
+    action?.kind === 'DeleteNode' && machineId !== undefined ? terminate(scale, name, machineId) : [],
+  )
+  return { ...step, actions: [...unlisted, ...(step.actions ?? [])] }
+}
+
+const terminate = ({ to }: ScaleTarget, node: string, machineId: string): MachineAction => ({
+  kind: 'TerminateMachine',
+  node,
+  machineId,
+  shrinkTo: to,
+})
+
+function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, member: Member | undefined): NextStep {
+  const step = 'Terminating'
+  const unreadable = missingData(facts.observed)
+  if (unreadable !== undefined) return waitForRemoval(facts, scale, unreadable.message)
+  const { machine, node } = member ?? {}
+  if (machine === undefined)
+    return node === undefined ? { step, done: true } : { step, action: { kind: 'DeleteNode', ...nodeFence(node) } }
+  // A new machine has taken over the name.
+  if (machine.id !== entry.machineId) return { step, done: true }
+  if (machine.state === 'Terminating') return waitForRemoval(facts, scale, 'its machine is terminating')
+  return (
+    givenUp(facts, scale, machine) ??
+    emptying(facts, entry, member) ??
+    request(step, machine, terminate(scale, entry.name, machine.id))
+  )
+}
+
+/** The removal has no deadline. So that a broken provider cannot hold the cluster forever, an overdue one can be cancelled. */
+function waitForRemoval(facts: RunFacts, scale: ScaleTarget, waits: string): NextStep {
+  if (!isOverdue(facts, scale)) return { step: 'Terminating', waits }
+  const overdue = `not removed within ${facts.spec.nodeTimeout}: ${waits}`
+  if (isCancelled(facts.observed)) return failStep(NodeReason.NodeTimeout, overdue)
+  return { step: 'Terminating', waits: `${overdue}; cancel the operation to stop waiting` }
+}
+
+function givenUp(facts: RunFacts, scale: ScaleTarget, { failure }: MachineFacts): NextStep | undefined {
+  const overdue = isOverdue(facts, scale)
+  if (failure?.request === 'TerminateMachine' && (isPermanent(failure) || overdue))
+    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  return overdue && isCancelled(facts.observed) ? waitForRemoval(facts, scale, 'its machine still exists') : undefined
+}

@@ -1,0 +1,112 @@
+/** Turns the request of a Scale into the nodes to remove or the machines to create, or refuses it. */
+import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { missingData, named, type Problem } from '../limits/preflight.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import { describeLedger } from '../replace/ledger.ts'
+import { isServing } from '../run/run-facts.ts'
+import { pickForRemoval } from './placement.ts'
+
+export type ScaleTarget = NonNullable<OperationHolder['scale']>
+
+export function scaleRefusal(observed: NodesObserved): Problem | undefined {
+  if (!observed.capabilities.replace) {
+    const message = `provider ${observed.cluster.spec.provider.type} cannot create or terminate machines`
+    return { reason: NodeReason.Unsupported, message }
+  }
+  if (observed.operation.spec.allowLastWorker)
+    return { reason: NodeReason.ScaleRefused, message: 'allowLastWorker does not apply: a Scale keeps one worker' }
+  const target = missingData(observed) === undefined ? resolve(observed) : undefined
+  return typeof target === 'string' ? { reason: NodeReason.ScaleRefused, message: target } : undefined
+}
+
+/** Undefined for other types of operation, and for a Scale that is refused. */
+export function scaleTarget(observed: NodesObserved): ScaleTarget | undefined {
+  const target = observed.operation.spec.type === 'Scale' ? resolve(observed) : undefined
+  return typeof target === 'string' ? undefined : target
+}
+
+/** A string is the reason for a refusal. */
+function resolve(observed: NodesObserved): ScaleTarget | string {
+  // The next rotation would restore the size that it has on record.
+  const [unresolved] = describeLedger(observed)
+  if (unresolved !== undefined) return `an interrupted rotation has to be finished first: ${unresolved}`
+  const requested = requestedMembers(observed)
+  if (typeof requested === 'string') return requested
+  const group = groupOf(observed, requested)
+  if (typeof group === 'string') return group
+  const members = observed.members.filter((member) => member.group === group.name)
+  const from = members.length
+  const target = { group: group.name, from, to: observed.operation.spec.size ?? from - requested.length, nodes: [] }
+  const limit = exceededLimit(observed, target)
+  if (limit !== undefined) return limit
+  if (target.to === from) return target
+  if (target.to > from) return growth(observed, group, target)
+  const leaving = requested.length > 0 ? requested : pickForRemoval(members, group, from - target.to)
+  if (leaving.length < from - target.to)
+    return `only ${leaving.length} node(s) of group ${group.name} can be removed; the others are annotated do-not-disrupt`
+  const nodes = leaving.map(({ name }) => name)
+  return noWorkerRemains(observed, nodes) ?? { ...target, nodes }
+}
+
+function requestedMembers({ operation, members }: NodesObserved): Member[] | string {
+  const requested = new Set<Member>()
+  for (const name of operation.spec.nodes ?? []) {
+    const member =
+      members.find((one) => one.name === name) ??
+      members.find(({ machine }) => machine?.name === name || machine?.id === name)
+    if (member === undefined) return `there is no node ${name} in any node group`
+    if (member.type !== 'worker') return `${name} is of type ${member.type}; only workers can be removed`
+    if (member.node?.doNotDisrupt) return `${name} is annotated do-not-disrupt`
+    requested.add(member)
+  }
+  return [...requested]
+}
+
+function groupOf({ operation, cluster }: NodesObserved, requested: readonly Member[]): NodeGroup | string {
+  const groups = cluster.spec.nodeGroups.filter(({ type }) => type === 'worker')
+  const name = operation.spec.group ?? requested[0]?.group ?? (groups.length === 1 ? groups[0]?.name : undefined)
+  const group = groups.find((one) => one.name === name)
+  if (group === undefined) {
+    const problem = name === undefined ? 'name the group to scale' : `there is no worker group ${name}`
+    return `${problem}; worker groups: ${named(groups) || 'none'}`
+  }
+  const outside = requested.filter((member) => member.group !== name)
+  return outside.length === 0 ? group : `group ${name} does not contain ${named(outside)}; scale one group at a time`
+}
+
+function exceededLimit(
+  { capabilities, scalingGroups }: NodesObserved,
+  { group, from, to }: ScaleTarget,
+): string | undefined {
+  if (Math.abs(to - from) > MAX_BATCH)
+    return `one operation adds or removes at most ${MAX_BATCH} nodes; go from ${from} to ${to} in steps`
+  if (!capabilities.scalingGroups) return undefined
+  const scalingGroup = scalingGroups?.find(({ name }) => name === group)
+  if (scalingGroup === undefined) return `the provider has no scaling group for ${group}`
+  const { size, minSize = 0, maxSize = Number.POSITIVE_INFINITY } = scalingGroup
+  if (size !== from) return `the scaling group of ${group} is already resizing from ${from} to ${size}; wait for that`
+  if (to < minSize) return `the scaling group of ${group} has a minimum size of ${minSize}`
+  return to > maxSize ? `the scaling group of ${group} has a maximum size of ${maxSize}` : undefined
+}
+
+function growth(observed: NodesObserved, group: NodeGroup, target: ScaleTarget): ScaleTarget | string {
+  const { cluster, operation, capabilities } = observed
+  if (group.selector.names !== undefined)
+    return `group ${group.name} selects its nodes by name, so new nodes would not belong to it`
+  // Hostnames have at most 63 characters. The UID keeps them apart from those of earlier operations.
+  const prefix = `${cluster.metadata.name}-${group.name}`.replaceAll('.', '-').slice(0, 50)
+  const names = Array.from(
+    { length: target.to - target.from },
+    (_, at) => `${prefix}-${operation.metadata.uid.slice(-8)}-${at + 1}`,
+  )
+  return { ...target, settings: group.settings, nodes: capabilities.scalingGroups ? [] : names }
+}
+
+export function noWorkerRemains({ members }: NodesObserved, leaving: readonly string[]): string | undefined {
+  const remains = members.some(
+    (member) =>
+      member.type === 'worker' && isServing(member) && member.node?.cordon === 'none' && !leaving.includes(member.name),
+  )
+  return remains ? undefined : 'no Ready, schedulable worker would remain'
+}

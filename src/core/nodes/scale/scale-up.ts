@@ -1,0 +1,207 @@
+/**
+ * Adds workers: creates machines, or raises the size of a scaling group, and waits until their Nodes are Ready. After a failure,
+ * the deadline or a cancellation, nodes that joined stay and machines that did not are terminated, so the cluster ends healthy.
+ */
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { missingData, named, type Problem } from '../limits/preflight.ts'
+import type { Member } from '../model.ts'
+import {
+  isProviderAction,
+  lastFailure,
+  type NewMachine,
+  type NodeAction,
+  nodeFence,
+  type ProviderAction,
+} from '../run/action.ts'
+import { cancellation, isCancelled } from '../run/cancellation.ts'
+import { describeFailure, isPermanent } from '../run/machine-step.ts'
+import { end } from '../run/plan-next.ts'
+import { isServing, momentOf, nodeTimeoutMs, type RunFacts } from '../run/run-facts.ts'
+import { POLL_MS, type Step } from '../run/step.ts'
+import { truncate } from '../run/step-view.ts'
+import { oldestKubelet } from '../upgrade/version.ts'
+import { zonesForNew } from './placement.ts'
+import { isOverdue, storeScale } from './scale-progress.ts'
+import type { ScaleTarget } from './scale-target.ts'
+
+/** A machine, or the missing part of a scaling group, that has not joined yet. */
+interface Pending {
+  readonly name: string
+  readonly message: string
+  readonly action?: ProviderAction
+  readonly hasFailed?: boolean
+}
+
+type Abort = NonNullable<ScaleTarget['aborted']>
+
+const reason = NodeReason.ScalingUp
+
+export function beginScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
+  const message = `group ${scale.group} goes from ${scale.from} to ${scale.to}`
+  return storeScale(facts, { ...scale, creatingSince: formatTimestamp(facts.now) }, { reason, message })
+}
+
+export function planScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
+  const arrived = notJoined(facts, scale).filter(isServing)
+  const joined = [...(scale.joined ?? []), ...arrived.map(machineName)].slice(0, MAX_BATCH)
+  if (joined.length > (scale.joined?.length ?? 0))
+    return storeScale(facts, { ...scale, joined }, { reason, message: `${named(arrived)} joined` })
+  if (scale.aborted !== undefined) return rollBack(facts, scale, scale.aborted)
+  const pending = pendingOf(facts, scale)
+  if (pending.length === 0) {
+    const message = `added ${scale.to - scale.from} node(s); group ${scale.group} has ${membersOf(facts, scale).length}`
+    return end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message })
+  }
+  const aborted = whyAbort(facts, scale, pending)
+  if (aborted !== undefined)
+    return storeScale(facts, { ...scale, aborted, removingSince: formatTimestamp(facts.now) }, aborted)
+  return {
+    actions: pending.flatMap(({ action }) => action ?? []),
+    reason,
+    message: `waiting for ${describe(pending)}`,
+    nodes: pending.map(({ name, message }) => ({
+      name,
+      group: scale.group,
+      step: 'Provisioning',
+      message: truncate(message),
+    })),
+    wakeAt: [facts.now + POLL_MS],
+  }
+}
+
+const membersOf = (facts: RunFacts, { group }: ScaleTarget): readonly Member[] => facts.byGroup.get(group) ?? []
+const machineName = ({ name, machine }: Member): string => machine?.name ?? name
+const describe = (pending: readonly Pending[]): string =>
+  named(pending.map(({ name, message }) => ({ name: `${name} (${message})` })))
+
+/** Between the provider's clock and ours. */
+const CLOCK_SKEW_MS = 30_000
+
+/** New machines whose Node has not been seen Ready. A scaling group names its own, so those are recognized by their age. */
+function notJoined(facts: RunFacts, scale: ScaleTarget): Member[] {
+  const since = momentOf(scale.creatingSince, facts.now)
+  const isNew = ({ machine, node }: Member): boolean =>
+    (machine?.createdAt ?? 0) >= since - CLOCK_SKEW_MS && momentOf(node?.createdAt, since) >= since
+  const created = facts.observed.capabilities.scalingGroups
+    ? membersOf(facts, scale).filter(isNew)
+    : facts.observed.members.filter(({ machine }) => machine !== undefined && scale.nodes.includes(machine.name))
+  return created.filter((member) => !scale.joined?.includes(machineName(member)))
+}
+
+function pendingOf(facts: RunFacts, scale: ScaleTarget): Pending[] {
+  const { observed } = facts
+  const unreadable = missingData(observed)
+  if (unreadable !== undefined) return [{ name: scale.group, message: unreadable.message }]
+  if (observed.capabilities.scalingGroups) return pendingInGroup(facts, scale)
+  const existing = new Map(notJoined(facts, scale).map((member) => [machineName(member), member]))
+  return newMachines(facts, scale).flatMap((machine) => {
+    const { name } = machine
+    if (scale.joined?.includes(name)) return []
+    if (observed.ungrouped.includes(name)) return { name, message: 'it does not match the selector of its group' }
+    const member = existing.get(name)
+    return member === undefined ? requested(facts, name, { kind: 'CreateMachine', machine }) : booting(member)
+  })
+}
+
+function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
+  const { group: name, to: size, settings = {} } = scale
+  const ready = membersOf(facts, scale).filter(isServing).length
+  if (ready >= size) return []
+  const group = facts.observed.scalingGroups?.find((one) => one.name === name)
+  if (group === undefined || group.size < size)
+    return [requested(facts, name, { kind: 'UpdateGroup', group: name, update: { size, settings } })]
+  // A scaling group keeps retrying by itself, so its failure is not final.
+  const cause = group.failure === undefined ? '' : `: ${group.failure.message}`
+  return [{ name, message: `${ready} of ${size} nodes are Ready${cause}` }, ...notJoined(facts, scale).map(booting)]
+}
+
+/** Settings that the group leaves open are copied from one of its machines. No kubelet may be newer than an API server. */
+export function newMachines(facts: RunFacts, scale: ScaleTarget): NewMachine[] {
+  const { group, nodes } = scale
+  const { members } = facts.observed
+  const siblings = membersOf(facts, scale).filter((member) => !nodes.includes(machineName(member)))
+  const zones = zonesForNew(siblings, facts.groups.get(group), nodes.length)
+  const settings = { ...siblings[0]?.machine?.settings, ...scale.settings }
+  const kubernetesVersion = oldestKubelet(members.filter(({ type }) => type === 'control')) ?? oldestKubelet(members)
+  return nodes.map((name, at) =>
+    omitUndefined<NewMachine>({ name, type: 'worker', group, settings, zone: zones[at], kubernetesVersion }),
+  )
+}
+
+function requested({ observed }: RunFacts, name: string, action: ProviderAction): Pending {
+  const failure = lastFailure(observed, action)
+  if (failure === undefined) return { name, action, message: 'requested from the provider' }
+  const message = describeFailure(failure)
+  return isPermanent(failure) ? { name, message, hasFailed: true } : { name, action, message: `retrying: ${message}` }
+}
+
+function booting({ name, machine, node }: Member): Pending {
+  if (machine?.state === 'Running')
+    return { name, message: node === undefined ? 'its Node has not registered' : 'its Node is not Ready' }
+  const cause = machine?.failure === undefined ? '' : `: ${machine.failure.message}`
+  return { name, message: `its machine is in state ${machine?.state}${cause}`, hasFailed: machine?.state === 'Error' }
+}
+
+function whyAbort(facts: RunFacts, scale: ScaleTarget, pending: readonly Pending[]): Problem | undefined {
+  if (isCancelled(facts.observed)) return { reason: NodeReason.Cancelled, message: 'cancelled' }
+  if (pending.every(({ hasFailed }) => hasFailed))
+    return { reason: NodeReason.ProviderRefused, message: truncate(`could not add ${describe(pending)}`) }
+  if (facts.now < momentOf(scale.creatingSince, facts.now) + nodeTimeoutMs(facts)) return undefined
+  const message = truncate(`not Ready within ${facts.spec.nodeTimeout}: ${describe(pending)}`)
+  return { reason: NodeReason.NodeTimeout, message }
+}
+
+function rollBack(facts: RunFacts, scale: ScaleTarget, aborted: Abort): Step {
+  const unreadable = missingData(facts.observed)?.message
+  const surplus = notJoined(facts, scale).filter((member) => !isServing(member))
+  const actions = unreadable === undefined ? removals(facts, scale, surplus) : []
+  const remaining = unreadable ?? (named(surplus) || (actions.length > 0 ? `group ${scale.group}` : undefined))
+  if (remaining !== undefined && keepsTrying(facts, scale, actions)) {
+    const advice = isOverdue(facts, scale) ? '; delete the NodeOperation to stop waiting' : ''
+    const message = `${aborted.message}; removing what did not join: ${remaining}${advice}`
+    return { actions, reason: NodeReason.Terminating, message, wakeAt: [facts.now + POLL_MS] }
+  }
+  return endAborted(facts, scale, aborted, remaining)
+}
+
+function endAborted(facts: RunFacts, scale: ScaleTarget, aborted: Abort, remaining: string | undefined): Step {
+  const added = `${scale.joined?.length ?? 0} of ${scale.to - scale.from} node(s) added`
+  return end(facts, {
+    phase:
+      aborted.reason === NodeReason.Cancelled && remaining === undefined
+        ? cancellation(facts.observed, '').phase
+        : 'Failed',
+    reason: aborted.reason,
+    message: `${added}; ${aborted.message}${remaining === undefined ? '' : `; could not clean up: ${remaining}`}`,
+  })
+}
+
+/** After a long outage of the operator, what has not been tried is still tried, unless the operation is being deleted. */
+function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly NodeAction[]): boolean {
+  const { observed } = facts
+  if (!isOverdue(facts, scale)) return true
+  const isUntried = (action: NodeAction) => !isProviderAction(action) || lastFailure(observed, action) === undefined
+  const isTerminating = notJoined(facts, scale).some(({ machine }) => machine?.state === 'Terminating')
+  return observed.operation.metadata.deletionTimestamp === undefined && (isTerminating || actions.some(isUntried))
+}
+
+function removals(facts: RunFacts, scale: ScaleTarget, surplus: readonly Member[]): NodeAction[] {
+  const members = membersOf(facts, scale)
+  const size = Math.max(scale.from, members.filter((member) => member.machine && !surplus.includes(member)).length)
+  const terminations = surplus.flatMap(({ name, machine }): NodeAction[] =>
+    machine === undefined || machine.state === 'Terminating'
+      ? []
+      : [{ kind: 'TerminateMachine', node: name, machineId: machine.id, shrinkTo: size }],
+  )
+  if (terminations.length > 0) return terminations
+  if (facts.observed.scalingGroups?.some((group) => group.name === scale.group && group.size > size))
+    return [{ kind: 'UpdateGroup', group: scale.group, update: { size } }]
+  const since = momentOf(scale.creatingSince, facts.now)
+  return members.flatMap(({ name, machine, node }): NodeAction[] => {
+    if (machine !== undefined || node === undefined || node.ready || scale.joined?.includes(name)) return []
+    return momentOf(node.createdAt, 0) >= since ? [{ kind: 'DeleteNode', ...nodeFence(node) }] : []
+  })
+}

@@ -1,0 +1,74 @@
+/** API versions that a Kubernetes release stops serving, and how to tell that an object is still written in one. */
+import type { KubeObject } from '../../../api/resource.ts'
+import { isRecord } from '../../../base/is-record.ts'
+
+export interface RemovedApi {
+  /** The first minor release that does not serve it. */
+  readonly minor: number
+  readonly group: string
+  readonly version: string
+  readonly plural: string
+}
+
+const removed = (minor: number, group: string, version: string, plurals: readonly string[]): RemovedApi[] =>
+  plurals.map((plural) => ({ minor, group, version, plural }))
+
+const FLOW_CONTROL = ['flowschemas', 'prioritylevelconfigurations']
+const DEVICES = ['deviceclasses', 'resourceclaims', 'resourceclaimtemplates', 'resourceslices']
+
+/** Stored beta kinds, from the lifecycle metadata of k8s.io/api v0.34. Alpha versions can go in any release and are not listed. */
+export const REMOVED_APIS: readonly RemovedApi[] = [
+  ...removed(26, 'autoscaling', 'v2beta2', ['horizontalpodautoscalers']),
+  ...removed(26, 'flowcontrol.apiserver.k8s.io', 'v1beta1', FLOW_CONTROL),
+  ...removed(27, 'storage.k8s.io', 'v1beta1', ['csistoragecapacities']),
+  ...removed(29, 'flowcontrol.apiserver.k8s.io', 'v1beta2', FLOW_CONTROL),
+  ...removed(32, 'flowcontrol.apiserver.k8s.io', 'v1beta3', FLOW_CONTROL),
+  ...removed(34, 'admissionregistration.k8s.io', 'v1beta1', [
+    'validatingadmissionpolicies',
+    'validatingadmissionpolicybindings',
+  ]),
+  ...removed(37, 'networking.k8s.io', 'v1beta1', ['ipaddresses', 'servicecidrs']),
+  ...removed(37, 'storage.k8s.io', 'v1beta1', ['volumeattributesclasses']),
+  ...removed(38, 'resource.k8s.io', 'v1beta1', DEVICES),
+  ...removed(39, 'resource.k8s.io', 'v1beta2', DEVICES),
+  ...removed(39, 'certificates.k8s.io', 'v1beta1', ['clustertrustbundles']),
+  ...removed(39, 'coordination.k8s.io', 'v1beta1', ['leasecandidates']),
+  ...removed(40, 'admissionregistration.k8s.io', 'v1beta1', [
+    'mutatingadmissionpolicies',
+    'mutatingadmissionpolicybindings',
+  ]),
+]
+
+/** The target releases that the table covers. */
+export const KNOWN_MINORS = { first: 26, last: 40 } as const
+
+/** These writers are upgraded with the cluster. */
+const CONTROL_PLANE = /^(kube-apiserver|kube-controller-manager|kube-scheduler|kubelet|api-priority-and-fairness-.*)$/
+
+/**
+ * Who still writes the object in `apiVersion`; undefined if nobody does. An API server converts every object to the version that
+ * is asked for, so only its records of writes can tell. Entries of plain updates outlive a migration, so only the latest counts.
+ */
+export function writerUsing({ metadata }: KubeObject, apiVersion: string): string | undefined {
+  const lastApplied = lastAppliedVersion(metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'])
+  if (lastApplied === apiVersion) return 'kubectl apply'
+  const entries = (metadata.managedFields ?? [])
+    .filter(isRecord)
+    .filter(({ manager }) => !CONTROL_PLANE.test(String(manager)))
+    .toSorted((a, b) => String(a['time']).localeCompare(String(b['time'])))
+  const current = [...new Map(entries.map((entry) => [clientOf(entry), entry])).values()]
+  const writer = current.find((entry) => entry['apiVersion'] === apiVersion)
+  return writer && String(writer['manager'])
+}
+
+/** kubectl has a field manager for each of its commands. */
+const clientOf = ({ manager }: Record<string, unknown>): string => String(manager).replace(/^kubectl-.*/, 'kubectl')
+
+function lastAppliedVersion(annotation = '{}'): unknown {
+  try {
+    return JSON.parse(annotation)?.apiVersion
+  } catch {
+    // Anyone can write the annotation; a broken one says nothing.
+    return undefined
+  }
+}

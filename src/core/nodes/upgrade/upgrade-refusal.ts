@@ -1,0 +1,150 @@
+/** Why an upgrade may not start. The first rule that objects wins. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { stateOf } from '../cluster/held-cluster.ts'
+import { missingData, named, type Problem } from '../limits/preflight.ts'
+import { cannotLose } from '../limits/quorum.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import { isRunning, isServing } from '../run/run-facts.ts'
+import type { NodeVersion, UpgradeFacts } from './upgrade-facts.ts'
+import { isPartlyUpgraded, unfinishedUpgrade } from './upgrade-record.ts'
+import { compareVersions, isBehind, parseVersion, sameVersion } from './version.ts'
+
+interface Question {
+  readonly observed: NodesObserved
+  readonly upgrade: UpgradeFacts
+  readonly target: string
+  /** The nodes of the groups. */
+  readonly nodes: readonly NodeVersion[]
+}
+
+export function upgradeRefusal(observed: NodesObserved): Problem | undefined {
+  const { version: target = '' } = observed.operation.spec
+  const problem = unsupportedRequest(observed, target)
+  const { upgrade } = observed
+  if (problem !== undefined || upgrade === undefined || missingData(observed) !== undefined) return problem
+  const nodes = observed.members.flatMap(({ name, type, node }) =>
+    node === undefined ? [] : { name, version: node.kubeletVersion, isControl: type === 'control' },
+  )
+  return RULES.map((rule) => rule({ observed, upgrade, target, nodes })).find((objection) => objection !== undefined)
+}
+
+/** With a leading `v`, it has to fit `status.upgrade.version`. */
+const MAX_VERSION_LENGTH = 63
+
+const refuse = (reason: NodeReason, message: string): Problem => ({ reason, message })
+
+function unsupportedRequest({ operation, cluster, capabilities }: NodesObserved, target: string): Problem | undefined {
+  if (parseVersion(target)?.major !== 1 || target.length > MAX_VERSION_LENGTH)
+    return refuse(NodeReason.VersionRefused, `"${target}" is not a full Kubernetes version such as 1.34.2`)
+  const alternative = 'to upgrade by replacing nodes, roll out a newer image with strategy Replace'
+  if (operation.spec.strategy === 'Replace')
+    return refuse(NodeReason.Unsupported, `an Upgrade works in place; ${alternative}`)
+  if (capabilities.upgrade) return undefined
+  const hint = capabilities.replace ? `; ${alternative}` : ''
+  return refuse(
+    NodeReason.Unsupported,
+    `provider ${cluster.spec.provider.type} cannot upgrade machines in place${hint}`,
+  )
+}
+
+const minorOf = (version: string | undefined): number => parseVersion(version)?.minor ?? 0
+
+const withVersions = (nodes: readonly NodeVersion[]): string =>
+  named(nodes.map(({ name, version }) => ({ name: `${name} (${version || 'no version'})` })))
+
+/** How many minor releases a kubelet may be older than its API server. */
+const allowedSkew = ({ version }: NodeVersion): number => (minorOf(version) < 25 ? 2 : 3)
+
+/** Whether the upgrade takes an API server to a new minor release. */
+export const raisesControlPlaneMinor = (members: readonly Member[], target: string): boolean =>
+  members.some(({ type, node }) => type === 'control' && minorOf(node?.kubeletVersion) < minorOf(target))
+
+const RULES: readonly ((question: Question) => Problem | undefined)[] = [
+  function sameTargetAsBefore({ observed, target }) {
+    const earlier = unfinishedUpgrade(observed)?.version
+    if (earlier === undefined || sameVersion(earlier, target) || observed.operation.spec.allowNewTarget)
+      return undefined
+    return refuse(
+      NodeReason.UpgradeUnfinished,
+      `the upgrade to ${earlier} is unfinished: resume it with that version, or abandon it with allowNewTarget (--allow-new-target)`,
+    )
+  },
+  function fromAlertOnlyToResume({ observed, target }) {
+    const { cluster, members } = observed
+    if (stateOf(cluster) !== 'Alert') return undefined
+    const isRecorded =
+      unfinishedUpgrade(observed) !== undefined &&
+      members.some((member) => isBehind(member, target) || !isServing(member))
+    if (isRecorded || isPartlyUpgraded(members, target)) return undefined
+    return refuse(
+      NodeReason.StateRefused,
+      `the cluster is Alert and has no upgrade to ${target} to resume: repair it first`,
+    )
+  },
+  function allMachinesRun({ observed }) {
+    const down = observed.members.filter((member) => !isRunning(member))
+    if (down.length === 0) return undefined
+    return refuse(NodeReason.StateRefused, `an upgrade needs all machines running: start ${named(down)} first`)
+  },
+  function versionsAreKnown({ nodes }) {
+    const unknown = nodes.filter(({ version }) => parseVersion(version) === undefined)
+    if (unknown.length === 0) return undefined
+    return refuse(NodeReason.VersionRefused, `cannot read the kubelet version of ${withVersions(unknown)}`)
+  },
+  function noDowngrade({ nodes, target }) {
+    const newer = nodes.filter(({ version }) => compareVersions(version, target) > 0)
+    if (newer.length === 0) return undefined
+    return refuse(NodeReason.VersionRefused, `${target} would downgrade ${withVersions(newer)}`)
+  },
+  function noMinorIsSkipped({ nodes, target }) {
+    const old = nodes.filter(({ isControl, version }) => isControl && minorOf(version) < minorOf(target) - 1)
+    if (old.length === 0) return undefined
+    const next = Math.min(...old.map(({ version }) => minorOf(version))) + 1
+    return refuse(
+      NodeReason.VersionSkew,
+      `${target} skips a minor version for ${withVersions(old)}: upgrade to 1.${next} first`,
+    )
+  },
+  function noKubeletOvertakesAnApiServer({ nodes, upgrade, target }) {
+    const server = { name: 'the API server', version: upgrade.serverVersion, isControl: true }
+    const unmanaged = [...(nodes.some(({ isControl }) => isControl) ? [] : [server]), ...upgrade.ungroupedNodes]
+    const old = unmanaged.filter(({ isControl, version }) => isControl && minorOf(version) < minorOf(target))
+    if (old.length === 0) return undefined
+    return refuse(
+      NodeReason.VersionSkew,
+      `kubelets at ${target} would be newer than ${withVersions(old)}, which no node group covers: upgrade the control plane first`,
+    )
+  },
+  function noKubeletFallsTooFarBehind({ observed, nodes, upgrade, target }) {
+    if (!raisesControlPlaneMinor(observed.members, target)) return undefined
+    const old = [...nodes, ...upgrade.ungroupedNodes].filter(
+      (node) => parseVersion(node.version) !== undefined && minorOf(target) - minorOf(node.version) > allowedSkew(node),
+    )
+    if (old.length === 0) return undefined
+    return refuse(
+      NodeReason.VersionSkew,
+      `an API server at ${target} does not support the kubelet of ${withVersions(old)}: upgrade to the control plane's current version first`,
+    )
+  },
+  function apiStaysAvailable({ observed: { members, operation }, target }) {
+    const { control = [], worker = [], etcd = [] } = Object.groupBy(members, ({ type }) => type)
+    const why = cannotLose('control', { control: control.length, worker: worker.length, etcd: etcd.length })
+    const isAffected = control.some((member) => isBehind(member, target))
+    if (why === undefined || !isAffected || operation.spec.allowApiDowntime) return undefined
+    return refuse(
+      NodeReason.ApiDowntime,
+      `the upgrade would interrupt the API (${why}); accept that with allowApiDowntime (--allow-api-downtime)`,
+    )
+  },
+  function noRemovedApiIsUsed({ upgrade: { removedApiUses, removedApiError }, target }) {
+    const override = 'skip this check with allowRemovedApis (--allow-removed-apis)'
+    if (removedApiError !== undefined)
+      return refuse(NodeReason.RemovedApis, `cannot check for removed APIs: ${removedApiError}; you can ${override}`)
+    if (removedApiUses.length === 0) return undefined
+    const objects = named(removedApiUses.map((name) => ({ name })))
+    return refuse(
+      NodeReason.RemovedApis,
+      `${target} no longer serves the API version of ${objects}: apply them in a current version, or ${override}`,
+    )
+  },
+]

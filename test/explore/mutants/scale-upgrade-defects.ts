@@ -1,0 +1,56 @@
+/** Defects to plant in the planners of Scale and Upgrade. */
+import type { PlantedDefect } from './planted-defect.ts'
+
+const DOWN = 'src/core/nodes/scale/scale-down.ts'
+const UPGRADE = 'src/core/nodes/upgrade/upgrade-step.ts'
+
+export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
+  {
+    name: 'a scale-down drains before all are cordoned',
+    breaks: 'D7',
+    file: DOWN,
+    find: '!views.some(isCordoning)',
+    replace: 'true',
+    worlds: ['scale-down'],
+  },
+  {
+    name: 'a scale-down removes machines once one node is drained',
+    breaks: 'D7',
+    file: DOWN,
+    find: 'views.every(({ action })',
+    replace: 'views.some(({ action })',
+    worlds: ['scale-down'],
+  },
+  {
+    name: 'a scaling group replaces the removed machines',
+    breaks: 'ESR',
+    file: DOWN,
+    find: 'shrinkTo: to,',
+    replace: '',
+    worlds: ['scale-down-group'],
+  },
+  {
+    name: 'an aborted scale-up leaves the Nodes of its machines',
+    breaks: 'ESR',
+    file: 'src/core/nodes/scale/scale-up.ts',
+    find: 'momentOf(node.createdAt, 0) >= since',
+    replace: 'false',
+    worlds: ['scale-up'],
+  },
+  {
+    name: 'an upgrade does not wait for the cluster-wide step',
+    breaks: 'D11',
+    file: UPGRADE,
+    find: 'machine.clusterStepDone',
+    replace: 'true',
+    worlds: ['upgrade-control'],
+  },
+  {
+    name: 'a node is upgraded while another is NotReady',
+    breaks: 'N1',
+    file: UPGRADE,
+    find: 'return paused(facts) ?? {',
+    replace: 'return {',
+    worlds: ['upgrade-not-ready'],
+  },
+]

@@ -1,0 +1,9 @@
+import { expect, test } from 'vitest'
+import { explore } from '../../explore/engine/explore.ts'
+import { SCALE_UPGRADE_WORLDS, scaleUpgradeModel } from '../../explore/scale-upgrade/scale-upgrade-model.ts'
+
+test.for(SCALE_UPGRADE_WORLDS)('$name: no invariant breaks, and every state leads to a clean end', async (config) => {
+  const { violations, complete, esr, states } = await explore(scaleUpgradeModel(config))
+  expect({ violations, complete, esr }).toEqual({ violations: [], complete: true, esr: true })
+  expect(states).toBeGreaterThan(100)
+})
