@@ -72,7 +72,8 @@ function notesOf(facts: PoolFacts, { notes }: Draft, notice: Note | undefined): 
 function draftOf(facts: PoolFacts): Draft {
   const { pool, crdProblem } = facts.observed
   if (crdProblem !== undefined) return EMPTY_DRAFT
-  if (pool.metadata.deletionTimestamp !== undefined) return addOutcome(EMPTY_DRAFT, deletionOutcome(facts))
+  if (pool.metadata.deletionTimestamp !== undefined)
+    return addOutcome(EMPTY_DRAFT, { ...deletionOutcome(facts), wakeAt: demandEnds(facts) })
   if (!pool.metadata.finalizers?.includes(Finalizer.poolCleanup)) {
     return addOutcome(EMPTY_DRAFT, { actions: [{ kind: 'AddFinalizer' }] })
   }
