@@ -6,6 +6,8 @@ export interface Log {
   error(fields: object, message: string): void
   /** A logger that adds `fields` to every line. */
   child(fields: object): Log
+  /** Writes an audit line, whatever the log level. Without it, they go to `info`. */
+  audit?(fields: object, message: string): void
 }
 
 const ignore = (): undefined => undefined

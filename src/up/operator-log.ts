@@ -1,6 +1,7 @@
 /** JSON lines: to a file for `kobe up` (the screen belongs to the user), to stdout for `kobe operator`. */
+import { resolve } from 'node:path'
 import { pino } from 'pino'
-import type { LogLevel } from '../config.ts'
+import { ConfigError, type LogLevel, processEnv } from '../config.ts'
 import type { Log } from '../kube/log.ts'
 
 /** Names of fields that must never reach a log, whatever object is passed by mistake. */
@@ -24,7 +25,35 @@ export interface OperatorLog {
   flush(): void
 }
 
-export function createOperatorLog(level: LogLevel, file?: string): OperatorLog {
+/** `auditTo`: a file for the audit lines, or `off`. By default they are part of the log, at every level. */
+export function createOperatorLog(
+  level: LogLevel,
+  file?: string,
+  auditTo = processEnv()['KOBE_AUDIT_LOG'],
+): OperatorLog {
+  const main = openLog(level, file)
+  const separate = auditTo && auditTo !== 'off' ? openAuditFile(auditTo) : undefined
+  const auditLog = separate?.log ?? main.log.child({}, { level: auditTo === 'off' ? 'silent' : 'info' })
+  return {
+    // Child loggers inherit the property.
+    log: Object.assign(main.log, { audit: (fields: object, message: string) => auditLog.info(fields, message) }),
+    flush() {
+      main.flush()
+      separate?.flush()
+    },
+  }
+}
+
+function openAuditFile(file: string): OperatorLog {
+  try {
+    return openLog('info', resolve(file))
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error)
+    throw new ConfigError(`cannot write to KOBE_AUDIT_LOG=${file} (${why}); name a writable file, or unset it`)
+  }
+}
+
+function openLog(level: LogLevel, file: string | undefined) {
   const destination = pino.destination({
     ...(file === undefined ? { dest: 1 } : { dest: file, mkdir: true }),
     sync: true,

@@ -1,5 +1,6 @@
 /** Writes one audit line per cluster change: who, what and the request ID. Never logs settings or credentials. */
 import type { FastifyRequest } from 'fastify'
+import { audit } from '../../kube/audit.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 
 export interface Change {
@@ -11,5 +12,10 @@ export interface Change {
 
 export function recordChange({ deps, sessions }: RouteDeps, request: FastifyRequest, change: Change): void {
   const { policyName, identity } = sessions.principalOf(request)
-  deps.log.info({ ...change, requestId: request.id, policy: policyName, identity }, 'change of a cluster')
+  audit(
+    deps.log,
+    'cluster.change',
+    { ...change, requestId: request.id, policy: policyName, identity },
+    'change of a cluster',
+  )
 }

@@ -5,6 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { type AuditEvent, audit } from '../../kube/audit.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
@@ -45,6 +46,7 @@ interface ProxiedRequest {
   readonly route: ConnectRoute
   readonly incoming: IncomingMessage
   readonly requestId: string
+  readonly sourceIp: string | undefined
   readonly abort: AbortController
   readonly startedAt: number
   passage?: AuthorizedAccess
@@ -123,6 +125,8 @@ function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, { client, 
         if (tunnels.size >= deps.limits.tunnels) throw tooManyTunnels()
         tunnels.add(visit)
       }
+      // A session can last for hours, and its closing line is lost if the operator is killed.
+      auditRequest(deps, visit, {}, 'connect.open')
       return await tunnel({
         incoming,
         client,
@@ -167,7 +171,7 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
     ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName))
     const status = await handler.pass(passage, visit.route.target)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
-    audit(deps, visit, visit.ended ? { status, cut: true } : { status })
+    auditRequest(deps, visit, visit.ended ? { status, cut: true } : { status })
   } catch (error) {
     fail(deps, visit, handler, error)
   } finally {
@@ -191,7 +195,7 @@ function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, e
       'connect failed',
     )
   }
-  audit(deps, visit, {
+  auditRequest(deps, visit, {
     outcome,
     ...(answered ? { status: refusal.status } : {}),
     ...(visit.ended ? { cut: true } : {}),
@@ -207,22 +211,25 @@ function causeOf(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-function audit({ log, clock }: ConnectProxyDeps, visit: ProxiedRequest, result: object): void {
+function auditRequest(
+  { log, clock }: ConnectProxyDeps,
+  visit: ProxiedRequest,
+  result: object,
+  event: AuditEvent = 'connect',
+): void {
   const { kind, incoming, requestId, passage, route } = visit
-  log.info(
-    {
-      requestId,
-      kind,
-      lease: leaseOf(visit),
-      identity: passage?.identity,
-      serviceAccount: passage?.serviceAccount,
-      method: incoming.method,
-      path: route.target.split('?', 1)[0]?.slice(0, LONGEST_PATH),
-      ...result,
-      durationMs: Math.round(clock.monotonic() - visit.startedAt),
-    },
-    'connect',
-  )
+  audit(log, event, {
+    requestId,
+    sourceIp: visit.sourceIp,
+    kind,
+    lease: leaseOf(visit),
+    identity: passage?.identity,
+    serviceAccount: passage?.serviceAccount,
+    method: incoming.method,
+    path: route.target.split('?', 1)[0]?.slice(0, LONGEST_PATH),
+    ...result,
+    durationMs: Math.round(clock.monotonic() - visit.startedAt),
+  })
 }
 
 const leaseOf = ({ passage, route }: ProxiedRequest): string | undefined =>
@@ -235,6 +242,7 @@ function visitOf(deps: ConnectProxyDeps, kind: Kind, route: ConnectRoute, incomi
     route,
     incoming,
     requestId,
+    sourceIp: incoming.socket.remoteAddress,
     abort: new AbortController(),
     startedAt: deps.clock.monotonic(),
     ended: false,

@@ -2,8 +2,10 @@
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
-import { phaseOf } from '../../../core/lease/lease-state.ts'
+import { isActive, phaseOf } from '../../../core/lease/lease-state.ts'
+import { auditCall } from '../../server/audit-call.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
@@ -23,8 +25,8 @@ const WaitQuery = Type.Object({
   ),
 })
 
-const COMMON = ['unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
-const lease = (operationId: string, summary: string, description: string) => ({
+export const COMMON = ['unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
+export const leaseOperation = (operationId: string, summary: string, description: string) => ({
   tags: ['leases'],
   operationId,
   summary,
@@ -34,7 +36,7 @@ const lease = (operationId: string, summary: string, description: string) => ({
 })
 
 const GET_SCHEMA = {
-  ...lease(
+  ...leaseOperation(
     'getLease',
     'Get a lease',
     'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig.',
@@ -43,7 +45,7 @@ const GET_SCHEMA = {
   response: { 200: LeaseDetail, ...errorResponses('invalid_wait', 'invalid_request', ...COMMON) },
 }
 const EXTEND_SCHEMA = {
-  ...lease(
+  ...leaseOperation(
     'extendLease',
     'Extend a lease',
     'Moves the expiry, at most `maxExtensions` times and never past `boundAt` plus the `maxTtl` of the policy.',
@@ -69,7 +71,7 @@ const EXTEND_SCHEMA = {
   },
 }
 const RELEASE_SCHEMA = {
-  ...lease(
+  ...leaseOperation(
     'releaseLease',
     'Release a lease',
     'Also cancels a pending lease. Releasing an ended lease is not an error.',
@@ -77,7 +79,7 @@ const RELEASE_SCHEMA = {
   response: { 204: { type: 'null', description: 'Released.' }, ...errorResponses('conflict_retryable', ...COMMON) },
 }
 const HEARTBEAT_SCHEMA = {
-  ...lease(
+  ...leaseOperation(
     'heartbeatLease',
     'Send a heartbeat',
     'Resets `idle_timeout`, as using the cluster does. Does not change the expiry.',
@@ -104,11 +106,15 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
         durationField(request.body.extend_ttl, 'extend_ttl') ?? 0,
       )
       services.metrics.claims.inc({ profile: extended.spec.poolRef, event: 'extended' })
-      return { expires_at: extended.status?.expiresAt }
+      const expiresAt = extended.status?.expiresAt
+      auditCall(services, request, 'lease.extend', { ...leaseAuditFields(extended), expiresAt })
+      return { expires_at: expiresAt }
     },
   )
   app.delete<{ Params: Params }>('/v1/leases/:id', { ...options, schema: RELEASE_SCHEMA }, async (request, reply) => {
-    await writes.release(await own(request))
+    const lease = await own(request)
+    await writes.release(lease)
+    if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
     return reply.status(204).send()
   })
   app.post<{ Params: Params }>(

@@ -4,9 +4,11 @@ import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerKey } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
+import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { byAge } from '../../../core/lease/lease-state.ts'
 import { findPool } from '../../pools/find-pool.ts'
+import { auditCall } from '../../server/audit-call.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { createLeaseRequestGate } from '../../server/overload.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
@@ -95,7 +97,11 @@ export function leasesRoutes(app: FastifyInstance, services: LeaseServices): voi
       )
       const pool = await findPool(services.deps, leaseRequest.pool)
       const { lease, created } = await services.admission.admit(leaseRequest, pool)
-      if (created) services.metrics.claims.inc({ profile: leaseRequest.pool, event: 'created' })
+      if (created) {
+        const { ttl, cleanupMode } = lease.spec
+        services.metrics.claims.inc({ profile: leaseRequest.pool, event: 'created' })
+        auditCall(services, request, 'lease.create', { ...leaseAuditFields(lease), ttl, cleanupMode })
+      }
       const body: LeaseCreated = omitUndefined({
         ...leaseSummary(lease, waitingView(services, lease)),
         effective_ttl: isClamped(leaseRequest, lease) ? lease.spec.ttl : undefined,

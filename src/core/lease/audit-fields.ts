@@ -1,0 +1,11 @@
+/** What every audit line says about a lease. Never its metadata, which is free text and may hold secrets. */
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { splitType } from '../access/owner.ts'
+
+export const leaseAuditFields = ({ metadata, spec, status }: ClusterLease): Record<string, string | undefined> => ({
+  lease: metadata.name,
+  pool: spec.poolRef,
+  cluster: status?.clusterName,
+  policy: splitType(spec.requester.type).policyName,
+  identity: spec.requester.identity,
+})

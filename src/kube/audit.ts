@@ -1,0 +1,17 @@
+/** The audit log: one line per event, with its name in the field `audit`. docs/reference/audit-log.md describes them. */
+import type { Log } from './log.ts'
+
+export type AuditEvent =
+  | `lease.${'create' | 'extend' | 'release' | 'bound' | 'ended'}`
+  | `cleanup.${'verified' | 'quarantined' | 'abandoned'}`
+  | `quarantine.${'retry' | 'release'}`
+  | 'receipt.acknowledge'
+  | 'connect'
+  | 'connect.open'
+  | 'cluster.change'
+
+/** `fields` must hold no credential, query string or lease metadata. */
+export function audit(log: Log, event: AuditEvent, fields: object, message: string = event): void {
+  const write = log.audit ?? log.info
+  write.call(log, { audit: event, ...fields }, message)
+}
