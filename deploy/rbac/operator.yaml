@@ -48,13 +48,13 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs: [list, watch, create, patch]
-  # Jobs of bootstraps, and their pods to tell why one failed.
+  # Jobs of bootstraps, and their pods to tell why one failed. A verified cleanup deletes both and looks for them.
   - apiGroups: [batch]
     resources: [jobs]
-    verbs: [get, create]
+    verbs: [get, list, create, delete]
   - apiGroups: [""]
     resources: [pods]
-    verbs: [list]
+    verbs: [get, list, delete]
   # One of several replicas leads.
   - apiGroups: [coordination.k8s.io]
     resources: [leases]

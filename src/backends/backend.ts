@@ -8,6 +8,7 @@ import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../api/v1alpha1/reasons.ts'
+import type { Inspection } from '../core/cleanup/inspection.ts'
 
 /** Which member, and what it was created with; never the pool's present spec. */
 export interface MemberTarget {
@@ -89,6 +90,11 @@ export interface Backend extends BackendRenderer {
   /** Admin kubeconfig of a running member (YAML). Throws `BackendError` NotReady or NotFound. */
   kubeconfig(target: MemberTarget): Promise<string>
   destroy(target: MemberTarget): Promise<DestroyState>
+  /**
+   * Required with `supportsVerifiedDestroy`. Looks up each entry of the manifest and searches for unrecorded parts of the
+   * member. Changes nothing and uses no cache. A lookup that fails throws or is `unknown`, never `absent`.
+   */
+  inspect?(target: MemberTarget): Promise<Inspection>
   /** Calls `listener` with the instance name whenever a member may have changed state. Answers the unsubscribe function. */
   subscribe(listener: (instance: string) => void): () => void
   /** Lets go of members without stopping them (an operator restart finds them again). */

@@ -53,6 +53,16 @@ export const COMMANDS: readonly CommandEntry[] = [
     load: async () => (await import('./commands/release.ts')).releaseCommand,
   },
   {
+    name: 'receipt',
+    summary: 'Show or acknowledge the proof that a cluster is gone',
+    load: async () => (await import('./commands/receipt.ts')).receiptCommand,
+  },
+  {
+    name: 'quarantine',
+    summary: 'List, retry or release members whose cleanup is not proven',
+    load: async () => (await import('./commands/quarantine.ts')).quarantineCommand,
+  },
+  {
     name: 'purge',
     summary: 'Release all your leases and remove their kubeconfigs',
     load: async () => (await import('./commands/purge.ts')).purgeCommand,

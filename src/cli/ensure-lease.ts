@@ -8,11 +8,14 @@ import { EXIT, UserError } from './user-error.ts'
 export async function findByAlias(
   context: CommandContext,
   alias: string,
-  pool: string | undefined,
+  { pool, verified }: { readonly pool: string | undefined; readonly verified: boolean | undefined },
 ): Promise<LeaseSummary | undefined> {
   const found = (await activeLeases(context)).find((lease) => lease.alias === alias)
-  if (found === undefined || pool === undefined || found.profile === pool) return found
-  throw new UserError(`${alias} is a lease from ${found.profile}, not from ${pool}`, {
+  if (found === undefined) return undefined
+  const otherPool = pool !== undefined && found.profile !== pool
+  if (!otherPool && (!verified || found.cleanup_mode !== undefined)) return found
+  const mismatch = otherPool ? `is a lease from ${found.profile}, not from ${pool}` : 'was leased without --verified'
+  throw new UserError(`${alias} ${mismatch}`, {
     fix: `\`kobe release ${found.id}\` first, or choose another --name`,
     exitCode: EXIT.usage,
   })

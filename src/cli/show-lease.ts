@@ -24,6 +24,7 @@ export async function showLease(context: CommandContext, lease: ShownLease, kube
     ['TTL', format === 'wide' ? lease.ttl : undefined],
     ['Expires', lease.expires_at],
     ['Idle after', lease.idle_timeout],
+    ['Cleanup', lease.cleanup_mode],
     ['Kubeconfig', kubeconfigPath],
   ]
   printFields(context, rows)

@@ -15,6 +15,7 @@ export const EXIT = {
   operationFailed: 9,
   operationCancelled: 10,
   refused: 11,
+  unproven: 12,
   /** Only for `kobe with-lease`, where lower codes belong to the wrapped command. */
   withLease: 125,
   hangup: 129,
@@ -38,6 +39,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   9: 'the node operation failed; nodes that were already done keep their changes',
   10: 'the node operation was cancelled or superseded',
   11: 'rejected with no changes: another operation holds the cluster, its state does not allow this, or the settings are invalid',
+  12: 'the cluster is not proven to be gone',
   125: '`kobe with-lease` itself failed; other codes come from its command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',
   130: 'interrupted (SIGINT, Ctrl-C)',
@@ -98,8 +100,11 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
   },
   cleanup_mode_unsupported: {
     exitCode: EXIT.failure,
-    fix: 'remove --verified, or use a pool whose backend supports VerifiedDestroy',
+    fix: 'remove --verified, or use an eligible pool and no --diagnostics',
   },
+  receipt_not_found: { exitCode: EXIT.notFound, fix: 'only clusters leased with --verified get a receipt' },
+  receipt_not_final: { exitCode: EXIT.unproven, fix: 'acknowledge it once it is verified or abandoned' },
+  quarantine_not_found: { exitCode: EXIT.notFound, fix: '`kobe quarantine list` shows the quarantined members' },
   extension_budget_exhausted: {
     exitCode: EXIT.failure,
     fix: 'lease another cluster before this one ends, or ask for a higher maxExtensions',

@@ -11,6 +11,7 @@ import { writeTemporary } from './kubeconfig-file.ts'
 import { type LeaseBody, requestLease } from './lease-request.ts'
 import { resolveTarget } from './target.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
+import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
 export interface LeaseClusterOptions {
   /** Pool to lease from. */
@@ -63,6 +64,10 @@ export interface LeasedCluster extends AsyncDisposable {
   readonly expiresAt: string | undefined
   /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
   release(): Promise<void>
+  /** With `verified`, after `release`: waits for the teardown receipt. Only `state: 'verified'` is proof. */
+  receipt(options?: ReceiptOptions): Promise<CleanupResult>
+  /** Lets the server delete the lease and its final receipt. */
+  acknowledgeReceipt(): Promise<void>
 }
 
 const DEFAULT_IDLE_TIMEOUT = '2m'
@@ -158,6 +163,8 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
       return alive.expiresAt
     },
     release,
+    receipt: (waiting) => waitForReceipt(api, id, waiting),
+    acknowledgeReceipt: () => api.call('acknowledgeReceipt', { params: { id } }),
     [Symbol.asyncDispose]: release,
   }
 }

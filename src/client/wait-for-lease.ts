@@ -21,7 +21,7 @@ export interface WaitOptions {
 
 const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
 /** Long enough for a server restart. */
-const MAX_OUTAGE_MS = 60_000
+export const MAX_OUTAGE_MS = 60_000
 const MIN_POLL_INTERVAL_MS = 1_000
 const STALL_CHECK_INTERVAL_MS = 10_000
 
@@ -93,7 +93,7 @@ function isUsable(lease: LeaseDetail): lease is UsableLease {
 }
 
 /** Errors that say nothing about the lease itself. */
-function isRetryable(error: unknown): boolean {
+export function isRetryable(error: unknown): boolean {
   return error instanceof KobeError && (error.code === 'unreachable' || error.status === 503 || error.status === 429)
 }
 

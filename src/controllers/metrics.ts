@@ -15,6 +15,7 @@ export interface OperatorMetrics {
   readonly claimBindDuration: Histogram<'profile'>
   readonly leaseHold: Histogram<'profile' | 'outcome'>
   readonly claims: Counter<'profile' | 'event'>
+  readonly verifiedCleanups: Counter<'profile' | 'outcome'>
   readonly consecutiveFailures: Gauge<'profile'>
   readonly upgradeDrifted: Gauge<'profile'>
   readonly reconciliations: Counter<'controller' | 'result'>
@@ -56,6 +57,7 @@ export function createOperatorMetrics(registry: Registry): OperatorMetrics {
       buckets: [30, 60, 300, 900, 1800, 3600, 7200, 14400],
     }),
     claims: counter('kobe_claims_total', 'Events in the life of leases.', ['profile', 'event']),
+    verifiedCleanups: counter('kobe_verified_cleanups_total', 'Teardown receipts, by outcome.', ['profile', 'outcome']),
     consecutiveFailures: gauge('kobe_pool_consecutive_failures', 'Creation failures in a row.', ['profile']),
     upgradeDrifted: gauge('kobe_upgrade_drifted', 'Members made from another template than the present one.', [
       'profile',

@@ -9,19 +9,20 @@ import { clusterRoutes } from './clusters/routes/cluster.ts'
 import { clustersRoutes } from './clusters/routes/clusters.ts'
 import { createLeaseProxy } from './connect/lease-proxy.ts'
 import type { ConnectProxy } from './connect/proxy.ts'
-import type { HttpDeps } from './deps.ts'
-import { DEFAULT_LIMITS } from './deps.ts'
+import { DEFAULT_LIMITS, type HttpDeps } from './deps.ts'
 import { createLeaseServices, type LeaseServices } from './leases/lease-services.ts'
 import { leaseRoutes } from './leases/routes/lease.ts'
 import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
 import { leaseEventRoutes } from './leases/routes/lease-events.ts'
 import { leasePlanRoutes } from './leases/routes/lease-plan.ts'
+import { leaseReceiptRoutes } from './leases/routes/lease-receipt.ts'
 import { leasesRoutes } from './leases/routes/leases.ts'
 import { createOperationNotes } from './operations/operation-notes.ts'
 import { operationRoutes } from './operations/routes/operation.ts'
 import { operationEventRoutes } from './operations/routes/operation-events.ts'
 import { operationsRoutes } from './operations/routes/operations.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
+import { quarantineRoutes } from './pools/routes/quarantine.ts'
 import { answer, installErrorHandler } from './server/error-handler.ts'
 import { healthRoutes } from './server/health-routes.ts'
 import { createHttpMetrics } from './server/metrics.ts'
@@ -78,6 +79,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   app.register((scope, _options, done) => {
     addLeaseRoutes(scope, leases)
     poolRoutes(scope, leases)
+    quarantineRoutes(scope, route)
     addClusterRoutes(scope, clusters)
     statusRoutes(scope, route, authenticator)
     healthRoutes(scope, route)
@@ -92,6 +94,7 @@ function addLeaseRoutes(app: FastifyInstance, leases: LeaseServices): void {
   leaseEventRoutes(app, leases)
   leaseDiagnosticsRoutes(app, leases)
   leasePlanRoutes(app, leases)
+  leaseReceiptRoutes(app, leases)
 }
 
 function addClusterRoutes(app: FastifyInstance, clusters: ClusterServices): void {

@@ -22,8 +22,10 @@ it('gives a policy of an earlier version the clusters, and leaves alone what som
   const write = (rules: object[]) => kube.patch(ACCESS_POLICIES, ref, { type: 'merge', body: { spec: { rules } } })
   await write([rule])
   await ensureLocalAdmin(kube, NAMESPACE)
-  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([{ ...rule, clusters: ALL }])
-  await write([{ ...rule, clusters: [] }])
+  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
+    { ...rule, quarantine: ['view', 'retry', 'release'], clusters: ALL },
+  ])
+  await write([{ ...rule, quarantine: [], clusters: [] }])
   await ensureLocalAdmin(kube, NAMESPACE)
-  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([{ ...rule, clusters: [] }])
+  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([{ ...rule, quarantine: [], clusters: [] }])
 })

@@ -2,7 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/core-resources.ts'
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
-import { type AccessRule, CLUSTER_VERBS } from '../api/v1alpha1/access-policy.ts'
+import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -25,6 +25,7 @@ const ADMIN_RULE: AccessRule = {
   maxTtl: '24h',
   maxConcurrentLeases: 100,
   maxExtensions: 10,
+  quarantine: [...QUARANTINE_VERBS],
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }
 
@@ -44,17 +45,18 @@ export async function ensureLocalAdmin(client: KubeClient, namespace: string): P
       rules: [ADMIN_RULE],
     },
   })
-  await grantClusters(client, namespace)
+  await grantNewPermissions(client, namespace)
   const secret = await client.get(SECRETS, { name: ADMIN_SECRET, namespace })
   return Buffer.from(secret.data?.['token'] ?? '', 'base64').toString('utf8')
 }
 
-/** Adds cluster permissions to a policy stored before they existed. Leaves explicit ones unchanged. */
-async function grantClusters(client: KubeClient, namespace: string): Promise<void> {
+/** Adds permissions to a policy stored before they existed. Leaves explicit ones unchanged. */
+async function grantNewPermissions(client: KubeClient, namespace: string): Promise<void> {
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules
-  if (first === undefined || first.clusters !== undefined) return
-  const rules: AccessRule[] = [omitUndefined({ ...first, clusters: ADMIN_RULE.clusters }), ...others]
+  if (first === undefined) return
+  const { clusters = ADMIN_RULE.clusters, quarantine = ADMIN_RULE.quarantine } = first
+  const rules: AccessRule[] = [omitUndefined({ ...first, clusters, quarantine }), ...others]
   const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }

@@ -87,6 +87,10 @@ function execute(world: World, instance: ClusterInstance, action: InstanceAction
       world.invariants.destroyed(world, instance)
       remember(world, uid, { destroy: clusters.destroy(uid, now) })
       return
+    case 'DeleteOperatorObjects':
+    case 'InspectMember':
+    case 'IssueReceipt':
+      throw new Error('no simulated lease asks for a verified cleanup')
     default:
       assertNever(action)
   }

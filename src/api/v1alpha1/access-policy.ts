@@ -71,6 +71,9 @@ const ClusterGrantSchema = object('Permissions on managed clusters.', {
   ),
 })
 
+export const QUARANTINE_VERBS = ['view', 'retry', 'release'] as const
+export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
+
 const MatchSchema = object('Which requesters the rule is for.', {
   claim: name('Name of a claim of the token.'),
   value: text('Value the claim must have.'),
@@ -82,6 +85,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
   maxTtl: duration('Maximum lease duration, including extensions.'),
   maxConcurrentLeases: count('Maximum active leases per requester.'),
   maxExtensions: defaulted(count('How many times a lease may be extended.'), 2),
+  quarantine: optional(
+    list(
+      'Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: give up the proof. Default: none.',
+      choice(QUARANTINE_VERBS, 'One verb.'),
+    ),
+  ),
   sandbox: optional(SandboxSchema),
   clusters: optional(list('Permissions on managed clusters; entries add up. Default: none.', ClusterGrantSchema)),
 })

@@ -94,18 +94,42 @@ const CreatedWithSchema = object(
   },
 )
 
-const ManifestEntrySchema = object('One object that the backend created.', {
+const ManifestEntrySchema = object('One part of the cluster.', {
   apiVersion: optional(text('apiVersion of the object; absent for non-Kubernetes resources.')),
   kind: name('Kind of the object.'),
   namespace: optional(text('Namespace of the object.')),
   name: name('Name of the object.'),
-  uid: name('UID of the object; for a process its PID and start time, for a file its path.'),
+  uid: name(
+    'UID of the object; for a process its PID and start time, for a directory its path and the inode of its parent, for a port the fingerprint of its certificate.',
+  ),
+  subject: optional(
+    name('Set on objects that the operator created rather than the backend, such as `connectTokenSecret`.'),
+  ),
 })
+
+export const MAX_MANIFEST_ENTRIES = 1000
+
+const CreationManifestSchema = withRules(
+  list(
+    'What the cluster consists of, complete before the instance is bound. A verified cleanup appends what has appeared since.',
+    ManifestEntrySchema,
+    { maxItems: MAX_MANIFEST_ENTRIES },
+  ),
+  [
+    {
+      rule: 'oldSelf.all(entry, entry in self)',
+      message: 'entries of creationManifest are immutable',
+      reason: 'FieldValueForbidden',
+    },
+  ],
+)
 
 const QuarantineSchema = object('Why the instance is quarantined.', {
   since: timestamp('When cleanup verification first failed.'),
   reason: name('Stable reason code.'),
   subjects: defaulted(list('What could not be proven gone.', text('One subject.')), []),
+  retries: optional(count('Requested retries that failed.')),
+  lastRetry: optional(text('Value of the `quarantine-retry` annotation that was last carried out.')),
 })
 
 const InstanceStatusSchema = object('Observed state of the cluster.', {
@@ -126,9 +150,7 @@ const InstanceStatusSchema = object('Observed state of the cluster.', {
   lastProbeTime: optional(timestamp('When it was last probed.')),
   network: optional(NetworkSchema),
   createdWith: optional(CreatedWithSchema),
-  creationManifest: optional(
-    list('Each object that the backend created, complete before the instance is bound.', ManifestEntrySchema),
-  ),
+  creationManifest: optional(CreationManifestSchema),
   teardownIdentities: defaulted(list('Names of volumes that must be gone after teardown.', text('One name.')), []),
   quarantine: optional(QuarantineSchema),
   message: optional(text('Human-readable status.')),

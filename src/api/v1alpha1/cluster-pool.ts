@@ -48,6 +48,9 @@ const PoolSpecSchema = object('Desired state of the pool.', {
   readinessGates: defaulted(ReadinessGatesSchema, []),
   scaling: optional(ScalingSchema),
   queueTimeout: optional(duration('How long a lease may wait in the queue of a fixed-size pool. Default: no limit.')),
+  cleanupTimeout: optional(
+    duration('How long a verified cleanup may take before the member is quarantined. Default: `5m`.'),
+  ),
   upgradePolicy: defaulted(UpgradePolicySchema, {}),
   maxConcurrentCreates: optional(
     count('Maximum concurrent member creations. Default: set by the backend.', { minimum: 1 }),

@@ -47,6 +47,8 @@ export const ConditionType = {
   Bound: 'Bound',
   /** Lease: the pool can serve it, now or later. */
   Satisfiable: 'Satisfiable',
+  /** Lease: its cluster is proven to be gone; present only with a teardown receipt. */
+  CleanupVerified: 'CleanupVerified',
   /** Lease: its diagnostics are stored; present only on an ended lease with diagnostics enabled. */
   DiagnosticsCaptured: 'DiagnosticsCaptured',
 } as const

@@ -43,6 +43,10 @@ export const Annotation = {
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
   /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */
   quarantineRelease: `${GROUP}/quarantine-release`,
+  /** Instances: who released the quarantine through the HTTP API. */
+  quarantineReleasedBy: `${GROUP}/quarantine-released-by`,
+  /** Instances: each new value repeats the cleanup of a quarantined instance at once. */
+  quarantineRetry: `${GROUP}/quarantine-retry`,
   /** StatefulSets of members: when the host was last asked to create a pod that it had refused. */
   retriedAt: `${GROUP}/retried-at`,
   /** Nodes: mark of a run; the boot ID that the node had when it was taken. */

@@ -30,6 +30,7 @@ export const LeaseBindingSchema = object('The pairing of one lease with one inst
   pool: exactRef('The pool of the instance.'),
   backend: ProvenanceSchema,
   instanceSpecDigest: text('Spec hash of the instance when it was bound.', SPEC_DIGEST),
+  cleanupMode: optional(choice(['VerifiedDestroy'], 'Set if the destruction of the instance has to be proven.')),
 })
 
 const CHECK_RESULTS = ['verified', 'notApplicable', 'unknown'] as const
@@ -40,15 +41,16 @@ const TeardownCheckSchema = object('Verification result for one subject.', {
   reason: optional(text('Reason code if it is not verified.')),
   verified: defaulted(list('Names or UIDs proven to be gone.', text('One name or UID.')), []),
   kind: optional(text('Kind of the object, for one that is known by UID.')),
+  namespace: optional(text('Namespace of the object.')),
   name: optional(text('Name of the object.')),
   uid: optional(text('UID of the object.')),
   at: optional(timestamp('When it was checked.')),
-  how: optional(text('How its absence was proven, in a sentence.')),
+  how: optional(text('How its absence was proven, or what was found instead.')),
 })
 
 export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of what is missing from it.', {
   schemaVersion: defaulted(count('Schema version of the receipt.', { minimum: 1 }), 1),
-  attemptId: name('UUID of the attempt.'),
+  attemptId: name('UUID of the cleanup; equals the `bindingId` of the lease.'),
   lease: exactRef('The lease whose cleanup this is.'),
   instance: exactRef('The instance that was destroyed.'),
   pool: exactRef('The pool of the instance.'),
@@ -58,8 +60,15 @@ export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of 
   startedAt: timestamp('When the first attempt began.'),
   completedAt: optional(timestamp('When every subject was verified.')),
   checks: defaulted(list('One entry for each subject.', TeardownCheckSchema), []),
-  retryCount: defaulted(count('Attempts after the first.'), 0),
+  retryCount: defaulted(count('Retries since the quarantine began. Automatic retries that fail are not counted.'), 0),
   outcome: choice(['verified', 'quarantined'], 'Whether everything is proven to be gone.'),
+  abandoned: optional(
+    object('Set if the cleanup was given up without proof. The receipt is final then.', {
+      at: timestamp('When it was given up.'),
+      reason: text('Why.'),
+      by: optional(text('Who released the quarantine through the HTTP API, as `<policy>/<identity>`.')),
+    }),
+  ),
 })
 
 export type BackendProvenance = Static<typeof ProvenanceSchema>

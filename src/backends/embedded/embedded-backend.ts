@@ -4,7 +4,7 @@
  */
 
 import { availableParallelism } from 'node:os'
-import { join } from 'node:path'
+import { join, resolve } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -21,6 +21,7 @@ import {
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
 import { gitVersion } from './git-version.ts'
 import { ignoredSettings } from './ignored-settings.ts'
+import { inspect } from './inspect.ts'
 import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
@@ -79,6 +80,7 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
     probe: (target) => check(launcher, probe, target),
     kubeconfig: (target) => kubeconfig(launcher, target),
     destroy: ({ name, uid }) => launcher.destroy(name, uid),
+    inspect: (target) => inspect(resolve(options.stateDir, 'members'), target),
     subscribe: launcher.subscribe,
     async close() {
       probe.close()
@@ -102,7 +104,7 @@ function simulatedNodesOf({ embedded }: BackendSpec, { simulateWorkloads }: Embe
 function capabilities(spec: BackendSpec, options: EmbeddedBackendOptions): BackendCapabilities {
   const shared = settings(spec).isolation === 'shared'
   return {
-    supportsVerifiedDestroy: false,
+    supportsVerifiedDestroy: true,
     gates: gatesFor(simulatedNodesOf(spec, options) > 0 ? 'workloads' : 'api'),
     runsBootstrapJobs: false,
     maxConcurrentCreates: shared ? maxConcurrentSharedCreates : startsPerCore * availableParallelism(),

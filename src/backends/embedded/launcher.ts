@@ -170,7 +170,7 @@ async function readRecordOrSay(path: string, log: Log): Promise<MemberRecord | u
   }
 }
 
-async function folderNames(path: string): Promise<string[]> {
+export async function folderNames(path: string): Promise<string[]> {
   try {
     const entries = await readdir(path, { withFileTypes: true })
     return entries.filter((entry) => entry.isDirectory()).map((entry) => entry.name)

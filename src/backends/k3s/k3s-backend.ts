@@ -6,6 +6,7 @@ import type { Backend, DestroyState, MemberState, MemberTarget, ProbeResult } fr
 import { failed, held } from '../host/causes.ts'
 import { type HostDeps, HostNamespace } from '../host/host-namespace.ts'
 import { guestAccess } from './guest.ts'
+import { inspect } from './inspect.ts'
 import { k3sRenderer } from './k3s-renderer.ts'
 import { type K3sMember, MemberProblemError } from './member.ts'
 import { findLoss, observe } from './observe.ts'
@@ -19,7 +20,7 @@ interface K3sBackendOptions extends HostDeps {
 }
 
 const CAPABILITIES = {
-  supportsVerifiedDestroy: false,
+  supportsVerifiedDestroy: true,
   gates: gatesFor('containers'),
   runsBootstrapJobs: true,
   // A starting control plane keeps a core busy.
@@ -49,6 +50,7 @@ export function createK3sBackend(options: K3sBackendOptions): Backend {
     probe: (target) => probe(memberOf(target)),
     kubeconfig: async (target) => (await guestAccess(memberOf(target))).kubeconfig,
     destroy: (target) => destroy(memberOf(target)),
+    inspect: (target) => inspect(memberOf(target)),
     subscribe(listener) {
       listeners.add(listener)
       return () => listeners.delete(listener)

@@ -1,10 +1,9 @@
 /** The state of a member whose objects exist: its pods first, then its API server, then whether it is still the same cluster. */
 import { PODS } from '../../api/core-resources.ts'
-import type { KubeObject } from '../../api/resource.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
+import { entryOf } from '../../core/cleanup/object-state.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { isBackendError, type MemberProblem, type MemberState } from '../backend.ts'
 import { failed, isReady, retrying } from '../host/causes.ts'
@@ -88,6 +87,3 @@ async function inventory({ host, target }: K3sMember): Promise<ManifestEntry[]> 
   const databases = usesDatastore(target) ? [{ kind: 'Database', name, uid: name }] : []
   return [...(await host.listAll(target.uid)), ...volumes].map(entryOf).concat(databases)
 }
-
-const entryOf = ({ apiVersion, kind = 'Unknown', metadata: { namespace, name, uid } }: KubeObject): ManifestEntry =>
-  omitUndefined({ apiVersion, kind, namespace, name, uid })

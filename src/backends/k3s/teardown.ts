@@ -4,7 +4,7 @@
  */
 import { PODS, type Pod } from '../../api/core-resources.ts'
 import type { KubeObject } from '../../api/resource.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
 import type { DestroyState } from '../backend.ts'
@@ -21,7 +21,7 @@ export async function teardown(member: K3sMember): Promise<DestroyState> {
   const objects = await host.listAll(target.uid)
   if (usesDatastore(target) && !objects.some(isWorkload)) await removeDatabase(member, objects)
   const due = nextStage(objects).filter((object) => !isTerminating(object))
-  await Promise.all(due.map((object) => remove(member, object)))
+  await Promise.all(due.map((object) => deleteExact(host.client, typeOf(object), refOf(object), object.metadata.uid)))
   if (objects.length > 0) return remains(objects)
   const remaining = await remainingVolumes(member)
   return { gone: remaining.length === 0, remaining }
@@ -33,18 +33,6 @@ const isWorkload = ({ kind }: KubeObject): boolean => kind === STATEFUL_SETS.kin
 function nextStage(objects: readonly KubeObject[]): readonly KubeObject[] {
   const stages = [objects.filter(({ kind }) => kind === STATEFUL_SETS.kind), objects.filter(isWorkload)]
   return stages.find((stage) => stage.length > 0) ?? objects
-}
-
-async function remove({ host }: K3sMember, object: KubeObject): Promise<void> {
-  try {
-    await host.client.delete(typeOf(object), refOf(object), {
-      uid: object.metadata.uid,
-      propagationPolicy: 'Background',
-    })
-  } catch (error) {
-    // Conflict: the name has passed to another object.
-    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-  }
 }
 
 async function removeDatabase(member: K3sMember, objects: readonly KubeObject[]): Promise<void> {

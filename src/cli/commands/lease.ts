@@ -141,7 +141,7 @@ async function findOrRequestLease(
   flags: LeaseFlags & { readonly pool: string | undefined },
 ): Promise<HeldLease> {
   const existing: LeaseSummary | undefined = flags.ensure
-    ? await findByAlias(context, flags.request.name ?? '', flags.pool)
+    ? await findByAlias(context, flags.request.name ?? '', { pool: flags.pool, verified: flags.request.verified })
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
   const pool = flags.pool ?? (await choosePool(context))

@@ -15,6 +15,8 @@ export const listCommand = defineCommand({
     if (format === 'json' || format === 'yaml') await output.data(leases, format)
     else if (leases.length > 0) printLeases(output, format, leases)
     else output.hint('You have no leases. Create one with `kobe lease <pool>`.')
+    const receipts = all.filter((lease) => !isActive(lease) && lease.cleanup_mode && lease.cluster_name).length
+    if (receipts > 0) output.hint(`${receipts} ended lease(s) with a verified cleanup: see \`kobe receipt\`.`)
     return 0
   },
 })

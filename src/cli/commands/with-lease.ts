@@ -1,3 +1,5 @@
+import { writeFile } from 'node:fs/promises'
+import { resolve } from 'node:path'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
@@ -46,6 +48,11 @@ export const withLeaseCommand = defineCommand({
       default: DEFAULT_IDLE_TIMEOUT,
     },
     { flags: '--wait-timeout <duration>', description: 'cancel the request after waiting this long' },
+    {
+      flags: '--receipt <file>',
+      description: 'implies --verified: wait for the teardown receipt, save and acknowledge it; fail without proof',
+      complete: 'file',
+    },
     { flags: '--grace-period <duration>', description: 'time the command gets to exit after a signal (default: 10s)' },
   ],
   async run(context, input) {
@@ -62,8 +69,12 @@ export const withLeaseCommand = defineCommand({
 
 function parseFlags(input: CommandInput) {
   durationOption(input, 'idleTimeout')
+  const request = requestOptions(input)
+  const receiptFile = stringOption(input, 'receipt')
   return {
-    ...requestOptions(input),
+    ...request,
+    verified: request.verified || receiptFile !== undefined,
+    receiptFile,
     pool: input.args[0] ?? '',
     command: input.rest,
     gracePeriodMs: durationOption(input, 'gracePeriod') ?? DEFAULT_GRACE_PERIOD_MS,
@@ -74,7 +85,7 @@ function parseFlags(input: CommandInput) {
 
 async function runWithLease(
   context: CommandContext,
-  { command, gracePeriodMs, ...options }: ReturnType<typeof parseFlags>,
+  { command, gracePeriodMs, receiptFile, ...options }: ReturnType<typeof parseFlags>,
 ): Promise<number> {
   const { output, signal } = context
   const api = await context.api()
@@ -86,13 +97,34 @@ async function runWithLease(
     onEnded: (error) => output.note(`kobe: the cluster is gone: ${error.message}`),
   }).finally(output.progressDone)
   output.hint(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
+  let exitCode: number
   try {
-    return signal.aborted
+    exitCode = signal.aborted
       ? interruptCode(signal)
       : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs })
   } finally {
     await releaseCluster(context, cluster, options.idleTimeout)
   }
+  if (receiptFile !== undefined && !signal.aborted) await saveReceipt(context, cluster, receiptFile)
+  else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
+  return exitCode
+}
+
+async function saveReceipt(
+  { output, signal, cwd }: CommandContext,
+  cluster: LeasedCluster,
+  file: string,
+): Promise<void> {
+  const result = await cluster
+    .receipt({ signal, onWaiting: ({ message }) => output.progress(message) })
+    .finally(output.progressDone)
+  const fix = `the receipt is kept: \`kobe receipt ${cluster.id}\` shows it`
+  await writeFile(resolve(cwd, file), `${JSON.stringify(result, null, 2)}\n`).catch((cause: Error) => {
+    throw new UserError(`cannot write ${file}`, { why: cause.message, fix, cause })
+  })
+  if (result.state !== 'verified') throw new UserError(result.message, { fix })
+  await cluster.acknowledgeReceipt()
+  output.hint(`${result.message}; the receipt is in ${file}`)
 }
 
 function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: LeasedCluster) {

@@ -78,6 +78,10 @@ export interface Operations {
        */
       diagnostics_url?: string
       /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
+      /**
        * The alias, if there is one.
        */
       alias?: string
@@ -200,6 +204,10 @@ export interface Operations {
        * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
+      /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
       /**
        * The alias, if there is one.
        */
@@ -327,6 +335,10 @@ export interface Operations {
        * Download URL of the diagnostics, once the lease has ended.
        */
       diagnostics_url?: string
+      /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
       /**
        * The alias, if there is one.
        */
@@ -749,6 +761,10 @@ export interface Operations {
        */
       diagnostics_url?: string
       /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
+      /**
        * The alias, if there is one.
        */
       alias?: string
@@ -921,6 +937,201 @@ export interface Operations {
          */
         about?: string
       }[]
+    }
+  }
+  /**
+   * Get the teardown receipt of a lease.
+   */
+  getReceipt: {
+    params: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+    }
+    query?: {
+      /**
+       * Wait up to this long (at most `60s`).
+       */
+      wait?: string
+    }
+    /**
+     * The verified cleanup of a lease.
+     */
+    answer: {
+      /**
+       * Id of the lease.
+       */
+      id: string
+      /**
+       * `active`: the lease has not ended. `quarantined`: not proven yet, and still retried. `verified` and `abandoned` are final.
+       */
+      state: 'active' | 'destroying' | 'verified' | 'quarantined' | 'abandoned'
+      /**
+       * Human-readable status.
+       */
+      message: string
+      /**
+       * Whether the lease may be deleted once the receipt is final.
+       */
+      acknowledged: boolean
+      /**
+       * Proof of a verified cleanup, or of what is missing from it.
+       */
+      receipt?: {
+        /**
+         * Schema version of the receipt.
+         */
+        schemaVersion: number
+        /**
+         * UUID of the cleanup; equals the `bindingId` of the lease.
+         */
+        attemptId: string
+        /**
+         * The lease whose cleanup this is.
+         */
+        lease: {
+          /**
+           * Name of the object.
+           */
+          name: string
+          /**
+           * UID of the object.
+           */
+          uid: string
+        }
+        /**
+         * The instance that was destroyed.
+         */
+        instance: {
+          /**
+           * Name of the object.
+           */
+          name: string
+          /**
+           * UID of the object.
+           */
+          uid: string
+        }
+        /**
+         * The pool of the instance.
+         */
+        pool: {
+          /**
+           * Name of the object.
+           */
+          name: string
+          /**
+           * UID of the object.
+           */
+          uid: string
+        }
+        /**
+         * Type of the backend.
+         */
+        backendType: 'k3s' | 'k0s' | 'capi' | 'vkobe' | 'vcluster' | 'embedded'
+        /**
+         * SHA-256 of the backend block, in hex.
+         */
+        configDigest: string
+        /**
+         * Spec hash of the instance.
+         */
+        instanceSpecDigest: string
+        /**
+         * When the first attempt began.
+         */
+        startedAt: string
+        /**
+         * When every subject was verified.
+         */
+        completedAt?: string
+        /**
+         * One entry for each subject.
+         *
+         * Items: Verification result for one subject.
+         */
+        checks: {
+          /**
+           * The kind of thing that must be gone, such as `serverStatefulSet` or `process`.
+           */
+          subject: string
+          /**
+           * `unknown` keeps the instance quarantined.
+           */
+          result: 'verified' | 'notApplicable' | 'unknown'
+          /**
+           * Reason code if it is not verified.
+           */
+          reason?: string
+          /**
+           * Names or UIDs proven to be gone.
+           *
+           * Items: One name or UID.
+           */
+          verified: string[]
+          /**
+           * Kind of the object, for one that is known by UID.
+           */
+          kind?: string
+          /**
+           * Namespace of the object.
+           */
+          namespace?: string
+          /**
+           * Name of the object.
+           */
+          name?: string
+          /**
+           * UID of the object.
+           */
+          uid?: string
+          /**
+           * When it was checked.
+           */
+          at?: string
+          /**
+           * How its absence was proven, or what was found instead.
+           */
+          how?: string
+        }[]
+        /**
+         * Retries since the quarantine began. Automatic retries that fail are not counted.
+         */
+        retryCount: number
+        /**
+         * Whether everything is proven to be gone.
+         */
+        outcome: 'verified' | 'quarantined'
+        /**
+         * Set if the cleanup was given up without proof. The receipt is final then.
+         */
+        abandoned?: {
+          /**
+           * When it was given up.
+           */
+          at: string
+          /**
+           * Why.
+           */
+          reason: string
+          /**
+           * Who released the quarantine through the HTTP API, as `<policy>/<identity>`.
+           */
+          by?: string
+        }
+      }
+    }
+  }
+  /**
+   * Acknowledge a teardown receipt.
+   */
+  acknowledgeReceipt: {
+    params: {
+      /**
+       * Id of the lease.
+       */
+      id: string
     }
   }
   /**
@@ -1459,6 +1670,10 @@ export interface Operations {
        */
       diagnostics_url?: string
       /**
+       * Absent for a standard cleanup.
+       */
+      cleanup_mode?: 'VerifiedDestroy'
+      /**
        * The alias, if there is one.
        */
       alias?: string
@@ -1528,6 +1743,206 @@ export interface Operations {
        */
       requester?: string
     }[]
+  }
+  /**
+   * List quarantined members.
+   */
+  listQuarantine: {
+    /**
+     * Oldest first.
+     *
+     * Items: A quarantined member.
+     */
+    answer: {
+      /**
+       * Name of the member.
+       */
+      name: string
+      /**
+       * Name of its pool.
+       */
+      pool?: string
+      /**
+       * The lease that last held it.
+       */
+      lease?: string
+      /**
+       * When it was quarantined (RFC 3339).
+       */
+      since?: string
+      /**
+       * `still_present`, `retained`, `unverifiable`, or `manual` if its phase was set by hand.
+       */
+      reason: string
+      /**
+       * What is not proven gone, and why.
+       */
+      subjects: string[]
+      /**
+       * Requested retries that failed.
+       */
+      retries: number
+      /**
+       * A retry or release was requested and is not carried out yet.
+       */
+      pending: boolean
+    }[]
+  }
+  /**
+   * Get a quarantined member.
+   */
+  getQuarantine: {
+    params: {
+      /**
+       * Name of the member.
+       */
+      name: string
+    }
+    /**
+     * A quarantined member.
+     */
+    answer: {
+      /**
+       * Name of the member.
+       */
+      name: string
+      /**
+       * Name of its pool.
+       */
+      pool?: string
+      /**
+       * The lease that last held it.
+       */
+      lease?: string
+      /**
+       * When it was quarantined (RFC 3339).
+       */
+      since?: string
+      /**
+       * `still_present`, `retained`, `unverifiable`, or `manual` if its phase was set by hand.
+       */
+      reason: string
+      /**
+       * What is not proven gone, and why.
+       */
+      subjects: string[]
+      /**
+       * Requested retries that failed.
+       */
+      retries: number
+      /**
+       * A retry or release was requested and is not carried out yet.
+       */
+      pending: boolean
+    }
+  }
+  /**
+   * Retry the cleanup of a quarantined member.
+   */
+  retryQuarantine: {
+    params: {
+      /**
+       * Name of the member.
+       */
+      name: string
+    }
+    /**
+     * A quarantined member.
+     */
+    answer: {
+      /**
+       * Name of the member.
+       */
+      name: string
+      /**
+       * Name of its pool.
+       */
+      pool?: string
+      /**
+       * The lease that last held it.
+       */
+      lease?: string
+      /**
+       * When it was quarantined (RFC 3339).
+       */
+      since?: string
+      /**
+       * `still_present`, `retained`, `unverifiable`, or `manual` if its phase was set by hand.
+       */
+      reason: string
+      /**
+       * What is not proven gone, and why.
+       */
+      subjects: string[]
+      /**
+       * Requested retries that failed.
+       */
+      retries: number
+      /**
+       * A retry or release was requested and is not carried out yet.
+       */
+      pending: boolean
+    }
+  }
+  /**
+   * Give up the proof for a quarantined member.
+   */
+  releaseQuarantine: {
+    params: {
+      /**
+       * Name of the member.
+       */
+      name: string
+    }
+    query?: {
+      /**
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
+       */
+      fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
+    }
+    body: {
+      /**
+       * Why; must not be blank.
+       */
+      reason: string
+    }
+    /**
+     * A quarantined member.
+     */
+    answer: {
+      /**
+       * Name of the member.
+       */
+      name: string
+      /**
+       * Name of its pool.
+       */
+      pool?: string
+      /**
+       * The lease that last held it.
+       */
+      lease?: string
+      /**
+       * When it was quarantined (RFC 3339).
+       */
+      since?: string
+      /**
+       * `still_present`, `retained`, `unverifiable`, or `manual` if its phase was set by hand.
+       */
+      reason: string
+      /**
+       * What is not proven gone, and why.
+       */
+      subjects: string[]
+      /**
+       * Requested retries that failed.
+       */
+      retries: number
+      /**
+       * A retry or release was requested and is not carried out yet.
+       */
+      pending: boolean
+    }
   }
   /**
    * List the clusters you may see.

@@ -6,19 +6,24 @@
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import type { Backend, MemberState, MemberTarget } from '../../backends/backend.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { requestsOf } from '../../core/cleanup/quarantine.ts'
+import { withReceipt } from '../../core/cleanup/receipt.ts'
 import type { InstanceAction } from '../../core/instance/action.ts'
 import { instanceStatusChanged } from '../../core/instance/instance-status.ts'
 import type { DestroyEvidence } from '../../core/instance/observed.ts'
 import { foldProbe } from '../../core/instance/probe-schedule.ts'
+import { bindingToProve } from '../../core/instance/verified-teardown.ts'
 import type { Plan } from '../../core/plan.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
-import { type WriteResult, writeStatus } from '../write-status.ts'
+import { auditReceipt, countReceipt } from '../lease/lease-audit.ts'
+import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { checkGates } from './check-gates.ts'
+import { deleteOperatorObjects, inspectMember } from './inspect-member.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import type { InstancePass } from './instance-pass.ts'
 import { memberOf, type ServedMember } from './member-target.ts'
@@ -73,6 +78,12 @@ async function act(pass: InstancePass, action: InstanceAction): Promise<void> {
       return probe(pass)
     case 'DestroyMember':
       return destroy(pass)
+    case 'DeleteOperatorObjects':
+      return deleteOwnObjects(pass)
+    case 'InspectMember':
+      return inspect(pass)
+    case 'IssueReceipt':
+      return issueReceipt(pass, action)
     default:
       return assertNever(action)
   }
@@ -186,4 +197,32 @@ async function tryDestroy(backend: Backend, target: MemberTarget): Promise<Omit<
     const message = error instanceof Error ? error.message : String(error)
     return { gone: false, remaining: ['the cluster'], error: message }
   }
+}
+
+async function deleteOwnObjects(pass: InstancePass): Promise<void> {
+  try {
+    await deleteOperatorObjects(pass.deps.client, pass.memory.evidence.inspection?.subjects ?? [])
+  } catch (error) {
+    if (!isKubeError(error)) throw error
+    note(pass, { destroy: { gone: false, remaining: [], error: error.message, at: pass.deps.clock.now() } })
+  }
+}
+
+async function inspect(pass: InstancePass): Promise<void> {
+  const { deps, observed } = pass
+  const binding = bindingToProve(observed)
+  if (binding === undefined) throw new TypeError('the plan inspects a member that has no verified cleanup')
+  const subjects = await inspectMember(deps, observed.instance, binding)
+  note(pass, { inspection: { subjects, requests: requestsOf(observed.instance), at: deps.clock.now() } })
+}
+
+/** The audit line comes first: a crash may repeat it, but cannot lose it. */
+async function issueReceipt(
+  { deps }: InstancePass,
+  { receipt, lease }: Extract<InstanceAction, { kind: 'IssueReceipt' }>,
+): Promise<void> {
+  auditReceipt(deps.log, receipt, lease)
+  const target = { client: deps.client, type: CLUSTER_LEASES, record: deps.own.leases.record }
+  if (lease !== undefined) await patchStatus(target, lease, withReceipt(lease, receipt, deps.clock.now()))
+  countReceipt(deps, receipt, lease)
 }

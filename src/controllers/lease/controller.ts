@@ -16,6 +16,7 @@ import { becameFree, isPending, poolMatters } from './changes.ts'
 import { type Captures, createCaptures } from './diagnostics/captures.ts'
 import { executeLease, type LeasePassResult } from './execute.ts'
 import { createHolders, type Holders } from './holders.ts'
+import { auditTransition } from './lease-audit.ts'
 import { observeLeaseMetrics } from './lease-metrics.ts'
 import { observeLease } from './observe.ts'
 import { createPoolQueues, type PoolQueues } from './pool-queues.ts'
@@ -54,14 +55,17 @@ export function createLeaseController(deps: ControllerDeps): Controller {
     // While nobody led, the API server may have been away.
     deps.signs.interrupted()
     deps.signs.resumed()
-    return [...sources(deps, memory, controller), countTransitions(deps), forgetGone(deps, memory)]
+    return [...sources(deps, memory, controller), reportTransitions(deps), forgetGone(deps, memory)]
   })
 }
 
-/** Counted from the cache, because the HTTP API and kubectl also end leases. */
-function countTransitions({ caches, metrics, clock }: ControllerDeps): () => void {
+/** Taken from the cache, because the HTTP API and kubectl also end leases. */
+function reportTransitions({ caches, metrics, clock, log }: ControllerDeps): () => void {
   return caches.leases.on(({ type, object, old }) => {
-    if (old !== undefined) observeLeaseMetrics(metrics, old, type === 'DELETED' ? undefined : object, clock.now())
+    if (old === undefined) return
+    const after = type === 'DELETED' ? undefined : object
+    observeLeaseMetrics(metrics, old, after, clock.now())
+    auditTransition(log, old, after)
   })
 }
 

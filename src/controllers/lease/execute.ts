@@ -22,6 +22,7 @@ import { waitsAsBefore } from './changes.ts'
 import { createConnectToken, deleteConnectToken } from './connect-token.ts'
 import type { Captures } from './diagnostics/captures.ts'
 import type { Holders } from './holders.ts'
+import { auditReceipt, countReceipt } from './lease-audit.ts'
 import { policyOf } from './policy.ts'
 import type { PoolQueues } from './pool-queues.ts'
 import { probeCandidates } from './probe-candidates.ts'
@@ -59,7 +60,13 @@ async function writeLeaseStatus(pass: LeasePass, status: LeaseStatus): Promise<W
   const { lease } = pass
   if (!leaseStatusChanged(lease, status)) return 'unchanged'
   if ((pass.throttle?.holdMs(lease, status) ?? 0) > 0) return 'unchanged'
-  return await writeStatus(leaseTarget(pass), lease, status)
+  const result = await writeStatus(leaseTarget(pass), lease, status)
+  const receipt = status.teardownReceipt
+  if (result === 'written' && receipt?.abandoned && !lease.status?.teardownReceipt?.abandoned) {
+    auditReceipt(pass.deps.log, receipt, lease)
+    countReceipt(pass.deps, receipt, lease)
+  }
+  return result
 }
 
 const leaseTarget = (pass: LeasePass) => ({
@@ -160,7 +167,9 @@ async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'
   if (instance === undefined) throw new TypeError(`the plan reserves ${action.name}, which was not observed`)
   const target = { client: deps.client, type: CLUSTER_INSTANCES, record: deps.own.instances.record }
   try {
-    await patchStatus(target, instance, leasedStatus(instance, action.binding, now))
+    const status = leasedStatus(instance, action.binding, now)
+    if (action.creationManifest !== undefined) status.creationManifest = action.creationManifest
+    await patchStatus(target, instance, status)
     queues.shrunk(observed.lease.spec.poolRef)
   } catch (error) {
     // The cache still shows it free: without a look at it the next try would go for the same member again.

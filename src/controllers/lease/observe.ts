@@ -8,6 +8,8 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { wantsProof } from '../../core/cleanup/eligibility.ts'
+import type { Inspection } from '../../core/cleanup/inspection.ts'
 import { leaseUidOf, takenBy } from '../../core/instance/holder.ts'
 import { instanceCarries, isFree } from '../../core/lease/candidates.ts'
 import { idleDeadline } from '../../core/lease/idle.ts'
@@ -15,6 +17,7 @@ import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
+import { inspectMember } from '../instance/inspect-member.ts'
 import { isPending } from './changes.ts'
 import type { Captures } from './diagnostics/captures.ts'
 import type { Holders } from './holders.ts'
@@ -39,6 +42,7 @@ export async function observeLease(
   if (cached === undefined) return undefined
   const lease = await unlessIdle(deps, deps.own.leases.latest(cached))
   const bound = await boundOf(deps, lease)
+  const inspection = wantsProof(lease) ? await inspectChosen(deps, lease, bound) : undefined
   // No awaits below, so that the observation is consistent.
   const cachedPool = deps.caches.pools.get(ref.namespace, lease.spec.poolRef)
   const pool = cachedPool === undefined ? undefined : deps.own.pools.latest(cachedPool)
@@ -60,6 +64,7 @@ export async function observeLease(
       diagnostics: captures?.seen(lease),
     }),
     bound,
+    inspection,
     crdProblem: deps.crdGuard.problem(),
     probes: deps.probes,
     supportsVerifiedDestroy: supportsVerifiedDestroy(deps, pool?.spec.backend),
@@ -84,6 +89,16 @@ async function unlessIdle(deps: ControllerDeps, lease: ClusterLease): Promise<Cl
     deps.signs.interrupted()
     throw error
   }
+}
+
+async function inspectChosen(
+  deps: ControllerDeps,
+  lease: ClusterLease,
+  bound: BoundInstance,
+): Promise<Inspection | undefined> {
+  const { binding } = lease.status ?? {}
+  if (binding === undefined || !isPending(lease) || bound.state !== 'found' || !isFree(bound.instance)) return undefined
+  return await inspectMember(deps, bound.instance, binding)
 }
 
 const takenIn = ({ caches }: ControllerDeps, pool: string): ReadonlySet<string> =>

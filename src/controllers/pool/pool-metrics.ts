@@ -1,6 +1,7 @@
 /** The gauges of a pool, from its status. */
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { initSeries } from '../../base/init-series.ts'
+import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
 import { RECYCLE_REASONS } from '../../core/instance/recycle-reason.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
 import type { OperatorMetrics } from '../metrics.ts'
@@ -27,6 +28,7 @@ export function observePoolMetrics(metrics: OperatorMetrics, pool: ClusterPool, 
     outcome: ['ready', 'failed'],
   })
   initSeries(metrics.claims, { profile: [profile], event: ['created', 'bound', 'extended', 'released', 'expired'] })
+  initSeries(metrics.verifiedCleanups, { profile: [profile], outcome: RECEIPT_STATES })
   metrics.queueDepth.set({ profile }, status.queueDepth)
   metrics.consecutiveFailures.set({ profile }, status.consecutiveFailures)
   metrics.upgradeDrifted.set({ profile }, status.drifted ?? 0)

@@ -3,6 +3,9 @@
  * Each is idempotent; what it answers becomes evidence for the next pass.
  */
 
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { TeardownReceipt } from '../../api/v1alpha1/lease-binding.ts'
+
 export type InstanceAction =
   /** Puts our finalizer on the instance. Always alone, and before anything is made. */
   | { readonly kind: 'AddFinalizer' }
@@ -20,3 +23,9 @@ export type InstanceAction =
   | { readonly kind: 'ProbeMember' }
   /** `Backend.destroy`; the result becomes `evidence.destroy`. */
   | { readonly kind: 'DestroyMember' }
+  /** Deletes the Secrets and bootstrap Jobs that the last inspection found, each by UID. */
+  | { readonly kind: 'DeleteOperatorObjects' }
+  /** Looks up everything that the member consists of; the result becomes `evidence.inspection`. */
+  | { readonly kind: 'InspectMember' }
+  /** Writes the receipt to the audit log, and to the lease if that still exists. */
+  | { readonly kind: 'IssueReceipt'; readonly receipt: TeardownReceipt; readonly lease: ClusterLease | undefined }

@@ -12,6 +12,8 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { ReadinessGate } from '../../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
+import type { Inspection } from '../cleanup/inspection.ts'
+import type { QuarantineRequests } from '../cleanup/quarantine.ts'
 import type { BackendSet } from './unmanaged.ts'
 
 /** What `Backend.ensure` returned. */
@@ -58,7 +60,16 @@ export interface DestroyEvidence {
   readonly at: number
 }
 
+export interface InspectionEvidence {
+  readonly subjects: Inspection
+  /** The requests that had been made when it began. */
+  readonly requests: QuarantineRequests
+  /** When it ended, epoch milliseconds. */
+  readonly at: number
+}
+
 export interface Evidence {
+  readonly inspection?: InspectionEvidence
   readonly member?: MemberEvidence
   readonly probe?: ProbeEvidence
   readonly gates?: GateEvidence

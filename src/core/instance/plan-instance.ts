@@ -6,10 +6,11 @@
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
-import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { requestsOf } from '../cleanup/quarantine.ts'
 import { acknowledged } from '../observed-generation.ts'
 import type { Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
@@ -23,6 +24,7 @@ import { planReady } from './ready.ts'
 import { isInUse, keepRunning, note, type Step, toRecycling } from './step.ts'
 import { planTeardown } from './teardown.ts'
 import { whyUnmanaged } from './unmanaged.ts'
+import { bindingToProve } from './verified-teardown.ts'
 
 /** How long an instance without a pool stays Failed before it is destroyed; a pool decides for its members at once. */
 const STANDALONE_FAILED_MS = 300_000
@@ -90,10 +92,11 @@ function repairFromLease({ instance, lease }: InstanceObserved, now: number): St
   return { status: { ...leasedStatus(instance, binding, now), stateSince }, notes: [repaired] }
 }
 
-/** Held until a person gives up on it: the annotation names the reason, which goes into the Event for the audit. */
+/** A verified cleanup is retried. A member that was quarantined by hand is left as it is until somebody releases it. */
 function quarantined(observed: InstanceObserved, now: number): Step {
-  const { status, metadata } = observed.instance
-  const release = metadata.annotations?.[Annotation.quarantineRelease]?.trim()
+  if (bindingToProve(observed) !== undefined) return planTeardown(observed, now)
+  const { status } = observed.instance
+  const { release } = requestsOf(observed.instance)
   if (release) {
     const message = `quarantine given up: ${release}; recycling without proof`
     return toRecycling(observed, { reason: Reason.QuarantineReleased, message }, now)

@@ -4,14 +4,14 @@
  * lease planner's business, and the pass after it goes on here.
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
-import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import type { InstanceAction } from './action.ts'
 import { heldBy } from './holder.ts'
 import { withNotice } from './instance-status.ts'
 import { leaseHolds } from './lease-holds.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
+import { removeObject } from './remove-object.ts'
 import { note, type Step } from './step.ts'
+import { bindingToProve, planVerifiedTeardown } from './verified-teardown.ts'
 
 /** Polling interval for a destroy in progress; the backend usually notifies sooner. */
 const DESTROY_POLL_MS = 1_000
@@ -26,19 +26,11 @@ export function planTeardown(observed: InstanceObserved, now: number): Step {
     const message = `not destroying yet: lease ${lease.lease.metadata.name} still holds the instance`
     return { notes: [note({ reason: Reason.WaitingForLease, message }, 'Warning')] }
   }
+  const binding = bindingToProve(observed)
+  if (binding !== undefined) return planVerifiedTeardown(observed, binding, now)
   const { destroy } = evidence
   if (destroy === undefined) return { actions: [{ kind: 'DestroyMember' }] }
   return destroy.gone ? removeObject(observed) : retryDestroy(observed, destroy, now)
-}
-
-function removeObject({ instance }: InstanceObserved): Step {
-  const { uid, resourceVersion, deletionTimestamp, finalizers } = instance.metadata
-  const notes = [note({ reason: Reason.Destroyed, message: 'the cluster is destroyed' })]
-  if (deletionTimestamp === undefined) {
-    const remove: InstanceAction = { kind: 'DeleteInstance', uid: uid, resourceVersion: resourceVersion ?? '' }
-    return { actions: [remove], notes }
-  }
-  return finalizers?.includes(Finalizer.instanceCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}
 }
 
 function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, now: number): Step {

@@ -3,6 +3,8 @@
  * resourceVersion, only when it differs). IMPORTANT: it stops at the first action that is lost to another writer, writes no
  * status, and plans again at once: a half-done binding is resumed or given up from what is observed then.
  */
+
+import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 
 export type LeaseAction =
@@ -20,6 +22,8 @@ export type LeaseAction =
       readonly uid: string
       readonly resourceVersion: string
       readonly binding: LeaseBinding
+      /** For a verified cleanup: stored in the same write. */
+      readonly creationManifest?: ManifestEntry[]
     }
   /** Creates the Secret with a new token, owned by the lease; one that exists stays. */
   | { readonly kind: 'CreateConnectToken' }

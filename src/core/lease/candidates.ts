@@ -8,6 +8,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceIndex } from '../../api/v1alpha1/labels.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
+import { wantsProof } from '../cleanup/eligibility.ts'
 import { bucketOf } from '../pool/member.ts'
 
 export const isFree = (instance: ClusterInstance): boolean =>
@@ -68,8 +69,10 @@ function isBindable(pool: ClusterPool, { metadata, spec, status }: ClusterInstan
   return samePool && known && metadata.uid !== undefined && (metadata.generation ?? 0) >= 1
 }
 
-export const accepts = (lease: ClusterLease, candidate: Candidate): boolean =>
-  lease.spec.allowStale || candidate.current
+/** Eligibility for a verified cleanup is decided from the pool's current template. */
+export const acceptsStale = (lease: ClusterLease): boolean => lease.spec.allowStale && !wantsProof(lease)
+
+export const accepts = (lease: ClusterLease, candidate: Candidate): boolean => acceptsStale(lease) || candidate.current
 
 /** The record of a pairing; undefined when the instance or the pool lacks what it has to name. */
 export function bindingOf(
@@ -82,7 +85,7 @@ export function bindingOf(
   const type = createdWith?.backendType ?? createdWith?.backend?.type
   const configDigest = createdWith?.configDigest
   if (type === undefined || configDigest === undefined || specHash === undefined) return undefined
-  return {
+  const binding = {
     bindingId,
     lease: exact(lease),
     instance: { ...exact(instance), observedGeneration: instance.metadata.generation ?? 1 },
@@ -90,6 +93,7 @@ export function bindingOf(
     backend: { type, configDigest },
     instanceSpecDigest: specHash,
   }
+  return wantsProof(lease) ? { ...binding, cleanupMode: 'VerifiedDestroy' } : binding
 }
 
 const exact = ({ metadata }: { metadata: { name?: string; uid?: string } }) => ({

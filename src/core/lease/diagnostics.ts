@@ -9,6 +9,7 @@ import { ConditionType, findCondition, setCondition } from '../../api/v1alpha1/c
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { wantsProof } from '../cleanup/eligibility.ts'
 
 /** Longest time that the end of a lease is held up by its diagnostics, whatever becomes of them. Milliseconds. */
 export const DIAGNOSTICS_WAIT_MS = 60_000
@@ -23,9 +24,9 @@ export type CaptureState =
   /** There are none, and there will be none. */
   | { readonly state: 'failed'; readonly message: string }
 
-/** What the requester asks for, else what the pool says. */
+/** What the requester asks for, else what the pool says. A verified cleanup leaves no copy behind. */
 export const wantsDiagnostics = (lease: ClusterLease, pool: ClusterPool | undefined): boolean =>
-  lease.spec.diagnostics ?? pool?.spec.diagnostics?.enabled ?? false
+  !wantsProof(lease) && (lease.spec.diagnostics ?? pool?.spec.diagnostics?.enabled ?? false)
 
 /** Until when the member of an ended lease has to be left as it is, epoch milliseconds; undefined: no longer, or not at all. */
 export function diagnosticsDue(lease: ClusterLease, pool: ClusterPool | undefined, now: number): number | undefined {
@@ -72,8 +73,8 @@ const diagnosticsPath = (lease: string): string => `/v1/leases/${lease}/diagnost
  * collected with an owner.
  */
 export function needsFinalizer(lease: ClusterLease, pool: ClusterPool | undefined): boolean {
-  const { metadata, spec } = lease
+  const { metadata } = lease
   if (metadata.finalizers?.includes(Finalizer.leaseCleanup)) return false
   const owned = (metadata.ownerReferences ?? []).length > 0
-  return spec.cleanupMode === 'VerifiedDestroy' || owned || wantsDiagnostics(lease, pool)
+  return wantsProof(lease) || owned || wantsDiagnostics(lease, pool)
 }

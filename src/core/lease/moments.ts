@@ -1,6 +1,7 @@
 /** The upcoming deadlines of a lease, for `explain` and `plan`. */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { isAcknowledged, isOwedReceipt } from '../cleanup/receipt.ts'
 import { diagnosticsDue } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
 import { DEFAULT_MAX_EXTENSIONS, expiryOf, leaseStatusOf } from './lease-status.ts'
@@ -81,6 +82,7 @@ function ofBound(observed: LeaseObserved): LeaseMoment[] {
 
 function ofEnded(observed: LeaseObserved, now: number): LeaseMoment[] {
   const { lease, pool } = observed
+  if (isOwedReceipt(lease) && !isAcknowledged(lease)) return []
   const due = diagnosticsDue(lease, pool, now)
   return [
     ...moment('DiagnosticsTimeout', due, 'the cluster is recycled then, whatever became of its diagnostics'),

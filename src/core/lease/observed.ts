@@ -3,6 +3,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
+import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
 import type { LastProbe } from './last-probe.ts'
 import type { QueueView } from './queue-view.ts'
@@ -40,6 +41,8 @@ export interface LeaseObserved {
   readonly lastServed: ReadonlyMap<string, number>
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
+  /** Of the free member that a lease with a verified cleanup has chosen. */
+  readonly inspection?: Inspection | undefined
   /** Why the AccessPolicy of the requester grants it nothing. */
   readonly refusal?: string
   /** What it grants; absent: nothing, or no limits. */

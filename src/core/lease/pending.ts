@@ -7,6 +7,8 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { wantsProof } from '../cleanup/eligibility.ts'
+import { extendManifest } from '../cleanup/inspection.ts'
 import type { Note } from '../plan.ts'
 import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import type { LeaseAction } from './action.ts'
@@ -17,6 +19,7 @@ import type { LeaseObserved } from './observed.ts'
 import { positionToRecord } from './queue.ts'
 import { PROBE_FRESH_MS, type QueueView, viewQueue } from './queue-view.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
+import { awaitInventory, beginVerifiedBinding, refuseIneligible } from './verified.ts'
 import { waitReason } from './wait-reason.ts'
 
 /** How long a lease waits for a pool that does not exist: long enough for manifests applied in any order. */
@@ -48,9 +51,18 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
     bound.state === 'found' &&
     isStillFree(observed, bound.instance)
   ) {
-    return finish(observed, binding, [reserve(bound.instance, binding)], now)
+    return resume(observed, binding, bound.instance, now)
   }
   return bindOrWait(observed, now)
+}
+
+function resume(observed: LeaseObserved, binding: LeaseBinding, instance: ClusterInstance, now: number): LeaseStep {
+  if (!wantsProof(observed.lease)) return finish(observed, binding, [reserve(instance, binding)], now)
+  const creationManifest = extendManifest(instance.status?.creationManifest ?? [], observed.inspection ?? [])
+  return (
+    awaitInventory(observed, now) ??
+    finish(observed, binding, [{ ...reserve(instance, binding), creationManifest }], now)
+  )
 }
 
 /** Another lease may have won the member since the intent was recorded, whatever the member's status says now. */
@@ -61,7 +73,7 @@ const isReserved = ({ lease }: LeaseObserved, instance: ClusterInstance): boolea
   instanceCarries(lease, instance) && instance.status?.phase === InstancePhase.Leased
 
 function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined {
-  const { lease, pool, supportsVerifiedDestroy } = observed
+  const { lease, pool } = observed
   if (pool?.metadata.deletionTimestamp !== undefined) {
     return end(
       observed,
@@ -70,10 +82,8 @@ function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined 
       now,
     )
   }
-  if (pool !== undefined && lease.spec.cleanupMode === 'VerifiedDestroy' && !supportsVerifiedDestroy) {
-    const message = `cleanupMode VerifiedDestroy is not supported by backend ${pool.spec.backend.type}: use Standard or another pool`
-    return end(observed, 'Released', { reason: Reason.CleanupModeUnsupported, message }, now)
-  }
+  const refused = refuseIneligible(observed, now)
+  if (refused !== undefined) return refused
   const deadline = queueDeadline(observed)
   if (deadline === undefined || now < deadline) return undefined
   const cause =
@@ -113,6 +123,7 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   const binding = pool && chosen && bindingOf(lease, pool, chosen, bindingId)
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
+  if (wantsProof(lease)) return { ...beginVerifiedBinding(lease, binding), notes }
   const step = finish(observed, binding, [{ kind: 'RecordIntent', binding }, reserve(chosen, binding)], now)
   return { ...step, notes: [...notes, ...(step.notes ?? [])] }
 }
@@ -151,7 +162,7 @@ function lostNotes({ lease, refusal }: LeaseObserved): Note[] {
   return [leaseNote({ reason: Reason.BindLost, message })]
 }
 
-function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAction {
+function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAction & { kind: 'ReserveInstance' } {
   const { name, uid, resourceVersion = '' } = metadata
   return { kind: 'ReserveInstance', name, uid, resourceVersion, binding }
 }

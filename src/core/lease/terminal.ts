@@ -8,6 +8,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { isAcknowledged } from '../cleanup/receipt.ts'
 import { needsRepair, takenBy } from '../instance/holder.ts'
 import type { LeaseAction } from './action.ts'
 import { instanceCarries } from './candidates.ts'
@@ -15,6 +16,7 @@ import { capturedStatus, diagnosticsDue } from './diagnostics.ts'
 import { leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { type LeaseStep, leaseNote } from './step.ts'
+import { awaitReceipt } from './verified.ts'
 
 /** How long a lease that its requester did not end itself can still be read: long enough to learn why it ended. */
 const ENDED_RETENTION_MS = 300_000
@@ -27,7 +29,8 @@ export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
     const step = diagnosticsStep(observed, now)
     return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
   }
-  const step = isReceiptUnread(observed) ? keepForReceipt() : removeObject(observed, now)
+  const step =
+    awaitReceipt(observed, now) ?? (isReceiptUnread(observed) ? keepForReceipt() : removeObject(observed, now))
   return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
 }
 
@@ -67,8 +70,7 @@ const isHeld = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
   (takenBy(lease) === instance.metadata.uid && needsRepair(instance, lease))
 
 const isReceiptUnread = ({ lease }: LeaseObserved): boolean =>
-  lease.status?.teardownReceipt !== undefined &&
-  lease.metadata.annotations?.[Annotation.teardownReceiptAcknowledged] === undefined
+  lease.status?.teardownReceipt !== undefined && !isAcknowledged(lease)
 
 /** Until when an ended lease can be read, epoch milliseconds; 0: it goes at once. */
 export function retainedUntil({ lease }: LeaseObserved): number {

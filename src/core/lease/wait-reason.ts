@@ -6,6 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Bucket, Member } from '../pool/member.ts'
 import { ceilingField, type PoolOptions, resolvePoolOptions } from '../pool/resolve-options.ts'
+import { acceptsStale } from './candidates.ts'
 import type { LeaseCause } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 
@@ -80,7 +81,7 @@ function provisioning(context: WaitContext): LeaseCause | undefined {
 function onlyStale(context: WaitContext): LeaseCause | undefined {
   const { options, observed } = context
   const stale = inBucket(context, 'ready').some((member) => member.drifted)
-  if (!stale || observed.lease.spec.allowStale) return undefined
+  if (!stale || acceptsStale(observed.lease)) return undefined
   if (options.maxRecycling === 0) {
     return {
       reason: Reason.Paused,

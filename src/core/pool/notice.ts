@@ -114,7 +114,7 @@ function blockerOf(
 ): Member['notice'] {
   if (unmanaged !== undefined) return { reason: Reason.UnmanagedMember, message: unmanaged }
   if (bucket === 'quarantined') {
-    const message = `quarantined because its cleanup could not be verified; check what is left, then annotate it with ${Annotation.quarantineRelease}=<reason>`
+    const message = `quarantined because its cleanup could not be verified; \`kobe quarantine list\` shows what is left. Remove that, or give up with annotation ${Annotation.quarantineRelease}=<reason>`
     return { reason: Reason.Quarantined, message }
   }
   const isStuck = bucket === 'recycling' && recycleCause !== undefined && now - since > options.creatingTimeoutMs

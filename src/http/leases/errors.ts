@@ -64,4 +64,14 @@ export const LEASE_ERRORS = {
     'Unable to verify lease quota',
     'The admission record of the caller is contended or cannot be read. Carries `Retry-After`; nothing was created.',
   ),
+  receipt_not_found: define(
+    404,
+    'The lease has no teardown receipt',
+    'The lease did not ask for VerifiedDestroy, or ended before it got a cluster.',
+  ),
+  receipt_not_final: define(
+    409,
+    'The teardown receipt is not final',
+    'The cluster is still leased, being destroyed or quarantined.',
+  ),
 }

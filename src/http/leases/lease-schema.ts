@@ -1,7 +1,9 @@
 /** Request and response schemas of the lease routes (snake_case, except `idempotencyKey`). */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
 import { CLEANUP_MODES } from '../../api/v1alpha1/cluster-lease.ts'
+import { TeardownReceiptSchema } from '../../api/v1alpha1/lease-binding.ts'
 import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
+import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
 import { ConditionView } from '../server/condition-schema.ts'
 
 const text = (description: string, options: object = {}) => Type.String({ description, ...options })
@@ -70,6 +72,7 @@ const summaryFields = {
     Type.Integer({ description: 'Place in the queue, 1 being next; absent when not queued.' }),
   ),
   diagnostics_url: Type.Optional(text('Download URL of the diagnostics, once the lease has ended.')),
+  cleanup_mode: Type.Optional(choice(['VerifiedDestroy'], 'Absent for a standard cleanup.')),
   alias: Type.Optional(text('The alias, if there is one.')),
   metadata: Type.Optional(
     Type.Unsafe<Record<string, unknown>>({
@@ -181,3 +184,18 @@ export const DiagnosticsView = Type.Object(
   },
   { description: 'Diagnostics of a lease.' },
 )
+
+export const ReceiptView = Type.Object(
+  {
+    id: text('Id of the lease.'),
+    state: choice(
+      ['active', 'destroying', ...RECEIPT_STATES],
+      '`active`: the lease has not ended. `quarantined`: not proven yet, and still retried. `verified` and `abandoned` are final.',
+    ),
+    message: text('Human-readable status.'),
+    acknowledged: Type.Boolean({ description: 'Whether the lease may be deleted once the receipt is final.' }),
+    receipt: Type.Optional(TeardownReceiptSchema),
+  },
+  { description: 'The verified cleanup of a lease.' },
+)
+export type ReceiptView = Static<typeof ReceiptView>

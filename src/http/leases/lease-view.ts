@@ -18,6 +18,7 @@ export function leaseSummary(lease: ClusterLease, waiting: WaitingView = waiting
     last_heartbeat: status?.lastHeartbeat,
     queue_position: status?.queuePosition || undefined,
     diagnostics_url: status?.diagnosticsUrl,
+    cleanup_mode: spec.cleanupMode === 'Standard' ? undefined : spec.cleanupMode,
     alias: spec.alias,
     metadata: spec.metadata,
     ...waiting,

@@ -23,4 +23,19 @@ export const POOL_ERRORS = {
     'The pool is at its ceiling, backing off, and none is Ready. Carries `Retry-After`.',
   ),
   pool_deleting: define(503, 'Pool is being deleted', 'The pool takes no new leases. Lease from another pool.'),
+  quarantine_forbidden: define(
+    403,
+    'Not allowed on quarantined members',
+    'The rule of the AccessPolicy lacks the verb under `quarantine`.',
+  ),
+  quarantine_not_found: define(
+    404,
+    'No such quarantined member',
+    'The member is gone, is not quarantined, or belongs to a pool that the caller may not use.',
+  ),
+  quarantine_not_retryable: define(
+    409,
+    'The member has no cleanup to retry',
+    'It was quarantined by hand. Releasing it destroys it.',
+  ),
 }

@@ -30,6 +30,7 @@ const NOT_ALWAYS_ASKED: Readonly<Record<string, string>> = {
   'delete batch/jobs': 'a Job of a health check that has ended, which may come later',
   'get batch/jobs': 'a bootstrap with a job',
   'create batch/jobs': 'a bootstrap with a job',
+  'list batch/jobs': 'a verified cleanup of a k3s member',
   'list pods': 'a bootstrap job that has not succeeded',
   'get pods/proxy': 'the API server on a control node of kubeadm',
   'delete pods': 'onTimeout Force of a drain',

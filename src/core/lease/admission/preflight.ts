@@ -1,6 +1,7 @@
 /** Whether a pool can serve a new lease at all. Checked in this order; a pool with a Ready member always accepts. */
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
+import { whyIneligible } from '../../cleanup/eligibility.ts'
 import { poolCeiling } from '../../pool/resolve-options.ts'
 import { grantedTtlMs } from './new-lease.ts'
 import type { LeaseRefusal, LeaseRequest } from './request.ts'
@@ -24,8 +25,15 @@ export function checkPool({ request, pool, now, supportsVerifiedDestroy }: Prefl
       field: 'profile',
     }
   }
-  if (request.cleanupMode === 'VerifiedDestroy' && !supportsVerifiedDestroy(pool)) {
-    const detail = `The backend ${pool.spec.backend.type} of pool ${request.pool} cannot prove that nothing is left; use cleanup_mode Standard or a pool whose backend can`
+  const ineligible =
+    request.cleanupMode === 'VerifiedDestroy' &&
+    whyIneligible({
+      backend: pool.spec.backend,
+      supportsVerifiedDestroy: supportsVerifiedDestroy(pool),
+      diagnostics: request.diagnostics,
+    })
+  if (ineligible) {
+    const detail = `VerifiedDestroy is refused in pool ${request.pool}: ${ineligible}`
     return { reason: 'cleanup_mode_unsupported', detail, field: 'cleanup_mode' }
   }
   return cannotServe(pool, now) ?? ttlTooShort(request, pool) ?? pool

@@ -1,0 +1,118 @@
+/** Finds what is left of an embedded member on this machine: its process, its files and its port. */
+import { X509Certificate } from 'node:crypto'
+import { once } from 'node:events'
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
+import { connect } from 'node:tls'
+import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import { type Inspection, isRecorded, lookupFailed, type SubjectState } from '../../core/cleanup/inspection.ts'
+import type { MemberTarget } from '../backend.ts'
+import { folderNames } from './launcher.ts'
+import { memberUrl } from './lifecycle/launch-state.ts'
+import { isAlive } from './processes/process-identity.ts'
+import { systemErrorCode } from './records/atomic-file.ts'
+import { openMemberFolder } from './records/member-folder.ts'
+import { CorruptRecordError, type MemberRecord } from './records/member-record.ts'
+
+type Presence = Pick<SubjectState, 'state' | 'how'>
+
+const HANDSHAKE_TIMEOUT_MS = 3_000
+
+export async function inspect(membersDir: string, target: MemberTarget): Promise<Inspection> {
+  const manifest = target.creationManifest ?? []
+  const { ino } = await stat(membersDir, { bigint: true })
+  // From another machine or state folder, everything would look gone.
+  const foreign = manifest.find(
+    ({ kind, uid }) => kind === 'Directory' && !(uid.startsWith(membersDir) && uid.endsWith(`@${ino}`)),
+  )
+  if (foreign)
+    throw new Error(`${foreign.name} was created in another state folder than this operator's; check --state-dir`)
+  const folders = await foldersOf(membersDir, target.uid)
+  const home = join(membersDir, target.name)
+  const record = folders.get(home)
+  if (record === undefined && manifest.length === 0) throw new Error(`${home} does not hold this member`)
+  if (record?.isolation === 'shared')
+    return [{ subject: 'process', state: 'retained', how: 'it is shared with other members' }]
+  const unrecorded = [
+    ...(record === undefined ? [] : await runningParts(home, record)),
+    ...[...folders.keys()].map((path) => ({ kind: 'Directory', name: path, uid: `${path}@${ino}` })),
+  ].filter(({ uid }) => !isRecorded(manifest, uid))
+  const parts = await Promise.all([...manifest, ...unrecorded].map((entry) => lookUp(entry, target.uid)))
+  const how = `no other directory in ${membersDir} belongs to UID ${target.uid}`
+  return unrecorded.length > 0 ? parts : [...parts, { subject: 'survivors', state: 'absent', how }]
+}
+
+/** By path. Includes copies and renamed folders. */
+async function foldersOf(membersDir: string, uid: string): Promise<Map<string, MemberRecord>> {
+  const folders = new Map<string, MemberRecord>()
+  for (const name of await folderNames(membersDir)) {
+    const folder = openMemberFolder(join(membersDir, name))
+    const record = await folder.readRecord().catch((error: unknown) => {
+      // The member's own folder is in the manifest and looked up there; a neighbour's damage must not block it.
+      if (!(error instanceof CorruptRecordError)) throw error
+    })
+    if (record?.uid === uid) folders.set(folder.path, record)
+  }
+  return folders
+}
+
+async function runningParts(path: string, record: MemberRecord): Promise<ManifestEntry[]> {
+  // Its keys may be gone already.
+  if (record.desired === 'Destroyed') return []
+  const { fingerprint256 } = new X509Certificate((await openMemberFolder(path).readPki()).servingCert)
+  const port = { kind: 'Port', name: new URL(memberUrl(record)).host, uid: fingerprint256.replaceAll(':', '') }
+  const identity = record.launch?.process
+  if (identity === undefined) return [port]
+  return [{ kind: 'Process', name: String(identity.pid), uid: `${identity.pid}@${identity.startTime}` }, port]
+}
+
+const LOOKUPS: Readonly<
+  Record<string, readonly [string, (entry: ManifestEntry, member: string) => Promise<Presence>]>
+> = {
+  Process: ['process', processPresence],
+  Directory: ['files', directoryPresence],
+  Port: ['port', portPresence],
+}
+
+async function lookUp(entry: ManifestEntry, member: string): Promise<SubjectState> {
+  const [subject = entry.kind, presenceOf] = LOOKUPS[entry.kind] ?? []
+  if (presenceOf === undefined) return lookupFailed(subject, 'not a part of an embedded member', entry)
+  try {
+    return { subject, entry, ...(await presenceOf(entry, member)) }
+  } catch (error) {
+    return lookupFailed(subject, error, entry)
+  }
+}
+
+async function processPresence({ name, uid }: ManifestEntry): Promise<Presence> {
+  return (await isAlive({ pid: Number(name), startTime: uid.slice(name.length + 1) }))
+    ? { state: 'present', how: 'still running' }
+    : { state: 'absent', how: 'no process has this PID and start time' }
+}
+
+async function directoryPresence({ name }: ManifestEntry, member: string): Promise<Presence> {
+  const folder = openMemberFolder(name)
+  if ((await folder.list()) === undefined) return { state: 'absent', how: 'the directory does not exist' }
+  const owner = (await folder.readRecord())?.uid ?? member
+  return owner === member
+    ? { state: 'present', how: 'still exists' }
+    : { state: 'absent', how: `the name now belongs to UID ${owner}` }
+}
+
+/** Ports are reused, so a listener is identified by its certificate. Nothing is sent after the handshake. */
+async function portPresence({ name, uid }: ManifestEntry): Promise<Presence> {
+  const gone: Presence = { state: 'absent', how: "nothing on this port presents the cluster's certificate" }
+  const { hostname, port } = new URL(`https://${name}`)
+  const socket = connect({ host: hostname.replace(/^\[|]$/g, ''), port: Number(port), rejectUnauthorized: false })
+  try {
+    await once(socket, 'secureConnect', { signal: AbortSignal.timeout(HANDSHAKE_TIMEOUT_MS) })
+    const fingerprint = socket.getPeerX509Certificate()?.fingerprint256.replaceAll(':', '')
+    return fingerprint === uid ? { state: 'present', how: 'still listening' } : gone
+  } catch (error) {
+    // ERR_SSL: the listener speaks another protocol.
+    if (/^(ECONNREFUSED|ERR_SSL_)/.test(String(systemErrorCode(error)))) return gone
+    throw error
+  } finally {
+    socket.destroy()
+  }
+}

@@ -1,0 +1,124 @@
+import { setTimeout as pause } from 'node:timers/promises'
+import { shortDuration } from '../../base/short-duration.ts'
+import type { Answer } from '../../client/api.ts'
+import { KobeError } from '../../client/errors.ts'
+import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
+import { durationOption } from '../duration-option.ts'
+import { EXIT, UserError } from '../user-error.ts'
+
+type Member = Answer<'getQuarantine'>
+
+const DEFAULT_TIMEOUT_MS = 60_000
+const POLL_MS = 250
+const MEMBER = { name: 'member', description: 'name of the quarantined member', required: true }
+const TIMEOUT = {
+  flags: '--timeout <duration>',
+  description: 'stop waiting for the operator after this long (default: 1m)',
+}
+
+const listCommand = defineCommand({
+  examples: [['kobe quarantine list', 'each member with its age, the reason and what is left']],
+  async run(context) {
+    const { output, format, signal } = context
+    const members = await (await context.api()).call('listQuarantine', {}, { signal })
+    if (format === 'json' || format === 'yaml') await output.data(members, format)
+    else if (members.length > 0) printMembers(context, members)
+    else output.hint('No member is quarantined.')
+    return EXIT.ok
+  },
+})
+
+const retryCommand = defineCommand({
+  details: 'Destroys and verifies again now. Exits with 12 if something is still left.',
+  examples: [['kobe quarantine retry pool-ci-small-3', 'after removing what was left']],
+  args: [MEMBER],
+  options: [TIMEOUT],
+  async run(context, input) {
+    const [name = ''] = input.args
+    const timeoutMs = durationOption(input, 'timeout')
+    await (await context.api()).call('retryQuarantine', { params: { name } }, { signal: context.signal })
+    return await report(context, name, await waitForOperator(context, name, timeoutMs))
+  },
+})
+
+const releaseCommand = defineCommand({
+  details: [
+    'Frees the place in the pool. The member is never leased again, and Kobe stops tracking what is left of it.',
+    'Your identity and the reason go into the receipt and the audit log.',
+  ].join('\n'),
+  examples: [["kobe quarantine release pool-ci-small-3 --reason 'disk shredded, OPS-412'", 'give up the proof']],
+  args: [MEMBER],
+  options: [
+    { flags: '--reason <text>', description: 'why the proof is given up (required; prompted for on a terminal)' },
+    TIMEOUT,
+  ],
+  async run(context, input) {
+    const [name = ''] = input.args
+    const timeoutMs = durationOption(input, 'timeout')
+    const reason = (
+      stringOption(input, 'reason') ?? (await context.ask?.(`Why release ${name} without proof? `))
+    )?.trim()
+    if (!reason) throw new UserError('a release needs a reason', { fix: "add --reason '<why>'", exitCode: EXIT.usage })
+    const api = await context.api()
+    const { subjects } = await api.call(
+      'releaseQuarantine',
+      { params: { name }, body: { reason } },
+      { signal: context.signal },
+    )
+    for (const subject of subjects) context.output.note(`no longer tracked: ${subject}`)
+    return await report(context, name, await waitForOperator(context, name, timeoutMs))
+  },
+})
+
+export const quarantineCommand = defineCommand({
+  details:
+    'A member is quarantined when its verified cleanup fails. It is never leased, and counts against the limit of its pool.',
+  examples: [['kobe quarantine list', 'what is quarantined, and why']],
+  subcommands: [
+    { name: 'list', summary: 'List the quarantined members', load: async () => listCommand },
+    { name: 'retry', summary: 'Repeat the cleanup of a member', load: async () => retryCommand },
+    { name: 'release', summary: 'Give up the proof for a member', load: async () => releaseCommand },
+  ],
+})
+
+function printMembers({ output }: CommandContext, members: readonly Member[]): void {
+  const rows = members.flatMap(({ name, pool = '-', lease = '-', since, reason, subjects: [first = '-', ...more] }) => {
+    const cells = [name, pool, lease, since === undefined ? '-' : shortDuration(Date.now() - Date.parse(since)), reason]
+    return [[...cells, first], ...more.map((subject) => [...cells.map(() => ''), subject])]
+  })
+  output.table(['MEMBER', 'POOL', 'LEASE', 'AGE', 'REASON', 'LEFT'], rows)
+}
+
+/** Undefined: the member has left the quarantine. */
+async function waitForOperator(
+  { api, signal }: CommandContext,
+  name: string,
+  timeoutMs = DEFAULT_TIMEOUT_MS,
+): Promise<Member | undefined> {
+  const deadline = performance.now() + timeoutMs
+  const client = await api()
+  while (performance.now() < deadline) {
+    const member = await client.call('getQuarantine', { params: { name } }, { signal }).catch((error: unknown) => {
+      if (error instanceof KobeError && error.reason === 'quarantine_not_found') return undefined
+      throw error
+    })
+    if (!member?.pending) return member
+    await pause(POLL_MS, undefined, { signal })
+  }
+  throw new UserError(`the operator has not finished with ${name} yet`, {
+    fix: 'the request is stored; check `kobe quarantine list` and `kobe status`',
+    exitCode: EXIT.timeout,
+  })
+}
+
+async function report(context: CommandContext, name: string, member: Member | undefined): Promise<number> {
+  const { output, format } = context
+  if (format === 'json' || format === 'yaml')
+    await output.data({ name, status: member ? 'quarantined' : 'released', ...member }, format)
+  else if (member === undefined) output.line(`${name} is released from quarantine`)
+  else {
+    output.line(`${name} stays quarantined`)
+    printMembers(context, [member])
+  }
+  return member === undefined ? EXIT.ok : EXIT.unproven
+}

@@ -1,0 +1,23 @@
+/** Which leases can get a verified cleanup. The HTTP API and the lease planner both ask before binding. */
+import type { Backend } from '../../api/v1alpha1/backend.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+
+export const wantsProof = ({ spec }: ClusterLease): boolean => spec.cleanupMode === 'VerifiedDestroy'
+
+export interface ProofRequest {
+  readonly backend: Backend
+  /** The backend's capability. */
+  readonly supportsVerifiedDestroy: boolean
+  /** The lease's own setting. */
+  readonly diagnostics: boolean | undefined
+}
+
+/** Undefined: eligible. */
+export function whyIneligible({ backend, supportsVerifiedDestroy, diagnostics }: ProofRequest): string | undefined {
+  if (!supportsVerifiedDestroy) return `backend ${backend.type} cannot prove that a cluster is gone`
+  if (backend.datastore !== undefined)
+    return 'an external datastore (spec.backend.datastore) may keep the data in its logs and backups'
+  if (backend.embedded?.isolation === 'shared')
+    return 'with spec.backend.embedded.isolation: shared, the process that held the data outlives the cluster'
+  return diagnostics === true ? 'diagnostics keep a copy of the resources and logs of the cluster' : undefined
+}

@@ -1,0 +1,20 @@
+/** Kubernetes objects as subjects of a cleanup. Identity is the UID, never the name. */
+import type { KubeObject } from '../../api/resource.ts'
+import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { SubjectState } from './inspection.ts'
+
+export const entryOf = ({
+  apiVersion,
+  kind = 'Unknown',
+  metadata: { namespace, name, uid },
+}: KubeObject): ManifestEntry => omitUndefined({ apiVersion, kind, namespace, name, uid })
+
+/** `current`: what the API server has under the name of the entry right now. */
+export function objectState(subject: string, entry: ManifestEntry, current: KubeObject | undefined): SubjectState {
+  if (current === undefined) return { subject, entry, state: 'absent', how: 'the API server has no such object' }
+  const { uid, deletionTimestamp, finalizers = [] } = current.metadata
+  if (uid !== entry.uid) return { subject, entry, state: 'absent', how: `the name now belongs to UID ${uid}` }
+  const terminating = finalizers.length > 0 ? `held by finalizer ${finalizers.join(', ')}` : 'still terminating'
+  return { subject, entry, state: 'present', how: deletionTimestamp === undefined ? 'still exists' : terminating }
+}

@@ -1,0 +1,148 @@
+/** `/v1/quarantine`: list, retry and release members whose cleanup could not be proven. */
+import { Type } from '@sinclair/typebox'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { QuarantineVerb } from '../../../api/v1alpha1/access-policy.ts'
+import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import { InstancePhase } from '../../../api/v1alpha1/phases.ts'
+import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
+import { ownerKey } from '../../../core/access/owner.ts'
+import type { Principal } from '../../../core/access/principal.ts'
+import { mayUsePool } from '../../../core/access/rule.ts'
+import { MAX_RELEASE_REASON } from '../../../core/cleanup/quarantine.ts'
+import { ApiError } from '../../errors.ts'
+import { annotate } from '../../server/annotate.ts'
+import { auditCall } from '../../server/audit-call.ts'
+import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { readObject } from '../../server/read-object.ts'
+import type { RouteDeps } from '../../server/route-deps.ts'
+import { FieldValidation } from '../../server/unknown-fields.ts'
+import { QuarantineView, quarantineView } from '../quarantine-view.ts'
+
+const COMMON = ['unauthorized', 'quarantine_forbidden', 'rate_limited', 'internal', 'starting'] as const
+const OF_MEMBER = [...COMMON, 'quarantine_not_found', 'kubernetes_unavailable'] as const
+const route = { tags: ['pools'], security: BEARER }
+const params = Type.Object({ name: Type.String({ description: 'Name of the member.' }) })
+
+const LIST_SCHEMA = {
+  ...route,
+  operationId: 'listQuarantine',
+  summary: 'List quarantined members',
+  response: { 200: Type.Array(QuarantineView, { description: 'Oldest first.' }), ...errorResponses(...COMMON) },
+}
+const GET_SCHEMA = {
+  ...route,
+  operationId: 'getQuarantine',
+  summary: 'Get a quarantined member',
+  params,
+  response: { 200: QuarantineView, ...errorResponses(...OF_MEMBER) },
+}
+const RETRY_SCHEMA = {
+  ...route,
+  operationId: 'retryQuarantine',
+  summary: 'Retry the cleanup of a quarantined member',
+  description: 'The member disappears if the retry succeeds; otherwise `pending` turns false.',
+  params,
+  response: { 202: QuarantineView, ...errorResponses('quarantine_not_retryable', ...OF_MEMBER) },
+}
+const RELEASE_SCHEMA = {
+  ...route,
+  operationId: 'releaseQuarantine',
+  summary: 'Give up the proof for a quarantined member',
+  description:
+    'Frees its place in the pool and abandons what is left. The receipt and the audit log record who and why.',
+  params,
+  querystring: FieldValidation,
+  body: Type.Object({
+    reason: Type.String({ description: 'Why; must not be blank.', pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
+  }),
+  response: {
+    202: QuarantineView,
+    ...errorResponses(
+      'invalid_json',
+      'invalid_request',
+      'body_too_large',
+      'unsupported_media_type',
+      'request_timeout',
+      ...OF_MEMBER,
+    ),
+  },
+}
+
+interface MemberRoute {
+  Params: { name: string }
+}
+
+export function quarantineRoutes(app: FastifyInstance, services: RouteDeps): void {
+  const { sessions, deps } = services
+  const onRequest = sessions.requireCounted
+  app.get('/v1/quarantine', { onRequest, schema: LIST_SCHEMA }, async (request) => {
+    const principal = sessions.principalOf(request)
+    requireVerb(principal, 'view')
+    const members = deps.caches.instances.list().filter((instance) => isVisible(principal, instance))
+    return members.map(quarantineView).sort((a, b) => `${a.since} ${a.name}`.localeCompare(`${b.since} ${b.name}`))
+  })
+  app.get<MemberRoute>('/v1/quarantine/:name', { onRequest, schema: GET_SCHEMA }, async (request) =>
+    quarantineView(await findMember(services, request, 'view')),
+  )
+  app.post<MemberRoute>('/v1/quarantine/:name/retry', { onRequest, schema: RETRY_SCHEMA }, async (request, reply) => {
+    const member = await findMember(services, request, 'retry')
+    if (member.status?.binding?.cleanupMode === undefined) throw new ApiError('quarantine_not_retryable')
+    const view = await submit(services, member, { [Annotation.quarantineRetry]: deps.random.uuid() })
+    auditCall(services, request, 'quarantine.retry', auditFields(view))
+    return reply.status(202).send(view)
+  })
+  app.post<MemberRoute & { Body: { reason: string } }>(
+    '/v1/quarantine/:name/release',
+    { onRequest, schema: RELEASE_SCHEMA },
+    async (request, reply) => {
+      const { reason } = request.body
+      const view = await submit(services, await findMember(services, request, 'release'), {
+        [Annotation.quarantineRelease]: reason,
+        [Annotation.quarantineReleasedBy]: ownerKey(sessions.principalOf(request)),
+      })
+      auditCall(services, request, 'quarantine.release', { ...auditFields(view), reason })
+      return reply.status(202).send(view)
+    },
+  )
+}
+
+const auditFields = ({ name, pool, lease, subjects }: QuarantineView) => ({ lease, pool, cluster: name, subjects })
+
+function requireVerb({ rule }: Principal, verb: QuarantineVerb): void {
+  const missing = (['view', verb] as const).find((needed) => !rule.quarantine?.includes(needed))
+  if (missing === undefined) return
+  const detail = `Your AccessPolicy rule does not list \`${missing}\` under \`quarantine\``
+  throw new ApiError('quarantine_forbidden', { detail, field: 'authorization' })
+}
+
+/** A member without a pool needs a rule for all pools. */
+const isVisible = ({ rule }: Principal, { spec, status }: ClusterInstance): boolean =>
+  status?.phase === InstancePhase.Quarantined && mayUsePool(rule, spec.poolRef?.name ?? '*')
+
+/** A live read, so that every replica shows a request as pending as soon as it is made. */
+async function findMember(
+  { deps, sessions }: RouteDeps,
+  request: FastifyRequest<MemberRoute>,
+  verb: QuarantineVerb,
+): Promise<ClusterInstance> {
+  const principal = sessions.principalOf(request)
+  requireVerb(principal, verb)
+  const member = await readObject(deps.client, CLUSTER_INSTANCES, {
+    namespace: deps.namespace,
+    name: request.params.name,
+  })
+  if (member === undefined || !isVisible(principal, member))
+    throw new ApiError('quarantine_not_found', { field: 'name' })
+  return member
+}
+
+async function submit(
+  { deps }: RouteDeps,
+  member: ClusterInstance,
+  annotations: Record<string, string>,
+): Promise<QuarantineView> {
+  const written = await annotate(deps.client, CLUSTER_INSTANCES, member, annotations)
+  if (written === undefined) throw new ApiError('quarantine_not_found', { field: 'name' })
+  return quarantineView(written)
+}

@@ -1,0 +1,21 @@
+/** Sets annotations on an object. Fenced by UID only, so a concurrent status write is no conflict. */
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { refOf } from '../../kube/request-path.ts'
+
+/** Undefined: the object is gone. */
+export async function annotate<T extends KubeObject>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  object: T,
+  annotations: Readonly<Record<string, string>>,
+): Promise<T | undefined> {
+  const body = { metadata: { uid: object.metadata.uid, annotations } }
+  try {
+    return await client.patch(type, refOf(object), { type: 'merge', body })
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return undefined
+    throw error
+  }
+}
