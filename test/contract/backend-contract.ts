@@ -122,6 +122,18 @@ export function backendContract(
       })
     })
 
+    test('inspect finds the parts of a running member, and none of them after destroy', async ({ skip }) => {
+      if (harness.spec.embedded?.isolation === 'shared') return skip('not eligible for a verified cleanup')
+      const target = await running()
+      const before = await backend.inspect!(target)
+      expect(new Set(before.map(({ state }) => state))).toEqual(new Set(['present']))
+      await gone(target)
+      const creationManifest = before.map(({ entry }) => entry!)
+      const after = await backend.inspect!({ ...target, creationManifest })
+      expect(after.filter(({ state }) => state !== 'absent')).toEqual([])
+      expect(after.flatMap(({ entry }) => entry ?? [])).toEqual(creationManifest)
+    })
+
     describe('probe', () => {
       test('a running member is healthy', async () => {
         expect(await backend.probe(await standing())).toEqual({ healthy: true })

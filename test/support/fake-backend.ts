@@ -12,9 +12,10 @@ import {
   type MemberTarget,
   type ProbeResult,
 } from '../../src/backends/backend.ts'
+import type { Inspection } from '../../src/core/cleanup/inspection.ts'
 import type { Clock } from '../../src/kube/clock.ts'
 
-export type FakeMethod = 'ensure' | 'probe' | 'kubeconfig' | 'destroy'
+export type FakeMethod = 'ensure' | 'probe' | 'kubeconfig' | 'destroy' | 'inspect'
 
 export interface FakeCall {
   readonly method: FakeMethod
@@ -169,6 +170,12 @@ class InMemoryBackend implements FakeBackend {
     if (member.goneAt === undefined) this.notifyAfter(member.name, this.destroyMs)
     this.world.set(member.name, { ...member, goneAt })
     return { gone: false, remaining: [`member ${member.name}`] }
+  }
+
+  async inspect(target: MemberTarget): Promise<Inspection> {
+    this.begin('inspect', target)
+    const state = this.find(target) === undefined ? 'absent' : 'present'
+    return [{ subject: 'process', entry: { kind: 'Member', name: target.name, uid: target.uid }, state, how: state }]
   }
 
   subscribe(listener: (instance: string) => void): () => void {

@@ -104,6 +104,10 @@ export interface OperatorWorld extends AsyncDisposable {
 
 /** How a life is configured. */
 export interface LifeConfig {
+  /** The operator's connection. Default: that of the user. */
+  readonly account?: KubeClient
+  /** A backend that dies with this life. It replaces another of the same type. */
+  readonly openBackend?: (client: KubeClient) => Backend
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
   readonly diagnostics?: ControllerDeps['diagnostics']
@@ -242,18 +246,19 @@ interface LifeOptions {
 async function startLife(options: LifeOptions): Promise<OperatorLife> {
   const { namespace, clock, backends, config, log, fault } = options
   const end = new AbortController()
-  const client = createFaultyClient(options.client, {
+  const client = createFaultyClient(config.account ?? options.client, {
     onDeath: () => end.abort(),
     ...(fault === undefined ? {} : { fault }),
   })
   const caches = createCaches({ client, namespace, clock: systemClock, log })
+  const own = config.openBackend?.(client)
   const registry = new Registry()
   const random = { uuid: () => randomUUID(), hex: (bytes: number) => randomBytes(bytes).toString('hex') }
   const deps = createControllerDeps({
     client,
     identity: 'test',
     ...config,
-    backends,
+    backends: own === undefined ? backends : [...backends, own],
     caches,
     registry,
     random,
@@ -271,6 +276,7 @@ async function startLife(options: LifeOptions): Promise<OperatorLife> {
       client.die()
       deps.recorder.close()
       await running
+      await own?.close()
     },
   }
 }

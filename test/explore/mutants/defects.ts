@@ -1,4 +1,5 @@
 /** Defects to plant: at least one per rule of the pool contract and per invariant that the pool world can show. */
+import { CLEANUP_DEFECTS } from './cleanup-defects.ts'
 import { LEASE_DEFECTS } from './lease-defects.ts'
 import type { PlantedDefect } from './planted-defect.ts'
 import { STATUS_DEFECTS } from './status-defects.ts'
@@ -436,4 +437,5 @@ export const DEFECTS: readonly PlantedDefect[] = [
   ...MEMBER_DEFECTS,
   ...LEASE_DEFECTS,
   ...STATUS_DEFECTS,
+  ...CLEANUP_DEFECTS,
 ]

@@ -2,7 +2,7 @@
 
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
-import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import { connectTokenSecretName, kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { ObjectRef, Patch } from '../../../src/kube/client.ts'
 import { merge, REFUSALS } from '../leases/api-server.ts'
@@ -26,8 +26,8 @@ export class ApiClient {
     this.#session = session
   }
 
-  get(type: ResourceType, { name }: ObjectRef): Promise<Thing> {
-    const object = this.#find(kindOf(type), name)
+  get(type: ResourceType, { name }: ObjectRef): Promise<KubeObject> {
+    const object = type.kind === 'Secret' ? this.#secret(name) : this.#find(kindOf(type), name)
     return object === undefined ? Promise.reject(REFUSALS.NotFound) : Promise.resolve(object)
   }
 
@@ -68,10 +68,28 @@ export class ApiClient {
     if (type.kind !== 'Secret')
       return this.#update({ ...write, kind: kindOf(type) }, fence, (object) => inDeletion(object, session.world.now))
     return session.send(write, () => {
-      const { leases, tokens } = session.world
-      const owner = leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name)
-      session.world = { ...session.world, tokens: tokens.filter((uid) => uid !== owner?.metadata.uid) }
+      const { tokens, kubeconfigs } = session.world
+      const owner = this.#secretOwner(name)
+      const stays = (uid: string) => uid !== owner
+      session.world = { ...session.world, tokens: tokens.filter(stays), kubeconfigs: kubeconfigs.filter(stays) }
     })
+  }
+
+  #secretOwner(name: string): string | undefined {
+    const { leases, instances, tokens, kubeconfigs } = this.#session.world
+    const owner =
+      leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name) ??
+      instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)
+    return [...tokens, ...kubeconfigs].find((uid) => uid === owner?.metadata.uid)
+  }
+
+  #secret(name: string): KubeObject | undefined {
+    const uid = this.#secretOwner(name)
+    if (uid === undefined) return undefined
+    return {
+      kind: 'Secret',
+      metadata: { name, uid: `secret-${uid}`, ownerReferences: [{ apiVersion: '', kind: '', name, uid }] },
+    }
   }
 
   #find(kind: KindName, name: string): Thing | undefined {

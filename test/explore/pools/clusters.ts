@@ -1,5 +1,6 @@
 /** The clusters behind the members: they boot, fail and go in steps of their own, and outlive the operator. */
 import type { DestroyState, MemberTarget, ProbeResult } from '../../../src/backends/backend.ts'
+import type { Inspection } from '../../../src/core/cleanup/inspection.ts'
 import type { MemberEvidence } from '../../../src/core/instance/observed.ts'
 import { CAPABILITIES } from '../../support/objects/builders.ts'
 import { ensuredBehindFinalizer } from './invariants.ts'
@@ -17,6 +18,8 @@ const STATES: Readonly<Record<ClusterState, MemberEvidence['state']>> = {
   sick: 'Running',
 }
 
+const WITH_PROOF = { ...CAPABILITIES, supportsVerifiedDestroy: true }
+
 /** What becomes of a new cluster of that version. */
 function firstState(version: string): ClusterState {
   if (version === 'bad') return 'failed'
@@ -32,7 +35,7 @@ export class WorldBackend {
   }
 
   capabilities() {
-    return CAPABILITIES
+    return WITH_PROOF
   }
 
   async ensure({ uid, name, cluster: { version } }: MemberTarget) {
@@ -56,6 +59,16 @@ export class WorldBackend {
     const cluster = world.clusters.get(uid)
     const judged = blame(world, !isHeld(world, uid), `I6: ${name} was destroyed under a live lease`)
     this.#session.world = setCluster(judged, uid, cluster && { ...cluster, state: 'dying' })
-    return cluster === undefined ? { gone: true, remaining: [] } : { gone: false, remaining: ['process'] }
+    if (cluster?.fault === 'throws') throw new Error('the host refuses')
+    const gone = cluster === undefined || (cluster.fault !== undefined && cluster.fault !== 'stuck')
+    return { gone, remaining: gone ? [] : ['process'] }
+  }
+
+  async inspect({ uid, name }: MemberTarget): Promise<Inspection> {
+    const cluster = this.#session.world.clusters.get(uid)
+    if (cluster?.fault === 'blind') throw new Error('forbidden')
+    if (cluster?.fault === 'silent') return []
+    const state = cluster === undefined ? 'absent' : 'present'
+    return [{ subject: 'process', entry: { kind: 'Process', name, uid }, state, how: state }]
   }
 }

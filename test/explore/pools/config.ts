@@ -2,7 +2,7 @@
 
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PrunedField } from './pruning.ts'
-import type { Budget, KindName } from './world.ts'
+import type { Budget, CleanupFault, KindName } from './world.ts'
 
 /** Changes of the spec by a person. */
 export type Edit = 'v1' | 'v2' | 'bad' | 'hang' | 'full' | 'pause' | 'resume' | 'grow' | 'shrink'
@@ -23,6 +23,10 @@ export interface WorldConfig {
   readonly deletes?: readonly ('pool' | 'instance' | 'lease')[]
   /** The last lease that may be asked for refuses outdated members (of one, that one). */
   readonly freshOnly?: boolean
+  /** The first lease asks for a verified cleanup. */
+  readonly verified?: boolean
+  /** What may go wrong with it. */
+  readonly cleanupFaults?: readonly CleanupFault[]
   /** Leases end by themselves after two ticks. Default: they last. */
   readonly leasesExpire?: boolean
   /** The pool is there, filled and at rest. Default true; false: it was just created. */

@@ -79,7 +79,7 @@ const FIXED = {
     }),
   },
   log: silentLog,
-  metrics: { instanceRecycles: { inc: nothing } },
+  metrics: { instanceRecycles: { inc: nothing }, verifiedCleanups: { inc: nothing } },
   operator: { version: 'explored' },
 }
 

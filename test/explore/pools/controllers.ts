@@ -115,7 +115,9 @@ const lease: Planner = async (session, deps, name) => {
   const plan = planLease(observed, now)
   const execute = async (): Promise<void> => {
     const result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan)
-    if (result === 'gone') markGone(session, observed.lease.metadata.uid)
+    const { uid, finalizers = [] } = observed.lease.metadata
+    const isLast = finalizers.length === 0 || plan.actions.some(({ kind }) => kind === 'RemoveFinalizer')
+    if (result === 'gone' && isLast) markGone(session, uid)
   }
   return { plan, execute }
 }

@@ -7,6 +7,7 @@ import { leaseStatusOf, releasedStatus } from '../../../src/core/lease/lease-sta
 import { aLease } from '../../support/objects/builders.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from './by-hand.ts'
+import { cleanupDisturbances } from './cleanup.ts'
 import type { Edit } from './config.ts'
 import { isReady } from './invariants.ts'
 import { pruned } from './pruning.ts'
@@ -31,6 +32,7 @@ export function* disturbances(world: World): Generator<Step<World>> {
   if (budget.deletes > 0) yield* deletes(world)
   if (budget.hands > 0) yield* hands(world)
   if (budget.downgrades > 0) yield* downgrades(world)
+  if (world.config.verified) yield* cleanupDisturbances(world)
 }
 
 function claim(world: World): World {
@@ -42,6 +44,7 @@ function claim(world: World): World {
     createdAt: world.now,
     spec: {
       ttl: world.config.leasesExpire === true ? '10m' : '8760h',
+      cleanupMode: world.config.verified && world.budget.claims === number ? 'VerifiedDestroy' : 'Standard',
       allowStale: !(world.config.freshOnly === true && picky),
     },
   })

@@ -63,8 +63,14 @@ export function encodeLeaseStatus(status: LeaseStatus | undefined, now: number):
     reason + forRoom,
     status.clusterName ? 'c' : '',
     status.lastHeartbeat ? 'h' : '',
+    encodeReceipt(status),
   ].join(',')
 }
+
+const encodeReceipt = ({ teardownReceipt: receipt }: LeaseStatus): string =>
+  receipt
+    ? `${receipt.retryCount}${receipt.abandoned ? 'a' : ''}${receipt.checks.map(({ reason }) => reason?.[0])}`
+    : ''
 
 export function encodePoolStatus(status: PoolStatus | undefined, now: number): string {
   if (status === undefined) return '?'
@@ -76,6 +82,7 @@ export function encodePoolStatus(status: PoolStatus | undefined, now: number): s
     status.creating,
     status.recycling,
     status.unhealthy,
+    status.quarantined,
     status.queueDepth,
     status.warmTarget,
     status.drifted,

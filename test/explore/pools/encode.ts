@@ -3,6 +3,7 @@
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import { encodeCleanup } from './cleanup.ts'
 import { ageOf, encodeInstanceStatus, encodeLeaseStatus, encodePoolStatus, momentOf } from './encode-status.ts'
 import { encodePruning } from './pruning.ts'
 import { named, type Objects, objectsOf, type Suspended, TICK_MS, type World } from './world.ts'
@@ -65,7 +66,7 @@ function encodeMember(world: World, instance: ClusterInstance): string {
     encodeUse(instance, leases),
     cluster === undefined ? '-' : cluster.state,
     flag(kubeconfigs.includes(uid)) + flag(used.includes(uid)),
-    encodeEvidence(world, uid),
+    encodeEvidence(world, uid) + encodeCleanup(world, instance),
     flag(isAfterLastFailure(pool, status?.readySince)),
   ].join(',')
 }
@@ -108,7 +109,7 @@ function encodeLease(world: World, lease: ClusterLease): string {
     ageOf(metadata.creationTimestamp, world.now),
     bound === undefined ? '' : `M${rank}${flag(carries)}`,
     flag(world.tokens.includes(metadata.uid ?? '')),
-    flag(spec.allowStale),
+    flag(spec.allowStale) + spec.cleanupMode[0] + flag(metadata.annotations !== undefined),
   ].join(',')
 }
 

@@ -1,6 +1,7 @@
 /** The pool world as a model for the explorer. */
 import { aPool } from '../../support/objects/builders.ts'
 import type { WaitingModel } from '../engine/model.ts'
+import { cleanupViolations } from './cleanup.ts'
 import type { WorldConfig } from './config.ts'
 import { encode } from './encode.ts'
 import { stateViolations } from './invariants.ts'
@@ -22,6 +23,7 @@ const NOTHING: Budget = {
   deletes: 0,
   hands: 0,
   downgrades: 0,
+  requests: 0,
   slow: 0,
 }
 
@@ -31,7 +33,7 @@ export function poolModel(config: WorldConfig): WaitingModel<World> {
     initial: () => initial(config),
     steps,
     encode,
-    violations: (world) => [...world.violations, ...stateViolations(world)],
+    violations: (world) => [...world.violations, ...stateViolations(world), ...cleanupViolations(world)],
     match,
     atRest,
     ending,

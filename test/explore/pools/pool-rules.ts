@@ -105,6 +105,8 @@ function phaseFits({ status, inBackoff, observed, warm, queue }: Case): Array<st
   const usable = status.ready + status.leased
   const floor = observed.pool.spec.upgradePolicy?.minReadyDuringUpgrade ?? warm
   const enough = usable >= Math.min(floor, warm, observedCeiling(observed)) && queue === 0 && status.quarantined === 0
+  if (observed.instances.some((instance) => instance.status?.phase === 'Quarantined'))
+    return [(status.phase !== 'Quarantined' || status.quarantined === 0) && `Quarantine: the pool is ${status.phase}`]
   const failing = (status.consecutiveFailures ?? 0) >= 3 && usable === 0
   const idle = observed.instances.length === 0 && warm === 0 && queue === 0
   const expected = failing ? 'Failing' : inBackoff ? 'Backoff' : idle ? 'Idle' : undefined

@@ -1,5 +1,6 @@
 /** Everything that can happen next in a world, always in the same order. */
 import type { Step } from '../engine/model.ts'
+import { peopleFollowUp } from './cleanup.ts'
 import { disturbances } from './disturbances.ts'
 import { encode } from './encode.ts'
 import { momentOf } from './encode-status.ts'
@@ -35,7 +36,7 @@ async function fairSteps(world: World, passes: readonly Pass[]): Promise<Step<Wo
   }
   if (world.pruning?.reported)
     found.push({ label: 'the CRDs are upgraded', fair: true, next: { ...world, pruning: undefined } })
-  return [...found, ...clustersMove(world)]
+  return [...found, ...clustersMove(world), ...peopleFollowUp(world)]
 }
 
 function* clustersMove(world: World): Generator<Step<World>> {
@@ -47,7 +48,7 @@ function* clustersMove(world: World): Generator<Step<World>> {
       const next = memberChanged(setCluster(world, uid, { ...cluster, state }), uid)
       yield { label: roomy ? `the host has room for ${name}` : `${name} is up`, fair: true, next }
     }
-    if (cluster.state === 'dying') {
+    if (cluster.state === 'dying' && cluster.fault === undefined) {
       yield {
         label: `the cluster of ${name} is gone`,
         fair: true,

@@ -22,9 +22,16 @@ export const TICK_MS = 400_000
 
 export type ClusterState = 'booting' | 'hanging' | 'full' | 'failed' | 'running' | 'sick' | 'dying'
 
+/**
+ * The cluster survives its destruction. `stuck`: the backend says so. `throws`: `destroy` fails. With the others `destroy`
+ * claims success, and `inspect` sees the cluster (`lies`), fails (`blind`) or leaves it out (`silent`).
+ */
+export type CleanupFault = 'stuck' | 'throws' | 'lies' | 'blind' | 'silent'
+
 export interface Cluster {
   readonly version: string
   readonly state: ClusterState
+  readonly fault?: CleanupFault | undefined
 }
 
 export type KindName = 'pool' | 'instances' | 'leases'
@@ -78,6 +85,8 @@ export interface Budget {
   readonly hands: number
   /** CRDs that are replaced by older ones. */
   readonly downgrades: number
+  /** Retries and releases of quarantined members. */
+  readonly requests: number
   /** Ticks while something is still under way. */
   readonly slow: number
 }

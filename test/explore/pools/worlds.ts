@@ -1,5 +1,6 @@
 /** The worlds that `explore pools` goes through, and the few that make a quick test. */
 import { scaling } from '../../support/objects/builders.ts'
+import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
 
 const policy = (maxSurge: number, minReadyDuringUpgrade: number, maxRecycling = 1) => ({
@@ -40,6 +41,7 @@ export const SMALL_WORLDS: readonly WorldConfig[] = [
     edits: ['v2'],
     pausing: ['lease'],
   },
+  SMALL_CLEANUP_WORLD,
   { name: 'small-lease', spec: { size: 1 }, budget: { claims: 1, releases: 1 } },
   { name: 'small-lease-crash', spec: { size: 1 }, budget: { claims: 1, crashes: 1 } },
   { name: 'small-expire', spec: { size: 1 }, leasesExpire: true, budget: { claims: 1 } },
@@ -219,6 +221,7 @@ export const WORLDS: readonly WorldConfig[] = [
     budget: { claims: 1, edits: 1, releases: 1 },
     edits: ['v2'],
   },
+  ...CLEANUP_WORLDS,
 ]
 
 export function worldNamed(name: string): WorldConfig {

@@ -4,6 +4,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import {
   blame,
   type Fence,
@@ -95,7 +96,16 @@ export function updateLease(
   // The Secret with the token is owned by the lease.
   const tokens = after === undefined ? world.tokens.filter((uid) => uid !== before.metadata.uid) : world.tokens
   const changed = { ...world, serial, tokens, leases: replaceIn(world.leases, name, after) }
-  return { landed: true, world: changed }
+  const isOwed = before.spec.cleanupMode === 'VerifiedDestroy' && Boolean(before.status?.boundAt)
+  const isUnread = isOwed && before.metadata.annotations?.[Annotation.teardownReceiptAcknowledged] === undefined
+  return {
+    landed: true,
+    world: blame(
+      changed,
+      after !== undefined || !isUnread,
+      `Receipt: ${name} went before its receipt was acknowledged`,
+    ),
+  }
 }
 
 export function deleteLease(world: World, target: Target): Written {
@@ -138,7 +148,8 @@ function afterInstanceWrite(world: World, before: ClusterInstance, after: Cluste
   )
   if (after !== undefined) return next
   next = blame(next, !isHeld(world, uid), `I6: leased member ${name} was deleted`)
-  next = blame(next, !world.clusters.has(uid), `I9: ${name} is gone and its cluster is still there`)
+  const isAbandoned = before.metadata.annotations?.[Annotation.quarantineRelease] !== undefined
+  next = blame(next, isAbandoned || !world.clusters.has(uid), `I9: ${name} is gone and its cluster is still there`)
   return {
     ...setCluster(next, uid, undefined),
     used: next.used.filter((other) => other !== uid),
