@@ -7,6 +7,7 @@ import { CONFIG_MAPS } from '../../api/core-resources.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { createKeyedQueue } from '../../kube/keyed-queue.ts'
 import type { CloudChange, CloudState } from '../cloud-state.ts'
 import { type ClusterTarget, type Provider, ProviderError } from '../provider.ts'
 import { type CloudFacts, createRecordProvider, type RecordStore } from '../record-provider.ts'
@@ -23,7 +24,8 @@ const DEFAULT_NAME = 'machines'
 const THROTTLED_MS = 1_000
 
 export function createSimulatedProvider({ client, clock }: SimulatedProviderOptions): Provider {
-  const inTurn = createTurns()
+  // Concurrent writers of one ConfigMap would only make each other retry.
+  const writes = createKeyedQueue()
   const answer = async (configMap: ConfigMap): Promise<CloudFacts> => {
     const { answerMs } = scriptOf(configMap)
     if (!Number.isFinite(answerMs)) return await Promise.withResolvers<never>().promise
@@ -39,25 +41,10 @@ export function createSimulatedProvider({ client, clock }: SimulatedProviderOpti
           updateMachineMap(client, ref, (present) =>
             admitted(answering(present), (state) => change(state, clock.now())),
           )
-        return await answer(await inTurn(`${ref.namespace}/${ref.name}`, write))
+        return await answer(await writes.run(`${ref.namespace}/${ref.name}`, write))
       }),
   }
   return createRecordProvider('simulated', store)
-}
-
-/** One after the other by key: writers of one process that meet on one object would only make each other try again. */
-function createTurns(): <T>(key: string, call: () => Promise<T>) => Promise<T> {
-  const last = new Map<string, Promise<unknown>>()
-  return async (key, call) => {
-    const before = last.get(key) ?? Promise.resolve()
-    const mine = before.then(call, call)
-    last.set(key, mine)
-    try {
-      return await mine
-    } finally {
-      if (last.get(key) === mine) last.delete(key)
-    }
-  }
 }
 
 function cloudConfigMap({ namespace, config }: ClusterTarget): ObjectRef {
