@@ -61,6 +61,8 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
     runFile,
     /** Every boot ID so far, as the machine itself recorded them. */
     boots: (node: string) => read(node, 'var/log/boots').split('\n'),
+    /** Of a machine that the webhook created. */
+    image: (node: string) => read(node, 'created').split(' ')[1],
     memoryLimit: (node: string) => Number(cgroupFile(node, 'memory.limit_in_bytes')),
     flag: (node: string, flag: 'dead' | 'deleted') => writeFileSync(join(dir, node, flag), ''),
   }

@@ -151,6 +151,8 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
       await untilRunning()
     },
     patchSpec,
+    onHost,
+    webhookLog: server.output,
     unregister: () =>
       onHost(async (host) => {
         for (const one of (await host.list(NODE_OPERATIONS)).items) await host.delete(NODE_OPERATIONS, refOf(one))
