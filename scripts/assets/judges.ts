@@ -45,7 +45,7 @@ const RECIPES = {
     run: (out) => ['java', '-XX:TieredStopAtLevel=1', '-cp', [out, join(out, '*')].join(delimiter), 'Judge'],
   },
   python: python((source) => [join(source, 'judge.py')]),
-  moto: python(() => ['-m', 'moto.server']),
+  moto: python((source) => [join(source, 'serve.py')]),
   cs: python(() => ['-m', 'cs']),
 } satisfies Record<string, Recipe>
 

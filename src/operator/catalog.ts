@@ -12,6 +12,7 @@ import { vkobeRenderer } from '../backends/vkobe/vkobe-renderer.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
+import { createAwsProvider } from '../providers/aws-autoscaling/aws-provider.ts'
 import type { Provider } from '../providers/provider.ts'
 import { createRebootProvider } from '../providers/reboot/reboot-provider.ts'
 import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
@@ -87,7 +88,7 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
     create: createSimulatedProvider,
   },
   cloudstack: { summary: 'Virtual machines of Apache CloudStack.' },
-  awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.' },
+  awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },
   clusterApi: { summary: 'Machines of Cluster API.' },
 }
 

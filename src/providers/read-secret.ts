@@ -5,18 +5,19 @@ import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import { ProviderError } from './provider.ts'
 
-/** One read for all keys, so that a rotation never mixes old and new values. The getter throws for a missing key. */
+/** One read for all keys, so that a rotation never mixes old and new values. The getter throws for a missing key without a fallback. */
 export async function readSecretKeys(
   client: KubeClient,
   namespace: string,
   name: string,
-): Promise<(key: string) => string> {
+): Promise<(key: string, fallback?: string) => string> {
   const secret = await getIfPresent(client, SECRETS, { namespace, name }).catch((cause: unknown) => {
     if (!isKubeError(cause)) throw cause
     throw new ProviderError('Transient', `Secret ${namespace}/${name} cannot be read: ${cause.message}`, { cause })
   })
-  return (key) => {
+  return (key, fallback) => {
     const value = secret?.data?.[key]
+    if (value === undefined && fallback !== undefined) return fallback
     if (typeof value !== 'string')
       throw new ProviderError('Refused', `there is no Secret ${namespace}/${name} with the key ${key}`)
     return Buffer.from(value, 'base64').toString('utf8')

@@ -1,6 +1,6 @@
 /** The options of `kobe cluster create` that fill `spec.provider`. They go before what --file says. */
 import { isRecord } from '../../base/is-record.ts'
-import { type CommandInput, stringOption } from '../define-command.ts'
+import { type CommandInput, listOption, stringOption } from '../define-command.ts'
 import { PROVIDERS } from '../generated/providers.ts'
 import { EXIT, UserError } from '../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
@@ -18,6 +18,17 @@ export const PROVIDER_OPTIONS = [
   { flags: '--webhook-url <url>', description: 'webhook: where requests are posted' },
   { flags: '--webhook-secret-file <path>', description: 'webhook: the signing secret; `-`: stdin', complete: 'file' },
   { flags: '--webhook-ca-file <path>', description: 'webhook: CA certificates to trust, in PEM', complete: 'file' },
+  { flags: '--aws-region <region>', description: 'awsAutoScaling: the region' },
+  {
+    flags: '--aws-group <group=name>',
+    description: 'awsAutoScaling: a node group and its Auto Scaling group; may be repeated',
+    repeatable: true,
+  },
+  {
+    flags: '--aws-credentials-secret <name>',
+    description: "awsAutoScaling: a Secret with an access key; default: the operator's own credentials",
+  },
+  { flags: '--aws-endpoint <url>', description: 'awsAutoScaling: the URL of an emulator' },
 ] as const
 
 export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
@@ -32,16 +43,43 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
       markerFile: stringOption(input, 'rebootMarker'),
     },
     webhook: { url: stringOption(input, 'webhookUrl') },
+    awsAutoScaling: awsSettings(input),
   }
   for (const [block, fields] of Object.entries(blocks)) {
     const given = Object.entries(fields).filter(([, value]) => value !== undefined)
     if (given.length === 0) continue
-    if (block !== type) throw usage(`the --${block}-* options are not for provider ${type}`, `use --provider ${block}`)
+    if (block !== type)
+      throw usage(
+        `the --${block.replace('AutoScaling', '')}-* options are not for provider ${type}`,
+        `use --provider ${block}`,
+      )
     provider[block] = Object.assign({}, provider[block], Object.fromEntries(given))
   }
   if (type === 'webhook' && !isRecord(provider['webhook']))
     throw usage('provider webhook needs a URL and a signing secret', 'add --webhook-url and --webhook-secret-file')
   return provider
+}
+
+function awsSettings(input: CommandInput) {
+  const secret = stringOption(input, 'awsCredentialsSecret')
+  const groups = new Map<string, string>()
+  for (const text of listOption(input, 'awsGroup')) {
+    const [, group, name] = /^([^=]+)=(.+)$/.exec(text) ?? []
+    if (group === undefined || name === undefined)
+      throw usage(
+        `--aws-group ${text} is not a node group and a name`,
+        'write it like --aws-group workers=prod-workers',
+      )
+    if (groups.has(group))
+      throw usage(`--aws-group names ${group} twice`, 'give each Auto Scaling group its own node group')
+    groups.set(group, name)
+  }
+  return {
+    region: stringOption(input, 'awsRegion'),
+    groupNames: groups.size === 0 ? undefined : Object.fromEntries(groups),
+    credentialsSecretRef: secret === undefined ? undefined : { name: secret },
+    endpoint: stringOption(input, 'awsEndpoint'),
+  }
 }
 
 function parseCommand(text: string | undefined): unknown {

@@ -22,7 +22,7 @@ export function requireVerbs({ rule }: Principal, cluster: string, ...verbs: rea
  * credentials or network position. @throws ApiError `cluster_forbidden`
  */
 export function requireProviderAccess({ rule }: Principal, provider: string, hasOwnKubeconfig: boolean): void {
-  const usesOperatorAccess = provider === 'webhook' || (provider === 'reboot' && !hasOwnKubeconfig)
+  const usesOperatorAccess = provider === 'reboot' ? !hasOwnKubeconfig : provider !== 'simulated'
   if (!usesOperatorAccess || (mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*'))) return
   const alternative =
     provider === 'reboot' ? 'upload your own kubeconfig' : 'ask an administrator to register the cluster'

@@ -3,6 +3,7 @@
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
+import { AWS_SECRET_KEYS, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -34,6 +35,7 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
     throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await checkConnection(services, body)
   await checkWebhookSecrets(services, cluster, secretName)
+  await checkAwsSettings(services, cluster)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
   const secret =
     Object.keys(entries).length === 0 ? undefined : await createCredentialsSecret(services, secretName, entries)
@@ -114,6 +116,25 @@ async function checkWebhookSecrets(services: Stores, { spec }: ManagedCluster, o
     if (ref === undefined || ref.name === ownSecret) continue
     if ((await readUserSecret(services, ref.name, ref.key)) === undefined)
       throw invalid(`provider.webhook.${field}`, noSuchSecret(ref.name, ref.key))
+  }
+}
+
+async function checkAwsSettings(services: Stores, { spec: { provider, nodeGroups } }: ManagedCluster): Promise<void> {
+  if (provider.type !== 'awsAutoScaling') return
+  const problem = awsSettingsProblem(provider.awsAutoScaling)
+  if (problem !== undefined) throw invalid(problem.field, problem.message)
+  const { groupNames = {}, credentialsSecretRef } = provider.awsAutoScaling ?? {}
+  const stray = Object.keys(groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
+  if (stray !== undefined)
+    throw invalid(
+      'provider.awsAutoScaling.groupNames',
+      `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`,
+    )
+  const name = credentialsSecretRef?.name
+  if (name === undefined) return
+  for (const key of [AWS_SECRET_KEYS.accessKeyId, AWS_SECRET_KEYS.secretAccessKey]) {
+    if ((await readUserSecret(services, name, key)) === undefined)
+      throw invalid('provider.awsAutoScaling.credentialsSecretRef', noSuchSecret(name, key))
   }
 }
 

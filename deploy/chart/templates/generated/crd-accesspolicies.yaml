@@ -207,6 +207,17 @@ spec:
                         maximum: 2147483647
                         type: integer
                         default: 2
+                      quarantine:
+                        description: "Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: give up the proof. Default: none."
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - view
+                            - retry
+                            - release
+                          description: One verb.
                       sandbox:
                         description: Permissions on sandbox pools.
                         type: object

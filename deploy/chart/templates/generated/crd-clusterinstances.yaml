@@ -939,6 +939,11 @@ spec:
                       description: Spec hash of the instance when it was bound.
                       pattern: ^([0-9a-f]{16}|[0-9a-f]{64})$
                       type: string
+                    cleanupMode:
+                      type: string
+                      enum:
+                        - VerifiedDestroy
+                      description: Set if the destruction of the instance has to be proven.
                   required:
                     - bindingId
                     - lease
@@ -1557,11 +1562,12 @@ spec:
                   required:
                     - operatorVersion
                 creationManifest:
-                  description: Each object that the backend created, complete before the instance is bound.
+                  description: What the cluster consists of, complete before the instance is bound. A verified cleanup appends what has appeared since.
                   x-kubernetes-list-type: atomic
+                  maxItems: 1000
                   type: array
                   items:
-                    description: One object that the backend created.
+                    description: One part of the cluster.
                     type: object
                     properties:
                       apiVersion:
@@ -1579,13 +1585,21 @@ spec:
                         minLength: 1
                         type: string
                       uid:
-                        description: UID of the object; for a process its PID and start time, for a file its path.
+                        description: UID of the object; for a process its PID and start time, for a directory its path and the inode of its parent, for a port the fingerprint of its certificate.
+                        minLength: 1
+                        type: string
+                      subject:
+                        description: Set on objects that the operator created rather than the backend, such as `connectTokenSecret`.
                         minLength: 1
                         type: string
                     required:
                       - kind
                       - name
                       - uid
+                  x-kubernetes-validations:
+                    - rule: oldSelf.all(entry, entry in self)
+                      message: entries of creationManifest are immutable
+                      reason: FieldValueForbidden
                 teardownIdentities:
                   description: Names of volumes that must be gone after teardown.
                   x-kubernetes-list-type: atomic
@@ -1614,6 +1628,15 @@ spec:
                         description: One subject.
                         type: string
                       default: []
+                    retries:
+                      description: Requested retries that failed.
+                      format: int32
+                      minimum: 0
+                      maximum: 2147483647
+                      type: integer
+                    lastRetry:
+                      description: Value of the `quarantine-retry` annotation that was last carried out.
+                      type: string
                   required:
                     - since
                     - reason

@@ -302,6 +302,11 @@ spec:
                       description: Spec hash of the instance when it was bound.
                       pattern: ^([0-9a-f]{16}|[0-9a-f]{64})$
                       type: string
+                    cleanupMode:
+                      type: string
+                      enum:
+                        - VerifiedDestroy
+                      description: Set if the destruction of the instance has to be proven.
                   required:
                     - bindingId
                     - lease
@@ -364,7 +369,7 @@ spec:
                       type: integer
                       default: 1
                     attemptId:
-                      description: UUID of the attempt.
+                      description: UUID of the cleanup; equals the `bindingId` of the lease.
                       minLength: 1
                       type: string
                     lease:
@@ -471,6 +476,9 @@ spec:
                           kind:
                             description: Kind of the object, for one that is known by UID.
                             type: string
+                          namespace:
+                            description: Namespace of the object.
+                            type: string
                           name:
                             description: Name of the object.
                             type: string
@@ -482,14 +490,14 @@ spec:
                             format: date-time
                             type: string
                           how:
-                            description: How its absence was proven, in a sentence.
+                            description: How its absence was proven, or what was found instead.
                             type: string
                         required:
                           - subject
                           - result
                       default: []
                     retryCount:
-                      description: Attempts after the first.
+                      description: Retries since the quarantine began. Automatic retries that fail are not counted.
                       format: int32
                       minimum: 0
                       maximum: 2147483647
@@ -501,6 +509,23 @@ spec:
                         - verified
                         - quarantined
                       description: Whether everything is proven to be gone.
+                    abandoned:
+                      description: Set if the cleanup was given up without proof. The receipt is final then.
+                      type: object
+                      properties:
+                        at:
+                          description: When it was given up.
+                          format: date-time
+                          type: string
+                        reason:
+                          description: Why.
+                          type: string
+                        by:
+                          description: Who released the quarantine through the HTTP API, as `<policy>/<identity>`.
+                          type: string
+                      required:
+                        - at
+                        - reason
                   required:
                     - attemptId
                     - lease

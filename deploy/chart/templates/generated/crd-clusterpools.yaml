@@ -812,6 +812,11 @@ spec:
                   pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                   maxLength: 64
                   type: string
+                cleanupTimeout:
+                  description: "How long a verified cleanup may take before the member is quarantined. Default: `5m`."
+                  pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                  maxLength: 64
+                  type: string
                 upgradePolicy:
                   description: How members are replaced when the template of the pool changes.
                   type: object

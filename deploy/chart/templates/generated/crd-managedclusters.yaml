@@ -86,9 +86,9 @@ spec:
                         - clusterApi
                       description: Which provider.
                       x-kubernetes-validations:
-                        - rule: self in ["reboot","webhook","simulated"] || (oldSelf.hasValue() && oldSelf.value() == self)
+                        - rule: self in ["reboot","webhook","simulated","awsAutoScaling"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated"
+                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated, awsAutoScaling"
                     reboot:
                       description: Nodes restart themselves through a privileged Job; no cloud API is needed.
                       type: object

@@ -93,13 +93,17 @@ rules:
       - jobs
     verbs:
       - get
+      - list
       - create
+      - delete
   - apiGroups:
       - ""
     resources:
       - pods
     verbs:
+      - get
       - list
+      - delete
   - apiGroups:
       - coordination.k8s.io
     resources:

@@ -214,6 +214,7 @@ describe('POST /v1/clusters', () => {
       inCluster,
       { ...reboot, kubeconfig: undefined, kubeconfigSecret: 'prod' },
       { ...reboot, provider: { type: 'webhook', webhook: { url: 'https://machines.invalid' } } },
+      { ...reboot, provider: { type: 'awsAutoScaling' } },
     ]) {
       const { status, body } = await post(request, 'token-of-few')
       expect([status, body.field]).toEqual([403, 'provider.type'])

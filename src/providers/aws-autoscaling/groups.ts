@@ -1,0 +1,125 @@
+/** Observes and changes Auto Scaling groups. Every change is decided from a fresh read, so it can be repeated. */
+import type { Instance } from '@aws-sdk/client-auto-scaling'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { type GroupUpdate, ProviderError, type ScalingGroup, type TerminateOptions } from '../provider.ts'
+import { oneLine } from '../response-parser.ts'
+import { allPages, describeGroups, type Group, refusal } from './describe.ts'
+import { callAws } from './errors.ts'
+import { resolveVersions, setTemplateVersion, settingsProblems } from './launch-template.ts'
+import { imageOf, isActive, isTerminating } from './machine.ts'
+import type { AwsSession } from './session.ts'
+
+/** A group keeps its activities for weeks; an old failure says nothing about the launch that is due now. */
+const RECENT_FAILURE_MS = 120_000
+const LAUNCH_SUSPENDED = 'has its Launch process suspended: resume it'
+
+const activeCount = ({ instances }: Group): number => instances.filter(isActive).length
+const isLaunchSuspended = ({ asg }: Group): boolean =>
+  asg.SuspendedProcesses?.some(({ ProcessName }) => ProcessName === 'Launch') === true
+
+export async function listGroups(session: AwsSession, now: number): Promise<ScalingGroup[]> {
+  const groups = await resolveVersions(session, await describeGroups(session))
+  return await Promise.all(
+    groups.map(async (group) =>
+      omitUndefined<ScalingGroup>({
+        name: group.nodeGroup,
+        size: group.size,
+        minSize: group.asg.MinSize,
+        maxSize: group.asg.MaxSize,
+        settings: { image: group.templateVersion },
+        failure: activeCount(group) < group.size ? await launchFailure(session, group, now) : undefined,
+      }),
+    ),
+  )
+}
+
+async function launchFailure({ autoScaling }: AwsSession, group: Group, now: number): Promise<ScalingGroup['failure']> {
+  if (isLaunchSuspended(group)) return { code: 'Refused', message: refusal(group.name, LAUNCH_SUSPENDED).message }
+  const { Activities: [latest] = [] } = await callAws('autoscaling:DescribeScalingActivities', () =>
+    autoScaling.describeScalingActivities({ AutoScalingGroupName: group.name, MaxRecords: 1 }),
+  )
+  if (latest?.StatusCode !== 'Failed' && latest?.StatusCode !== 'Cancelled') return undefined
+  if (now - Number(latest.EndTime ?? latest.StartTime) > RECENT_FAILURE_MS) return undefined
+  const reason = oneLine(latest.StatusMessage ?? latest.StatusCode)
+  // Activities carry no error code, only this text.
+  const code = /capacity/i.test(reason) ? 'InsufficientCapacity' : 'Refused'
+  return { code, message: `Auto Scaling group ${group.name} cannot launch: ${reason}` }
+}
+
+export async function updateGroup(
+  session: AwsSession,
+  nodeGroup: string,
+  { size, settings = {} }: GroupUpdate,
+): Promise<void> {
+  const groups = await describeGroups(session)
+  const [group] = await resolveVersions(
+    session,
+    groups.filter((one) => one.nodeGroup === nodeGroup),
+  )
+  if (group === undefined)
+    throw new ProviderError('Refused', `node group ${nodeGroup} is missing from provider.awsAutoScaling.groupNames`)
+  const [problem] = await settingsProblems(session, [group], settings)
+  if (problem !== undefined) throw new ProviderError('Refused', problem.message)
+  if (size !== undefined) requireSize(group, size, activeCount(group))
+  const { image = group.templateVersion } = settings
+  if (image !== group.templateVersion) await setTemplateVersion(session, group, image)
+  if (size === undefined || size === group.size) return
+  if (size > group.size) await prepareLaunch(session, { ...group, templateVersion: image })
+  await callAws('autoscaling:SetDesiredCapacity', () =>
+    session.autoScaling.setDesiredCapacity({ AutoScalingGroupName: group.name, DesiredCapacity: size }),
+  )
+}
+
+function requireSize({ name, asg: { MinSize = 0, MaxSize = Infinity } }: Group, size: number, instances = 0): void {
+  if (size < MinSize || size > MaxSize)
+    throw refusal(name, `allows ${MinSize} to ${MaxSize} instances, not ${size}: change its minimum or maximum size`)
+  if (size < instances)
+    throw new ProviderError('Conflict', `Auto Scaling group ${name} has ${instances} instances, more than ${size}`)
+}
+
+export async function terminateInstance(
+  session: AwsSession,
+  group: Group,
+  instance: Instance,
+  { shrinkTo = Infinity }: TerminateOptions,
+): Promise<void> {
+  const { InstanceId, LifecycleState } = instance
+  if (isTerminating(instance)) return
+  if (!isActive(instance))
+    throw refusal(
+      group.name,
+      `has ${InstanceId} in state ${LifecycleState}: return it to service, or terminate it yourself`,
+    )
+  const ShouldDecrementDesiredCapacity = group.size > shrinkTo
+  if (ShouldDecrementDesiredCapacity) requireSize(group, group.size - 1)
+  else await prepareLaunch(session, group)
+  await callAws('autoscaling:TerminateInstanceInAutoScalingGroup', () =>
+    session.autoScaling.terminateInstanceInAutoScalingGroup({ InstanceId, ShouldDecrementDesiredCapacity }),
+  )
+}
+
+/**
+ * A group draws on its warm pool first, whatever version those instances have. Outdated ones are terminated, which only EC2 can do.
+ * @throws ProviderError Conflict until the pool has dropped them
+ */
+async function prepareLaunch(session: AwsSession, group: Group): Promise<void> {
+  if (isLaunchSuspended(group)) throw refusal(group.name, LAUNCH_SUSPENDED)
+  if (group.asg.WarmPoolConfiguration === undefined) return
+  const [{ templateVersion } = group] = await resolveVersions(session, [group])
+  const pages = await allPages('autoscaling:DescribeWarmPool', (NextToken) =>
+    session.autoScaling.describeWarmPool({ AutoScalingGroupName: group.name, NextToken }),
+  )
+  const InstanceIds = pages
+    .flatMap(({ Instances = [] }) => Instances)
+    .filter(
+      (one) =>
+        one.LifecycleState?.startsWith('Warmed:') && !isTerminating(one) && imageOf(one, group) !== templateVersion,
+    )
+    .flatMap(({ InstanceId }) => InstanceId ?? [])
+  if (InstanceIds.length === 0) return
+  await callAws('ec2:TerminateInstances', () => session.ec2.terminateInstances({ InstanceIds }))
+  throw new ProviderError(
+    'Conflict',
+    `waiting for the warm pool of ${group.name} to drop ${InstanceIds.length} outdated instance(s)`,
+  )
+}

@@ -1,0 +1,76 @@
+/** The setting `image` is a version of the group's launch template. */
+import { type MachineSettings, SETTING_NAMES, type SettingsProblem } from '../provider.ts'
+import { allPages, type Group } from './describe.ts'
+import { callAws } from './errors.ts'
+import type { AwsSession } from './session.ts'
+
+const templateIds = (groups: readonly Group[]): string[] => [...new Set(groups.map(({ templateId }) => templateId))]
+
+/** Turns `$Latest` and `$Default` into numbers, which is what instances report. */
+export async function resolveVersions({ ec2 }: AwsSession, groups: readonly Group[]): Promise<readonly Group[]> {
+  const LaunchTemplateIds = templateIds(groups.filter(({ templateVersion }) => templateVersion.startsWith('$')))
+  if (LaunchTemplateIds.length === 0) return groups
+  const pages = await allPages('ec2:DescribeLaunchTemplates', (NextToken) =>
+    ec2.describeLaunchTemplates({ LaunchTemplateIds, NextToken }),
+  )
+  const templates = pages.flatMap(({ LaunchTemplates = [] }) => LaunchTemplates)
+  return groups.map((group) => {
+    const template = templates.find(({ LaunchTemplateId }) => LaunchTemplateId === group.templateId)
+    const number = { $Latest: template?.LatestVersionNumber, $Default: template?.DefaultVersionNumber }[
+      group.templateVersion
+    ]
+    return number === undefined ? group : { ...group, templateVersion: String(number) }
+  })
+}
+
+/** An image is accepted if the template of at least one of `groups` has that version. */
+export async function settingsProblems(
+  session: AwsSession,
+  groups: readonly Group[],
+  settings: MachineSettings,
+): Promise<SettingsProblem[]> {
+  const problems = SETTING_NAMES.filter((field) => field !== 'image' && settings[field] !== undefined).map(
+    (field): SettingsProblem => ({
+      field,
+      message: `${field} is defined by the launch template: create a version with it, and set image to its number`,
+      onlyForExisting: false,
+    }),
+  )
+  const message = settings.image === undefined ? undefined : await imageProblem(session, groups, settings.image)
+  return message === undefined ? problems : [...problems, { field: 'image', message, onlyForExisting: false }]
+}
+
+async function imageProblem({ ec2 }: AwsSession, groups: readonly Group[], image: string): Promise<string | undefined> {
+  if (!/^[1-9]\d{0,8}$/.test(image))
+    return `image must be the number of a launch template version, such as 7, not ${image}`
+  for (const LaunchTemplateId of templateIds(groups)) {
+    const response = await callAws('ec2:DescribeLaunchTemplateVersions', () =>
+      ec2.describeLaunchTemplateVersions({ LaunchTemplateId, Versions: [image] }).catch((error: Error) => {
+        if (error.name !== 'InvalidLaunchTemplateId.VersionNotFound') throw error
+      }),
+    )
+    if (response?.LaunchTemplateVersions?.length) return undefined
+  }
+  return `there is no version ${image} of launch template ${templateIds(groups).join(' or ')}`
+}
+
+export async function setTemplateVersion(
+  { autoScaling }: AwsSession,
+  { name, templateId, asg }: Group,
+  Version: string,
+): Promise<void> {
+  const LaunchTemplate = { LaunchTemplateId: templateId, Version }
+  const mixed = asg.MixedInstancesPolicy
+  // Setting LaunchTemplate on a group with a mixed instances policy would drop that policy.
+  const change = mixed
+    ? {
+        MixedInstancesPolicy: {
+          ...mixed,
+          LaunchTemplate: { ...mixed.LaunchTemplate, LaunchTemplateSpecification: LaunchTemplate },
+        },
+      }
+    : { LaunchTemplate }
+  await callAws('autoscaling:UpdateAutoScalingGroup', () =>
+    autoScaling.updateAutoScalingGroup({ AutoScalingGroupName: name, ...change }),
+  )
+}
