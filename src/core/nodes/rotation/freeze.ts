@@ -55,3 +55,7 @@ export function renderFreeze(
     data: omitUndefined({ clusterName: metadata.name, reason: reason.slice(0, MAX_REASON), requestedBy }),
   }
 }
+
+/** The reasons of `policy.freeze` and of the freeze objects; undefined if the cluster is not frozen. */
+export const freezeReason = ({ spec }: ManagedCluster, freezes: readonly Freeze[]): string | undefined =>
+  [spec.policy.freeze, ...freezes].flatMap((freeze) => freeze?.reason ?? []).join('; ') || undefined

@@ -1,0 +1,55 @@
+/** UTC offsets of IANA time zones, from the runtime's time zone database. */
+
+export const DAY_MS = 86_400_000
+
+/** Epoch milliseconds; `end` is exclusive. */
+export interface Interval {
+  readonly start: number
+  readonly end: number
+}
+
+export interface OffsetInterval extends Interval {
+  /** Local time minus UTC. */
+  readonly offsetMs: number
+}
+
+const offsetFormat = (timeZone: string) => new Intl.DateTimeFormat('en-US', { timeZone, timeZoneName: 'longOffset' })
+
+export function isTimeZone(timeZone: string): boolean {
+  try {
+    offsetFormat(timeZone)
+    return true
+  } catch (error) {
+    if (error instanceof RangeError) return false
+    throw error
+  }
+}
+
+/** Splits `range` into pieces of at most a day, each with a single offset. */
+export function offsetIntervals(timeZone: string, range: Interval): OffsetInterval[] {
+  const format = offsetFormat(timeZone)
+  const offsetAt = (instant: number): number => {
+    const [, sign, hours = '0', minutes = '0'] = /GMT([-+])(\d+):(\d+)/.exec(format.format(instant)) ?? []
+    return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000
+  }
+  const intervals: OffsetInterval[] = []
+  for (let start = range.start; start < range.end; ) {
+    const offsetMs = offsetAt(start)
+    const end = firstChange({ start, end: Math.min(start + DAY_MS, range.end) }, (at) => offsetAt(at) !== offsetMs)
+    intervals.push({ start, end, offsetMs })
+    start = end
+  }
+  return intervals
+}
+
+/** Bisects; no zone changes its offset twice in a day. Returns `end` if nothing changes. */
+function firstChange({ start, end }: Interval, hasChanged: (instant: number) => boolean): number {
+  if (!hasChanged(end)) return end
+  let [before, after] = [start, end]
+  while (after - before > 1) {
+    const middle = before + Math.ceil((after - before) / 2)
+    if (hasChanged(middle)) after = middle
+    else before = middle
+  }
+  return after
+}

@@ -1,0 +1,65 @@
+/** Waves: a cluster of a fleet waits for every cluster with a lower `policy.wave`. */
+import type { ConfigMap } from '../../../api/core-resources.ts'
+import { formatDuration, parseDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { FleetPeer } from '../model.ts'
+import { momentOf } from '../run/run-facts.ts'
+import { freezeReason, freezesFor } from './freeze.ts'
+import type { Hold } from './windows.ts'
+
+const DEFAULT_BAKE_MS = 60_000
+
+export const fleetOf = ({ metadata }: ManagedCluster): string | undefined => metadata.labels?.[Label.fleet] || undefined
+
+export const waveOf = ({ spec }: ManagedCluster): number => spec.policy.wave ?? 0
+
+/** Earliest wave first. */
+export function earlierWaves(
+  cluster: ManagedCluster,
+  clusters: readonly ManagedCluster[],
+  triggers: readonly ConfigMap[],
+): FleetPeer[] {
+  const fleet = fleetOf(cluster)
+  return clusters
+    .filter((other) => fleet !== undefined && fleetOf(other) === fleet && waveOf(other) < waveOf(cluster))
+    .sort((a, b) => waveOf(a) - waveOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1))
+    .map((other) => ({ cluster: other, freezes: freezesFor(other, triggers) }))
+}
+
+/** First match: a frozen cluster, one that has not settled, the one that bakes longest. */
+export function waveHold(cluster: ManagedCluster, earlier: readonly FleetPeer[], now: number): Hold | undefined {
+  const peers = earlier.map((peer) => peer.cluster)
+  const bakes = peers.map((peer) => bakeOf(cluster, peer, now)).filter(({ until }) => until > now)
+  return [...earlier.flatMap(frozen), ...peers.flatMap(unsettled), ...bakes.sort((a, b) => b.until - a.until)][0]
+}
+
+const describe = (peer: ManagedCluster): string => `cluster ${peer.metadata.name} of wave ${waveOf(peer)}`
+
+/** The freeze's reason is not repeated: whoever reads this status may have no access to that cluster. */
+function frozen({ cluster, freezes }: FleetPeer): Hold[] {
+  if (freezeReason(cluster, freezes) === undefined) return []
+  return [{ reason: NodeReason.WaveFrozen, message: `${describe(cluster)} is frozen` }]
+}
+
+function unsettled(peer: ManagedCluster): Hold[] {
+  const { observedGeneration, settledSince, reason } = peer.status?.policy ?? {}
+  const isCurrent = observedGeneration === peer.metadata.generation && reason !== NodeReason.NoData
+  if (isCurrent && settledSince !== undefined) return []
+  return [{ reason: NodeReason.WaveWaiting, message: `${describe(peer)} is not on target and healthy yet` }]
+}
+
+/**
+ * Baking starts no earlier than the change of this cluster's own target. Manifests are applied in any order, and the earlier
+ * wave looks settled until its own arrives.
+ */
+function bakeOf(cluster: ManagedCluster, peer: ManagedCluster, now: number): Required<Hold> {
+  const configured = [cluster, peer].map(({ spec }) => parseDuration(spec.policy.bakeTime ?? '') ?? 0)
+  const bakeMs = Math.max(...configured) || DEFAULT_BAKE_MS
+  const starts = [peer.status?.policy?.settledSince, cluster.status?.policy?.targetSince]
+  const until = Math.max(...starts.map((since) => momentOf(since, now))) + bakeMs
+  const message = `${describe(peer)} bakes for ${formatDuration(bakeMs)}, until ${formatTimestamp(until)}`
+  return { reason: NodeReason.WaveWaiting, message, until }
+}
