@@ -7,6 +7,7 @@ import { createSessions } from './auth/sessions.ts'
 import { type ClusterServices, createClusterServices } from './clusters/cluster-services.ts'
 import { clusterRoutes } from './clusters/routes/cluster.ts'
 import { clustersRoutes } from './clusters/routes/clusters.ts'
+import { unregisterRoute } from './clusters/routes/unregister.ts'
 import { createLeaseProxy } from './connect/lease-proxy.ts'
 import type { ConnectProxy } from './connect/proxy.ts'
 import { DEFAULT_LIMITS, type HttpDeps } from './deps.ts'
@@ -23,6 +24,7 @@ import { operationEventRoutes } from './operations/routes/operation-events.ts'
 import { operationsRoutes } from './operations/routes/operations.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
 import { quarantineRoutes } from './pools/routes/quarantine.ts'
+import { rotationRoutes } from './rotation/routes.ts'
 import { answer, installErrorHandler } from './server/error-handler.ts'
 import { healthRoutes } from './server/health-routes.ts'
 import { createHttpMetrics } from './server/metrics.ts'
@@ -101,6 +103,8 @@ function addClusterRoutes(app: FastifyInstance, clusters: ClusterServices): void
   const notes = createOperationNotes(clusters.deps)
   clustersRoutes(app, clusters)
   clusterRoutes(app, clusters)
+  unregisterRoute(app, clusters)
+  rotationRoutes(app, clusters)
   operationsRoutes(app, clusters)
   operationRoutes(app, clusters, notes)
   operationEventRoutes(app, clusters, notes)

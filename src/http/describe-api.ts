@@ -29,7 +29,7 @@ export async function describeApi(version: string): Promise<object> {
     registry: new Registry(),
     observePool: () => undefined,
     providerTypes: [],
-    insight: { plan: unused, validateSettings: unused, nodes: unused },
+    insight: { plan: unused, validateSettings: unused, checkRotation: unused, nodes: unused },
     observeLease: async () => undefined,
   })
   await app.ready()

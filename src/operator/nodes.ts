@@ -18,6 +18,8 @@ import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
 import { createNotificationController } from '../controllers/notifications/controller.ts'
+import { createRotationController } from '../controllers/rotation/controller.ts'
+import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import { KubeconfigError } from '../kube/connection.ts'
@@ -115,6 +117,8 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
 
 const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [
   createClusterController,
+  createRotationController,
+  createIgnoredTriggerController,
   createOperationController,
   createNotificationController,
 ]

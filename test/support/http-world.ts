@@ -203,6 +203,7 @@ async function untilSame(kube: KubeClient, { type, informer }: Cached): Promise<
 /** Clusters of which nothing is to be said. */
 export const QUIET_INSIGHT: ClusterInsight = {
   nodes: async () => [],
+  checkRotation: async () => ({ groups: [] }),
   validateSettings: async ({ spec }, { settings }) => {
     const { nodeGroups, problems } = withSettings(spec.nodeGroups, settings)
     return { nodeGroups, refusals: problems }

@@ -179,8 +179,9 @@ function matches(object: KubeObject, options: ListOptions): boolean {
   if (options.namespace !== undefined && object.metadata.namespace !== options.namespace) return false
   const wanted = (options.labelSelector ?? '').split(',').filter(Boolean)
   const labelled = wanted.every((pair) => {
-    const [key = '', value = ''] = pair.split('=')
-    return object.metadata.labels?.[key] === value
+    const [key = '', value] = pair.split('=')
+    const actual = object.metadata.labels?.[key]
+    return value === undefined ? actual !== undefined : actual === value
   })
   return labelled && (options.fieldSelector === undefined || hasField(object, options.fieldSelector))
 }

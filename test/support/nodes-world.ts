@@ -10,7 +10,7 @@ import { noMetrics } from '../../src/controllers/engine/controller-metrics.ts'
 import { DISRUPTION_BUDGETS, DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import type { ClusterInsight } from '../../src/core/nodes/preview/cluster-insight.ts'
 import type { KubeClient } from '../../src/kube/client.ts'
-import { systemClock } from '../../src/kube/clock.ts'
+import { type Clock, systemClock } from '../../src/kube/clock.ts'
 import { createEventRecorder } from '../../src/kube/event-recorder.ts'
 import { installCustomResources } from '../../src/kube/install-custom-resources.ts'
 import type { Log } from '../../src/kube/log.ts'
@@ -83,6 +83,7 @@ export interface NodesWorld extends AsyncDisposable {
 
 export interface NodesWorldOptions {
   readonly size?: DemoSize
+  readonly cloudClock?: Clock
   readonly host?: HostKind
   readonly timings?: Partial<Timings>
 }
@@ -100,7 +101,7 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
   const cloud = await startSimulatedCloud({
     client,
     configMap: { namespace: NAMESPACE, name: DEMO_CONFIG_MAP },
-    clock: systemClock,
+    clock: options.cloudClock ?? systemClock,
   })
   const running: { stop(): Promise<void> }[] = []
   const of = { name: DEMO_CLUSTER, namespace: NAMESPACE }

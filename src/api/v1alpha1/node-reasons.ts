@@ -167,6 +167,8 @@ export const NodeReason = {
   // Triggers and automatic mode
   /** A rotate trigger started an operation. */
   TriggerAccepted: 'TriggerAccepted',
+  /** A rotate trigger waits because its cluster is busy or unreachable. */
+  TriggerWaiting: 'TriggerWaiting',
   /** The trigger is for another cluster, names none, or has an unknown kind. */
   TriggerIgnored: 'TriggerIgnored',
   /** The trigger's data is invalid, or the cluster cannot be rotated as it asks. */

@@ -100,9 +100,8 @@ export const PolicyStatusSchema = object('What the policy is doing. Present in a
   settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
   nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
   attempt: optional(
-    object('The latest automatic operation.', {
+    object('The latest automatic operation for this target.', {
       number: count('Sequence number, which is part of its name.'),
-      target: name('The target it was started for.', { maxLength: 64 }),
       failures: count('Consecutive operations that failed or changed nothing.'),
       retryAt: optional(timestamp('Set when it has ended: the earliest start of another for the same target.')),
       result: optional(text('How it ended.', { maxLength: 1024 })),

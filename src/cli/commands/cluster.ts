@@ -1,5 +1,6 @@
 import { defineCommand } from '../define-command.ts'
 import { createClusterCommand } from './cluster/create.ts'
+import { deleteClusterCommand } from './cluster/delete.ts'
 import { listClustersCommand } from './cluster/list.ts'
 import { destroyCommand, startCommand, stopCommand } from './cluster/power.ts'
 import { scaleCommand } from './cluster/scale.ts'
@@ -31,6 +32,7 @@ export const clusterCommand = defineCommand({
     { name: 'create', summary: 'Register an existing cluster', load: async () => createClusterCommand },
     { name: 'scale', summary: 'Add or remove workers', load: async () => scaleCommand },
     { name: 'upgrade', summary: 'Upgrade Kubernetes, node by node', load: async () => upgradeCommand },
+    { name: 'delete', summary: 'Unregister a cluster and leave it running', load: async () => deleteClusterCommand },
     { name: 'start', summary: 'Start all machines of a cluster', load: async () => startCommand },
     { name: 'stop', summary: 'Stop all machines of a cluster', load: async () => stopCommand },
     { name: 'destroy', summary: 'Destroy a cluster and its machines', load: async () => destroyCommand },

@@ -1,14 +1,16 @@
 import { defineCommand } from '../define-command.ts'
 import { cancelCommand } from './node/cancel.ts'
 import { explainOperationCommand } from './node/explain.ts'
+import { freezeCommand, unfreezeCommand } from './node/freeze.ts'
 import { planRolloutCommand } from './node/plan.ts'
 import { rolloutCommand } from './node/rollout.ts'
+import { rotateCommand } from './node/rotate.ts'
 import { nodeStatusCommand } from './node/status.ts'
 
 export const nodeCommand = defineCommand({
   details: [
-    'Updates or restarts the nodes of a managed cluster in batches. Each node is drained, stopped,',
-    'changed, started and verified before the next batch begins. One operation holds a cluster at a time.',
+    'Updates, restarts or replaces the nodes of a managed cluster in batches. Each node is drained,',
+    'changed and verified before the next batch begins. One operation holds a cluster at a time.',
   ].join('\n'),
   examples: [
     ['kobe node plan prod-1', 'which nodes, in which order, what blocks, how long'],
@@ -18,6 +20,13 @@ export const nodeCommand = defineCommand({
   subcommands: [
     { name: 'plan', summary: 'Show what a rollout would do now', load: async () => planRolloutCommand },
     { name: 'rollout', summary: 'Apply settings to the nodes, or restart them', load: async () => rolloutCommand },
+    {
+      name: 'rotate',
+      summary: 'Replace the nodes with new machines, for example for a new image',
+      load: async () => rotateCommand,
+    },
+    { name: 'freeze', summary: 'Pause all node changes of a cluster', load: async () => freezeCommand },
+    { name: 'unfreeze', summary: 'Resume the node changes of a frozen cluster', load: async () => unfreezeCommand },
     { name: 'cancel', summary: 'End an operation after the nodes in flight', load: async () => cancelCommand },
     { name: 'status', summary: 'Show operations, or follow the one of a cluster', load: async () => nodeStatusCommand },
     {

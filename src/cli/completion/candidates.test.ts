@@ -63,7 +63,10 @@ describe('what is offered', () => {
       ['cluster', 'show', ''],
       ['cluster-1', 'cluster-2'],
     ],
-    [['node', 'ro'], ['rollout']],
+    [
+      ['node', 'ro'],
+      ['rollout', 'rotate'],
+    ],
     [
       ['node', 'cancel', 'operation-'],
       ['operation-1', 'operation-2'],

@@ -54,9 +54,10 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function howToResume({ type, cluster, restart, uid, version }: OperationView): string {
+function howToResume({ type, cluster, restart, uid, version, strategy }: OperationView): string {
   if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
   if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`
+  if (strategy === 'Replace') return `\`kobe node rotate ${cluster}\` continues to the stored image`
   if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
   const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
   return `\`kobe ${command} ${cluster}\` resumes it`

@@ -1,6 +1,6 @@
 /** Asks for an operation, then follows it or says how. */
 import { randomUUID } from 'node:crypto'
-import type { Input, KobeApi } from '../../client/api.ts'
+import type { CallOptions, Input } from '../../client/api.ts'
 import { retryRequest } from '../../client/retry-request.ts'
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
@@ -37,10 +37,24 @@ export function followingOf(input: CommandInput): Following {
 export async function beginAndFollow(
   context: CommandContext,
   request: OperationRequest,
-  { wait, timeoutMs, expectedMs }: Following,
+  following: Following,
 ): Promise<ExitCode> {
   const api = await context.api()
-  const operation = await aboutCluster(request.cluster, begin(context, api, request))
+  return await createAndFollow(context, request.cluster, following, (idempotencyKey, options) =>
+    api.call('createOperation', { body: { ...request, idempotencyKey } }, options),
+  )
+}
+
+export type CreateOperation = (idempotencyKey: string, options: CallOptions) => Promise<OperationAnswer>
+
+export async function createAndFollow(
+  context: CommandContext,
+  cluster: string,
+  { wait, timeoutMs, expectedMs }: Following,
+  create: CreateOperation,
+): Promise<ExitCode> {
+  const api = await context.api()
+  const operation = await aboutCluster(cluster, begin(context, cluster, create))
   if (wait) return await watchOperation(context, api, { operation, timeoutMs, expectedMs })
   await show(context, operation)
   return EXIT.ok
@@ -49,18 +63,18 @@ export async function beginAndFollow(
 /** The key makes an answer that was lost no second operation. */
 async function begin(
   { signal, output }: CommandContext,
-  api: KobeApi,
-  request: OperationRequest,
+  cluster: string,
+  create: CreateOperation,
 ): Promise<OperationAnswer> {
-  const body = { ...request, idempotencyKey: randomUUID() }
+  const idempotencyKey = randomUUID()
   try {
-    return await retryRequest((within) => api.call('createOperation', { body }, { signal: within }), {
+    return await retryRequest((within) => create(idempotencyKey, { signal: within }), {
       signal,
       onRetry: (error, ms) => output.progress(`${error.message}; asking again in ${(ms / 1000).toFixed(1)} s`),
     })
   } catch (error) {
     if (signal.aborted)
-      output.note(`the operation may already have been created: \`kobe node status ${request.cluster}\` tells`)
+      output.note(`the operation may already have been created: \`kobe node status ${cluster}\` tells`)
     throw error
   } finally {
     output.progressDone()

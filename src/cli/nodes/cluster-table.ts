@@ -17,7 +17,7 @@ export function printClusters({ output, format }: CommandContext, clusters: read
   const wide = format === 'wide'
   const rows = clusters.map((cluster) => [
     cluster.name,
-    cluster.state,
+    cluster.frozen === undefined ? cluster.state : `${cluster.state},Frozen`,
     ...(['nodes', 'ready', 'outOfDate', 'unavailable'] as const).map((what) => totalOf(cluster, what)),
     operationText(cluster) ?? '-',
     ...(wide ? [cluster.provider, cluster.lastError ?? '-'] : []),
@@ -25,10 +25,10 @@ export function printClusters({ output, format }: CommandContext, clusters: read
   output.table(wide ? WIDE_HEADER : HEADER, rows)
 }
 
-type Counted = 'nodes' | 'ready' | 'outOfDate' | 'unavailable'
+export type Counted = 'nodes' | 'ready' | 'outOfDate' | 'unavailable'
 
 /** Unknown before the first observation. */
-function totalOf({ groups }: ClusterView, what: Counted): string {
+export function totalOf({ groups }: ClusterView, what: Counted): string {
   const counts = groups.map((group) => group[what]).filter((count) => count !== undefined)
   return counts.length === 0 ? '-' : String(counts.reduce((sum, count) => sum + count, 0))
 }
@@ -36,6 +36,12 @@ function totalOf({ groups }: ClusterView, what: Counted): string {
 function operationText({ operation }: ClusterView): string | undefined {
   if (operation === undefined) return undefined
   return `${operation.type} ${operation.name} (${since(operation.since, Date.now()) ?? operation.since})`
+}
+
+function policyText({ policy }: ClusterView): string | undefined {
+  if (policy === undefined) return undefined
+  const { mode, fleet, wave, message = 'not evaluated yet' } = policy
+  return `${mode}${fleet === undefined ? '' : `, wave ${wave} of fleet ${fleet}`}: ${message}`
 }
 
 const FINE = new Set(['Healthy', 'Stopped'])
@@ -54,6 +60,8 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['Operation', operationText(cluster)],
     ['Last one', last === undefined ? undefined : `${last.name}: ${last.phase}, ${last.endedAt}`],
     ['Frozen', cluster.frozen],
+    ['Policy', policyText(cluster)],
+    ['Next window', cluster.policy?.nextWindow],
     ['Capacity', capacity === undefined ? undefined : `${capacity.cpu} CPU, ${capacity.memory}`],
     ['Last error', cluster.lastError],
     ['Ungrouped', ungrouped?.join(', ')],

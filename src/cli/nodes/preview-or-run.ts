@@ -1,5 +1,6 @@
 /** Prints the plan of an operation and, unless this is a dry run, starts and follows it. */
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
+import type { ExpectedMs } from '../live/node-pace.ts'
 import { EXIT, type ExitCode } from '../user-error.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from './begin-operation.ts'
 import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
@@ -15,7 +16,7 @@ export async function previewOrRun(
   input: CommandInput,
   body: RolloutRequest,
 ): Promise<ExitCode> {
-  const { output, format, signal } = context
+  const { signal } = context
   const following = followingOf(input)
   const cluster = input.args[0] ?? ''
   const { type = 'Rollout' } = body
@@ -25,14 +26,26 @@ export async function previewOrRun(
     { signal },
   )
   if (input.options['dryRun'] === true) return await printDryRun(context, plan)
-  // A refusal is reported by the operation itself, since the plan may already be out of date.
-  if (format === 'json') output.event({ event: 'plan', plan })
-  else if (format !== 'yaml' && plan.refused === undefined) printPlanInShort(context, plan, type)
-  const expectedMs = Object.fromEntries(plan.batches.map(({ group, estimateMs }) => [group, estimateMs]))
-  return await beginAndFollow(context, { ...body, cluster, type }, { ...following, expectedMs })
+  return await beginAndFollow(
+    context,
+    { ...body, cluster, type },
+    { ...following, expectedMs: announcePlan(context, plan, type) },
+  )
 }
 
-async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {
+/** A refusal is reported by the operation itself, since the plan may already be out of date. */
+export function announcePlan(
+  context: CommandContext,
+  plan: RolloutPlan,
+  type: NonNullable<RolloutRequest['type']>,
+): ExpectedMs {
+  const { output, format } = context
+  if (format === 'json') output.event({ event: 'plan', plan })
+  else if (format !== 'yaml' && plan.refused === undefined) printPlanInShort(context, plan, type)
+  return Object.fromEntries(plan.batches.map(({ group, estimateMs }) => [group, estimateMs]))
+}
+
+export async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {
   const { output, format } = context
   if (format === 'json' || format === 'yaml') await output.data(plan, format)
   else printPlan(context, plan)

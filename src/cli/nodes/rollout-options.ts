@@ -17,6 +17,14 @@ export const BUDGET_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--allow-last-worker', description: 'allow taking down the only worker, which interrupts its workloads' },
 ]
 
+/** Which nodes, and how many at once. */
+export const SCOPE_OPTIONS: readonly OptionDefinition[] = [
+  ...BUDGET_OPTIONS,
+  { flags: '--node <name>', description: 'only this node; may be repeated', repeatable: true },
+  { flags: '--zone <name>', description: 'only nodes of this zone; may be repeated', repeatable: true },
+  { flags: '--label <key=value>', description: 'only nodes with this label; may be repeated', repeatable: true },
+]
+
 export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
   ...SETTINGS_OPTIONS,
   { flags: '--restart', description: 'restart the nodes even if their settings are up to date' },
@@ -39,16 +47,16 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
     flags: '--restart-id <id>',
     description: 'with --restart: skip nodes already restarted under this ID, to resume (default: a new ID)',
   },
-  ...BUDGET_OPTIONS,
-  { flags: '--node <name>', description: 'only this node; may be repeated', repeatable: true },
-  { flags: '--zone <name>', description: 'only nodes of this zone; may be repeated', repeatable: true },
-  { flags: '--label <key=value>', description: 'only nodes with this label; may be repeated', repeatable: true },
+  ...SCOPE_OPTIONS,
 ]
 
 const AMOUNT = /^([1-9]\d{0,4}|([1-9]\d?|100)%)$/
 
 export function rolloutRequest(input: CommandInput): RolloutRequest {
-  const settings = settingsOptions(input)
+  return omitUndefined({ settings: settingsOptions(input), restart: restartOf(input), ...scopeOf(input) })
+}
+
+export function scopeOf(input: CommandInput): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector'> {
   const most = stringOption(input, 'maxUnavailable')
   if (most !== undefined && !AMOUNT.test(most)) {
     throw new UserError(`--max-unavailable ${most} is neither a number nor a percentage`, {
@@ -58,8 +66,6 @@ export function rolloutRequest(input: CommandInput): RolloutRequest {
   }
   const selector = selectorOf(input)
   return omitUndefined({
-    settings,
-    restart: restartOf(input),
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
     allowLastWorker: input.options['allowLastWorker'] === true || undefined,
     selector: Object.keys(selector).length === 0 ? undefined : selector,

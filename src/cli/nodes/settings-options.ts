@@ -7,7 +7,12 @@ export type SettingsByGroup = NonNullable<Input<'planRolloutOfSettings'>['body']
 type Settings = SettingsByGroup[string]
 
 /** As they are typed, and as they are called on the wire. */
-const FIELDS = { offering: 'offering', 'root-disk': 'rootDiskSizeGB', affinity: 'affinityGroups' } as const
+const FIELDS = {
+  offering: 'offering',
+  'root-disk': 'rootDiskSizeGB',
+  affinity: 'affinityGroups',
+  image: 'image',
+} as const
 
 export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
   {
@@ -46,8 +51,10 @@ function settingsOf(input: CommandInput): Settings {
   const offering = stringOption(input, 'offering')
   const rootDisk = stringOption(input, 'rootDisk')
   const affinity = stringOption(input, 'affinity')
+  const image = stringOption(input, 'image')
   return {
     ...unsetOf(input),
+    ...(image === undefined ? {} : { image }),
     ...(offering === undefined ? {} : { offering }),
     ...(rootDisk === undefined ? {} : { rootDiskSizeGB: gigabytes(rootDisk) }),
     ...(affinity === undefined ? {} : { affinityGroups: commaList(affinity) }),

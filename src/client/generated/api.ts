@@ -2025,9 +2025,46 @@ export interface Operations {
           endedAt: string
         }
         /**
-         * The reason in `spec.policy.freeze`, if the cluster is frozen.
+         * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
          */
         frozen?: string
+        /**
+         * `Rotate` while a rollout runs and nothing freezes it.
+         */
+        rotation?: 'Freeze' | 'Rotate'
+        /**
+         * Present in automatic mode and in a fleet.
+         */
+        policy?: {
+          /**
+           * Whether drift starts operations.
+           */
+          mode: 'Manual' | 'Automatic'
+          /**
+           * Value of the label `kobe.kunobi.ninja/fleet`.
+           */
+          fleet?: string
+          /**
+           * Its wave in the fleet.
+           */
+          wave: number
+          /**
+           * Stable reason code; absent until the current spec has been evaluated.
+           */
+          reason?: string
+          /**
+           * What has drifted, and what the next operation waits for.
+           */
+          message?: string
+          /**
+           * Since when the cluster has been on target and healthy (RFC 3339).
+           */
+          settledSince?: string
+          /**
+           * When the next maintenance window opens (RFC 3339); absent while one is open.
+           */
+          nextWindow?: string
+        }
         /**
          * The groups, in the order of the ManagedCluster.
          *
@@ -2383,9 +2420,46 @@ export interface Operations {
         endedAt: string
       }
       /**
-       * The reason in `spec.policy.freeze`, if the cluster is frozen.
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
        */
       frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
       /**
        * The groups, in the order of the ManagedCluster.
        *
@@ -2594,9 +2668,46 @@ export interface Operations {
         endedAt: string
       }
       /**
-       * The reason in `spec.policy.freeze`, if the cluster is frozen.
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
        */
       frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
       /**
        * The groups, in the order of the ManagedCluster.
        *
@@ -2799,6 +2910,254 @@ export interface Operations {
          * What that step waits for, or why it failed.
          */
         waitingFor?: string
+      }[]
+    }
+  }
+  /**
+   * Unregister a cluster.
+   */
+  deleteCluster: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    /**
+     * One cluster.
+     */
+    answer: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+      /**
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
+       */
+      uid: string
+      /**
+       * When it was registered (RFC 3339).
+       */
+      createdAt?: string
+      /**
+       * Lifecycle state of the cluster.
+       */
+      state:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * The machine provider.
+       */
+      provider: string
+      /**
+       * The operation that holds the cluster, if any.
+       */
+      operation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        since: string
+      }
+      /**
+       * The previous operation.
+       */
+      lastOperation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * How it ended.
+         */
+        phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * When it released the cluster (RFC 3339).
+         */
+        endedAt: string
+      }
+      /**
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
+       */
+      frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
+      /**
+       * The groups, in the order of the ManagedCluster.
+       *
+       * Items: One group.
+       */
+      groups: {
+        /**
+         * Name of the group.
+         */
+        name: string
+        /**
+         * Role of the group's nodes.
+         */
+        type: 'control' | 'worker' | 'etcd'
+        /**
+         * Number of nodes. All counts are absent until the cluster is first observed.
+         */
+        nodes?: number
+        /**
+         * Available nodes.
+         */
+        ready?: number
+        /**
+         * Nodes that differ from the settings of the group.
+         */
+        outOfDate?: number
+        /**
+         * Nodes that are unavailable for any reason.
+         */
+        unavailable?: number
+        /**
+         * Desired settings for every node in the group.
+         */
+        settings: {
+          /**
+           * Machine size, in the provider's terms.
+           */
+          offering?: string
+          /**
+           * Size of the root disk in GB.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The complete list of the machine's affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: One group.
+           */
+          affinityGroups?: string[]
+          /**
+           * Image of the machine. Only a replacement changes it.
+           */
+          image?: string
+        }
+        /**
+         * Maximum number of unavailable nodes.
+         */
+        maxUnavailable: number | string
+      }[]
+      /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
+       * Total capacity of the control and worker machines.
+       */
+      capacity?: {
+        /**
+         * CPU cores.
+         */
+        cpu: number
+        /**
+         * Memory as a Kubernetes quantity.
+         */
+        memory: string
+      }
+      /**
+       * Why the last operation stopped and which nodes failed; absent after a success.
+       */
+      lastError?: string
+      /**
+       * The first few nodes and machines that match no group.
+       *
+       * Items: Name.
+       */
+      ungrouped?: string[]
+      /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
+       * Absent when there are none.
+       *
+       * Items: One aspect of the state of the object.
+       */
+      conditions?: {
+        /**
+         * Aspect.
+         */
+        type: string
+        /**
+         * True, False or Unknown.
+         */
+        status: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * When the status last changed.
+         */
+        lastTransitionTime: string
+        [k: string]: unknown
       }[]
     }
   }
@@ -3498,9 +3857,1156 @@ export interface Operations {
         endedAt: string
       }
       /**
-       * The reason in `spec.policy.freeze`, if the cluster is frozen.
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
        */
       frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
+      /**
+       * The groups, in the order of the ManagedCluster.
+       *
+       * Items: One group.
+       */
+      groups: {
+        /**
+         * Name of the group.
+         */
+        name: string
+        /**
+         * Role of the group's nodes.
+         */
+        type: 'control' | 'worker' | 'etcd'
+        /**
+         * Number of nodes. All counts are absent until the cluster is first observed.
+         */
+        nodes?: number
+        /**
+         * Available nodes.
+         */
+        ready?: number
+        /**
+         * Nodes that differ from the settings of the group.
+         */
+        outOfDate?: number
+        /**
+         * Nodes that are unavailable for any reason.
+         */
+        unavailable?: number
+        /**
+         * Desired settings for every node in the group.
+         */
+        settings: {
+          /**
+           * Machine size, in the provider's terms.
+           */
+          offering?: string
+          /**
+           * Size of the root disk in GB.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The complete list of the machine's affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: One group.
+           */
+          affinityGroups?: string[]
+          /**
+           * Image of the machine. Only a replacement changes it.
+           */
+          image?: string
+        }
+        /**
+         * Maximum number of unavailable nodes.
+         */
+        maxUnavailable: number | string
+      }[]
+      /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
+       * Total capacity of the control and worker machines.
+       */
+      capacity?: {
+        /**
+         * CPU cores.
+         */
+        cpu: number
+        /**
+         * Memory as a Kubernetes quantity.
+         */
+        memory: string
+      }
+      /**
+       * Why the last operation stopped and which nodes failed; absent after a success.
+       */
+      lastError?: string
+      /**
+       * The first few nodes and machines that match no group.
+       *
+       * Items: Name.
+       */
+      ungrouped?: string[]
+      /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
+       * Absent when there are none.
+       *
+       * Items: One aspect of the state of the object.
+       */
+      conditions?: {
+        /**
+         * Aspect.
+         */
+        type: string
+        /**
+         * True, False or Unknown.
+         */
+        status: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * When the status last changed.
+         */
+        lastTransitionTime: string
+        [k: string]: unknown
+      }[]
+    }
+  }
+  /**
+   * Replace outdated nodes.
+   */
+  rotateCluster: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    /**
+     * The target and pace of a rotation. Unknown fields are rejected.
+     */
+    body: {
+      /**
+       * The target image. Default: the image and settings that are stored.
+       */
+      image?: string
+      /**
+       * The groups that get the image. Default: every group with a selected node.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
+      }
+      /**
+       * Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.
+       */
+      maxUnavailable?: number | string
+      /**
+       * New nodes per group that join before old ones are drained: a number or a percentage. Default: `maxUnavailable`.
+       */
+      maxSurge?: number | string
+      /**
+       * After this duration, remaining pods are deleted regardless of disruption budgets.
+       */
+      drainTimeout?: string
+      /**
+       * Also replace machines created before this instant (RFC 3339).
+       */
+      createdBefore?: string
+      /**
+       * Cordon every outdated node from the start.
+       */
+      cordonAllOld?: boolean
+      /**
+       * Allow taking down the cluster's only worker, which causes downtime. Default false.
+       */
+      allowLastWorker?: boolean
+      /**
+       * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
+       */
+      idempotencyKey?: string
+    }
+    /**
+     * An operation on a cluster's nodes.
+     */
+    answer: {
+      /**
+       * Name of the operation.
+       */
+      name: string
+      /**
+       * UID of the NodeOperation.
+       */
+      uid: string
+      /**
+       * Name of the cluster.
+       */
+      cluster: string
+      /**
+       * Operation type.
+       */
+      type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+      /**
+       * How settings are applied; absent means the provider's default.
+       */
+      strategy?: 'Restart' | 'Replace'
+      /**
+       * Phase of the operation.
+       */
+      phase: 'Pending' | 'Running' | 'Frozen' | 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+      /**
+       * Whether the operation has finished.
+       */
+      ended: boolean
+      /**
+       * The cluster's state during the operation.
+       */
+      state?:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * Stable reason code for its current state.
+       */
+      reason?: string
+      /**
+       * Human-readable status.
+       */
+      message?: string
+      /**
+       * When it was requested (RFC 3339).
+       */
+      createdAt?: string
+      /**
+       * When it acquired the cluster (RFC 3339).
+       */
+      startedAt?: string
+      /**
+       * When it ended (RFC 3339).
+       */
+      endedAt?: string
+      /**
+       * Node counts; absent until the operation acquires its cluster.
+       */
+      progress?: {
+        /**
+         * Nodes that the operation covers.
+         */
+        total: number
+        /**
+         * Nodes that the operation has updated.
+         */
+        done: number
+        /**
+         * Nodes not started yet.
+         */
+        outOfDate: number
+        /**
+         * Nodes in progress.
+         */
+        inFlight: number
+        /**
+         * Nodes that failed.
+         */
+        failed: number
+        /**
+         * Skipped nodes.
+         */
+        skipped: number
+        /**
+         * Completed batches.
+         */
+        batches?: number
+      }
+      /**
+       * Nodes that are in progress, failed or skipped.
+       *
+       * Items: A node that is in progress, failed or skipped.
+       */
+      nodes: {
+        /**
+         * Name of the node.
+         */
+        name: string
+        /**
+         * Name of its group.
+         */
+        group: string
+        /**
+         * Its current step.
+         */
+        step:
+          | 'Claimed'
+          | 'Provisioning'
+          | 'Marking'
+          | 'Cordoning'
+          | 'Draining'
+          | 'Stopping'
+          | 'Changing'
+          | 'Starting'
+          | 'Restarting'
+          | 'Upgrading'
+          | 'LeavingEtcd'
+          | 'Terminating'
+          | 'Verifying'
+          | 'Uncordoning'
+          | 'Restoring'
+          | 'Failed'
+          | 'Skipped'
+        /**
+         * When it entered that step (RFC 3339).
+         */
+        since: string
+        /**
+         * What it waits for, or why it failed.
+         */
+        waitingFor?: string
+        /**
+         * Estimated remaining time in milliseconds, if known.
+         */
+        estimateMs?: number
+      }[]
+      /**
+       * Estimated completion time (RFC 3339).
+       */
+      eta?: string
+      /**
+       * Estimated remaining time, in milliseconds.
+       */
+      etaMs?: number
+      /**
+       * Why it failed.
+       */
+      lastError?: string
+      /**
+       * Maximum unavailable workers per group, if the request set it.
+       */
+      maxUnavailable?: unknown
+      /**
+       * Whether the only worker may be taken down.
+       */
+      allowLastWorker: boolean
+      /**
+       * Also restart nodes whose settings are up to date.
+       */
+      restart?: {
+        /**
+         * `Always` (default): every selected node. `Required`: only nodes that request a restart, through their provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+         */
+        when?: 'Always' | 'Required'
+        /**
+         * With `Required`: further Node conditions that request a restart when True.
+         *
+         * @maxItems 16
+         *
+         * Items: Condition type.
+         */
+        conditions?: string[]
+        /**
+         * With `Required`: further Node annotations that request a restart, unless their value is `false`.
+         *
+         * @maxItems 16
+         *
+         * Items: Annotation key.
+         */
+        annotations?: string[]
+        /**
+         * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
+         */
+        id?: string
+      }
+      /**
+       * Upgrade: the full Kubernetes version, such as `1.34.2`.
+       */
+      version?: string
+      /**
+       * Scale: the worker group, if there are several.
+       */
+      group?: string
+      /**
+       * Scale: the desired number of workers in the group.
+       */
+      size?: number
+      /**
+       * The operation does not proceed until its settings are stored.
+       */
+      storingSettings?: boolean
+      /**
+       * Cancellation was requested; it stops after the nodes in progress.
+       */
+      cancelRequested: boolean
+      /**
+       * Who cancelled it, or why its settings were not stored.
+       */
+      cancelReason?: string
+      /**
+       * The requester's identity; absent if it was not created through this API.
+       */
+      requestedBy?: string
+    }
+  }
+  /**
+   * Preview a rotation.
+   */
+  planRotation: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    /**
+     * The target and pace of a rotation. Unknown fields are rejected.
+     */
+    body: {
+      /**
+       * The target image. Default: the image and settings that are stored.
+       */
+      image?: string
+      /**
+       * The groups that get the image. Default: every group with a selected node.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
+      }
+      /**
+       * Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.
+       */
+      maxUnavailable?: number | string
+      /**
+       * New nodes per group that join before old ones are drained: a number or a percentage. Default: `maxUnavailable`.
+       */
+      maxSurge?: number | string
+      /**
+       * After this duration, remaining pods are deleted regardless of disruption budgets.
+       */
+      drainTimeout?: string
+      /**
+       * Also replace machines created before this instant (RFC 3339).
+       */
+      createdBefore?: string
+      /**
+       * Cordon every outdated node from the start.
+       */
+      cordonAllOld?: boolean
+      /**
+       * Allow taking down the cluster's only worker, which causes downtime. Default false.
+       */
+      allowLastWorker?: boolean
+      /**
+       * Repeating a request with the same key and body returns the same operation. Also accepted as the `Idempotency-Key` header.
+       */
+      idempotencyKey?: string
+    }
+    /**
+     * A read-only preview of a rollout.
+     */
+    answer: {
+      /**
+       * Name of the cluster.
+       */
+      cluster: string
+      /**
+       * State of the cluster.
+       */
+      state:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * Why a rollout cannot start now; absent if it can.
+       */
+      refused?: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+      }
+      /**
+       * Every group.
+       *
+       * Items: One group.
+       */
+      groups: {
+        /**
+         * Name of the group.
+         */
+        name: string
+        /**
+         * Role of the group's nodes.
+         */
+        type: 'control' | 'worker' | 'etcd'
+        /**
+         * Its nodes.
+         */
+        nodes: number
+        /**
+         * Outdated nodes.
+         */
+        outOfDate: number
+        /**
+         * Why the group is skipped although it is outdated.
+         */
+        skipped?: string
+      }[]
+      /**
+       * In rollout order.
+       *
+       * Items: One batch.
+       */
+      batches: {
+        /**
+         * Group of the nodes.
+         */
+        group: string
+        /**
+         * Nodes that are down together.
+         *
+         * Items: One node.
+         */
+        nodes: {
+          /**
+           * Name of the node.
+           */
+          name: string
+          /**
+           * Why it is rolled.
+           *
+           * Items: One difference.
+           */
+          reasons: string[]
+          /**
+           * An earlier operation left it stopped or marked.
+           */
+          leftover?: boolean
+          /**
+           * Obstacles to draining it.
+           *
+           * Items: An obstacle to draining the node.
+           */
+          findings: {
+            /**
+             * What was found.
+             */
+            kind:
+              | 'ZeroBudget'
+              | 'ClosedBudget'
+              | 'SeveralBudgets'
+              | 'Unmanaged'
+              | 'EmptyDir'
+              | 'DaemonSetUnknown'
+              | 'LongJob'
+              | 'NoRoom'
+              | 'ToleratesCordon'
+              | 'Denied'
+              | 'Forbidden'
+              | 'ServerError'
+            /**
+             * The drain would fail on it.
+             */
+            blocks: boolean
+            /**
+             * The pods.
+             *
+             * Items: `namespace/name`.
+             */
+            pods: string[]
+            /**
+             * The PodDisruptionBudgets.
+             *
+             * Items: `namespace/name`.
+             */
+            budgets: string[]
+            /**
+             * A sentence.
+             */
+            message: string
+          }[]
+        }[]
+        /**
+         * What the rollout would wait for before this batch.
+         *
+         * Items: A sentence.
+         */
+        waitsFor: string[]
+        /**
+         * Estimated duration of the batch, in milliseconds.
+         */
+        estimateMs: number
+      }[]
+      /**
+       * Outdated or stopped nodes that would be skipped.
+       *
+       * Items: One node.
+       */
+      leftOut: {
+        /**
+         * Name of the node.
+         */
+        node: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+      }[]
+      /**
+       * Nodes in all batches.
+       */
+      totalNodes: number
+      /**
+       * Estimated total duration, in milliseconds.
+       */
+      estimateMs: number
+      /**
+       * The basis of the estimate.
+       */
+      estimateBasis: string
+      /**
+       * Additional notes.
+       *
+       * Items: One decision, or one decision not to act, and why.
+       */
+      notes: {
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * Human-readable explanation.
+         */
+        message: string
+        /**
+         * `Warning` needs attention; `Debug` is detail.
+         */
+        level: 'Info' | 'Warning' | 'Debug'
+        /**
+         * The affected member; absent for the pool itself.
+         */
+        about?: string
+      }[]
+    }
+  }
+  /**
+   * Freeze a cluster.
+   */
+  freezeCluster: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    query?: {
+      /**
+       * How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.
+       */
+      fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
+    }
+    /**
+     * A freeze.
+     */
+    body: {
+      /**
+       * Default: who requested it.
+       */
+      reason?: string
+    }
+    /**
+     * One cluster.
+     */
+    answer: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+      /**
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
+       */
+      uid: string
+      /**
+       * When it was registered (RFC 3339).
+       */
+      createdAt?: string
+      /**
+       * Lifecycle state of the cluster.
+       */
+      state:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * The machine provider.
+       */
+      provider: string
+      /**
+       * The operation that holds the cluster, if any.
+       */
+      operation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        since: string
+      }
+      /**
+       * The previous operation.
+       */
+      lastOperation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * How it ended.
+         */
+        phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * When it released the cluster (RFC 3339).
+         */
+        endedAt: string
+      }
+      /**
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
+       */
+      frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
+      /**
+       * The groups, in the order of the ManagedCluster.
+       *
+       * Items: One group.
+       */
+      groups: {
+        /**
+         * Name of the group.
+         */
+        name: string
+        /**
+         * Role of the group's nodes.
+         */
+        type: 'control' | 'worker' | 'etcd'
+        /**
+         * Number of nodes. All counts are absent until the cluster is first observed.
+         */
+        nodes?: number
+        /**
+         * Available nodes.
+         */
+        ready?: number
+        /**
+         * Nodes that differ from the settings of the group.
+         */
+        outOfDate?: number
+        /**
+         * Nodes that are unavailable for any reason.
+         */
+        unavailable?: number
+        /**
+         * Desired settings for every node in the group.
+         */
+        settings: {
+          /**
+           * Machine size, in the provider's terms.
+           */
+          offering?: string
+          /**
+           * Size of the root disk in GB.
+           */
+          rootDiskSizeGB?: number
+          /**
+           * The complete list of the machine's affinity groups.
+           *
+           * @maxItems 64
+           *
+           * Items: One group.
+           */
+          affinityGroups?: string[]
+          /**
+           * Image of the machine. Only a replacement changes it.
+           */
+          image?: string
+        }
+        /**
+         * Maximum number of unavailable nodes.
+         */
+        maxUnavailable: number | string
+      }[]
+      /**
+       * Kubernetes version of the oldest kubelet.
+       */
+      version?: string
+      /**
+       * Target of an upgrade that is running or unfinished.
+       */
+      upgradingTo?: string
+      /**
+       * Total capacity of the control and worker machines.
+       */
+      capacity?: {
+        /**
+         * CPU cores.
+         */
+        cpu: number
+        /**
+         * Memory as a Kubernetes quantity.
+         */
+        memory: string
+      }
+      /**
+       * Why the last operation stopped and which nodes failed; absent after a success.
+       */
+      lastError?: string
+      /**
+       * The first few nodes and machines that match no group.
+       *
+       * Items: Name.
+       */
+      ungrouped?: string[]
+      /**
+       * Other registrations of the same Kubernetes cluster.
+       *
+       * Items: Name.
+       */
+      sameClusterAs?: string[]
+      /**
+       * Absent when there are none.
+       *
+       * Items: One aspect of the state of the object.
+       */
+      conditions?: {
+        /**
+         * Aspect.
+         */
+        type: string
+        /**
+         * True, False or Unknown.
+         */
+        status: string
+        /**
+         * Stable code.
+         */
+        reason: string
+        /**
+         * A sentence.
+         */
+        message: string
+        /**
+         * When the status last changed.
+         */
+        lastTransitionTime: string
+        [k: string]: unknown
+      }[]
+    }
+  }
+  /**
+   * Unfreeze a cluster.
+   */
+  unfreezeCluster: {
+    params: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+    }
+    /**
+     * One cluster.
+     */
+    answer: {
+      /**
+       * Name of the cluster.
+       */
+      name: string
+      /**
+       * UID of the ManagedCluster; distinguishes it from a later one with the same name.
+       */
+      uid: string
+      /**
+       * When it was registered (RFC 3339).
+       */
+      createdAt?: string
+      /**
+       * Lifecycle state of the cluster.
+       */
+      state:
+        | 'Created'
+        | 'Running'
+        | 'Alert'
+        | 'Updating'
+        | 'Upgrading'
+        | 'Scaling'
+        | 'Starting'
+        | 'Stopping'
+        | 'Stopped'
+        | 'Recovering'
+        | 'Error'
+        | 'Destroying'
+      /**
+       * The machine provider.
+       */
+      provider: string
+      /**
+       * The operation that holds the cluster, if any.
+       */
+      operation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * Operation type.
+         */
+        type: 'Rollout' | 'Upgrade' | 'Scale' | 'Start' | 'Stop' | 'Destroy'
+        /**
+         * When it acquired the cluster (RFC 3339).
+         */
+        since: string
+      }
+      /**
+       * The previous operation.
+       */
+      lastOperation?: {
+        /**
+         * Name of the operation.
+         */
+        name: string
+        /**
+         * How it ended.
+         */
+        phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded'
+        /**
+         * When it released the cluster (RFC 3339).
+         */
+        endedAt: string
+      }
+      /**
+       * If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.
+       */
+      frozen?: string
+      /**
+       * `Rotate` while a rollout runs and nothing freezes it.
+       */
+      rotation?: 'Freeze' | 'Rotate'
+      /**
+       * Present in automatic mode and in a fleet.
+       */
+      policy?: {
+        /**
+         * Whether drift starts operations.
+         */
+        mode: 'Manual' | 'Automatic'
+        /**
+         * Value of the label `kobe.kunobi.ninja/fleet`.
+         */
+        fleet?: string
+        /**
+         * Its wave in the fleet.
+         */
+        wave: number
+        /**
+         * Stable reason code; absent until the current spec has been evaluated.
+         */
+        reason?: string
+        /**
+         * What has drifted, and what the next operation waits for.
+         */
+        message?: string
+        /**
+         * Since when the cluster has been on target and healthy (RFC 3339).
+         */
+        settledSince?: string
+        /**
+         * When the next maintenance window opens (RFC 3339); absent while one is open.
+         */
+        nextWindow?: string
+      }
       /**
        * The groups, in the order of the ManagedCluster.
        *

@@ -9,13 +9,17 @@ import type {
   Refusal,
   RolloutPlan,
   RolloutRequest,
+  RotateRequest,
+  RotationCheck,
   SettingsChanges,
   SettingsCheck,
   ValidatedSettings,
 } from '../../core/nodes/preview/cluster-insight.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
 import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
+import { imageChanges } from '../../core/nodes/rotation/rotate-request.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
@@ -43,6 +47,10 @@ export function createClusterInsight(deps: NodeDeps): ClusterInsight {
       return await nodeRows(deps, cluster)
     },
     validateSettings: (cluster, asked) => validateSettings(deps, cluster, asked),
+    checkRotation: async (cluster, request) => {
+      await filled(deps, waitedFor, cluster)
+      return await checkRotation(deps, cluster, request)
+    },
     plan: async (cluster, request) => {
       await filled(deps, waitedFor, cluster)
       return await plan({ deps, tryAll }, cluster, request)
@@ -121,7 +129,29 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   return await withDrains(planner, { cluster, seen, removesNodes: request.type === 'Scale' }, withProvider)
 }
 
-const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
+export async function checkRotation(
+  deps: NodeDeps,
+  cluster: ManagedCluster,
+  request: RotateRequest,
+): Promise<RotationCheck> {
+  const seen = await observeCluster(deps, cluster)
+  const groups = targetGroups(cluster, seen.facts.members, request)
+  const observed = {
+    ...seen.facts,
+    cluster,
+    operations: operationsOf(deps, cluster),
+    capabilities: capabilitiesOf(seen),
+    freezes: [],
+  }
+  const check = (problems: ProviderProblems) => rotationRefusal({ ...observed, problems }, request, deps.clock.now())
+  // A waiting trigger is checked again and again, so the provider is asked last.
+  const refusal = check(new Map())
+  if (refusal !== undefined) return { groups, refusal }
+  const verdict = await askProvider(seen, cluster, imageChanges({ image: request.image, groups }))
+  return { groups, refusal: verdict.refusal ?? check(verdict.problems) }
+}
+
+export const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
   caches.operations
     .byIndex(BY_CLUSTER, metadata.name)
     .filter((operation) => operation.metadata.namespace === metadata.namespace)

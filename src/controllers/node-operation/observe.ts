@@ -5,6 +5,7 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
+import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -106,6 +107,7 @@ export async function observeOperation(
       cluster,
       operation,
       capabilities: capabilitiesOf(seen),
+      earlierWaves: earlierWaves(cluster, deps.caches.clusters.list(), triggers),
       freezes,
     },
   }

@@ -189,12 +189,20 @@ export interface HealthFacts {
   readonly name: string
   /** Passes in a row up to now; 0 when it failed last, or has no data. */
   readonly passes: number
+  /** It has not produced its first result yet. */
+  readonly pending?: boolean
   readonly message: string
 }
 
 export interface Freeze {
   readonly name: string
   readonly reason: string
+}
+
+/** A cluster of an earlier wave of the same fleet. */
+export interface FleetPeer {
+  readonly cluster: ManagedCluster
+  readonly freezes: readonly Freeze[]
 }
 
 export interface Capabilities {
@@ -270,6 +278,7 @@ export interface NodesObserved extends ClusterFacts {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly freezes: readonly Freeze[]
+  readonly earlierWaves?: readonly FleetPeer[]
   readonly capabilities: Capabilities
   /** The provider's objections to the stored settings; `unknown` if it did not answer. Absent once the rollout has pinned them. */
   readonly problems?: ProviderProblems | 'unknown'

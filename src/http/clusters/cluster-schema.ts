@@ -4,6 +4,7 @@ import { PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
+import { RotationFields } from '../rotation/rotation-view.ts'
 import { ConditionView } from '../server/condition-schema.ts'
 
 const text = (description: string) => Type.String({ description })
@@ -201,7 +202,7 @@ const clusterFields = {
       { description: 'The previous operation.' },
     ),
   ),
-  frozen: Type.Optional(text('The reason in `spec.policy.freeze`, if the cluster is frozen.')),
+  ...RotationFields.properties,
   groups: Type.Array(GroupView, { description: 'The groups, in the order of the ManagedCluster.' }),
   version: Type.Optional(text('Kubernetes version of the oldest kubelet.')),
   upgradingTo: Type.Optional(text('Target of an upgrade that is running or unfinished.')),

@@ -4,6 +4,7 @@ import type { OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import { rotationFields } from '../rotation/rotation-view.ts'
 import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 
 export function clusterView(cluster: ManagedCluster): ClusterView {
@@ -17,7 +18,7 @@ export function clusterView(cluster: ManagedCluster): ClusterView {
     sameClusterAs: status.sameClusterAs,
     operation: holderView(cluster),
     lastOperation: lastOperation(cluster),
-    frozen: spec.policy.freeze?.reason,
+    ...rotationFields(cluster),
     groups: spec.nodeGroups.map((group) => groupView(cluster, group)),
     version: status.version,
     upgradingTo: status.upgrade?.version,

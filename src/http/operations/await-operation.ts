@@ -76,3 +76,9 @@ export function refusalOf(operation: NodeOperation): ApiError | undefined {
     field: reason === 'scale_refused' && operation.spec.nodes ? 'nodes' : (FIELDS[reason] ?? 'cluster'),
   })
 }
+
+/** The error for a refusal that was foreseen before an operation exists. */
+export function refusalError(code: string, detail: string): ApiError | undefined {
+  const reason = REFUSALS[code]
+  return reason && new ApiError(reason, { detail })
+}

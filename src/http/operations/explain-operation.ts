@@ -5,6 +5,7 @@ import type { NodeOperation, OperationNode } from '../../api/v1alpha1/node-opera
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import { freezeReason } from '../../core/nodes/rotation/freeze.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import type { NoteView } from '../server/note-schema.ts'
 import { nodesOf, reasonOf } from './operation-view.ts'
@@ -42,7 +43,7 @@ function nodeNote({ name, step, since, message }: OperationNode): NoteView {
 function aroundIt(operation: NodeOperation, cluster: ManagedCluster | undefined): NoteView[] {
   const { spec, metadata } = operation
   const holder = cluster === undefined ? undefined : holderOf(cluster)
-  const freeze = cluster?.spec.policy.freeze?.reason
+  const freeze = cluster && freezeReason(cluster, cluster.status?.freezes ?? [])
   const notes: (NoteView | undefined)[] = [
     cluster === undefined
       ? note('OperationGone', `there is no ManagedCluster ${spec.clusterRef.name}`, 'Warning')

@@ -1879,7 +1879,7 @@ spec:
                       format: date-time
                       type: string
                     attempt:
-                      description: The latest automatic operation.
+                      description: The latest automatic operation for this target.
                       type: object
                       properties:
                         number:
@@ -1888,11 +1888,6 @@ spec:
                           minimum: 0
                           maximum: 2147483647
                           type: integer
-                        target:
-                          description: The target it was started for.
-                          minLength: 1
-                          maxLength: 64
-                          type: string
                         failures:
                           description: Consecutive operations that failed or changed nothing.
                           format: int32
@@ -1909,7 +1904,6 @@ spec:
                           type: string
                       required:
                         - number
-                        - target
                         - failures
                   required:
                     - observedGeneration

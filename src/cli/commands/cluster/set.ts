@@ -1,6 +1,7 @@
 import { defineCommand } from '../../define-command.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import type { ClusterView } from '../../nodes/cluster-table.ts'
 import { SETTINGS_OPTIONS, settingsOptions, settingsText } from '../../nodes/settings-options.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
@@ -15,7 +16,10 @@ export const setSettingsCommand = defineCommand({
     ['kobe cluster set prod-1 --group workers --unset root-disk', 'leave the disks as they are'],
   ],
   args: [CLUSTER_ARGUMENT],
-  options: SETTINGS_OPTIONS,
+  options: [
+    ...SETTINGS_OPTIONS,
+    { flags: '--image <image>', description: 'machine image; `kobe node rotate` applies it' },
+  ],
   async run(context, input) {
     const { output, format, signal } = context
     const groups = settingsOptions(input)
@@ -39,9 +43,13 @@ export const setSettingsCommand = defineCommand({
     )) {
       output.line(`${cluster.name}: ${name} (${type}): ${settingsText(settings) || 'no settings'}`)
     }
-    output.note(
-      `stored; \`kobe node plan ${cluster.name}\` shows what a rollout would do, \`kobe node rollout ${cluster.name}\` does it`,
-    )
+    output.note(`stored; ${nextStep(cluster, input.options['image'] !== undefined)}`)
     return EXIT.ok
   },
 })
+
+function nextStep({ name, policy }: ClusterView, hasImage: boolean): string {
+  if (policy?.mode === 'Automatic') return `automatic mode applies it, \`kobe cluster show ${name}\` says when`
+  if (hasImage) return `\`kobe node rotate ${name}\` replaces the nodes`
+  return `\`kobe node plan ${name}\` shows what a rollout would do, \`kobe node rollout ${name}\` does it`
+}

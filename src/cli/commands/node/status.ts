@@ -1,8 +1,9 @@
 import type { KobeApi } from '../../../client/api.ts'
-import { type CommandContext, defineCommand } from '../../define-command.ts'
+import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
 import { durationOption } from '../../duration-option.ts'
 import { watchOperation } from '../../live/watch-operation.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
+import { showFleet } from '../../nodes/fleet-status.ts'
 import { printOperation, printOperations } from '../../nodes/operation-table.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
@@ -25,6 +26,7 @@ export const nodeStatusCommand = defineCommand({
     },
   ],
   options: [
+    { flags: '--fleet <name>', description: 'show the clusters labelled kobe.kunobi.ninja/fleet=<name>, wave by wave' },
     { flags: '-f, --follow', description: 'follow the operation until it ends' },
     { flags: '--timeout <duration>', description: 'stop watching after this long; the operation goes on' },
   ],
@@ -32,6 +34,14 @@ export const nodeStatusCommand = defineCommand({
     const [name] = input.args
     const timeoutMs = durationOption(input, 'timeout')
     const isFollowed = input.options['follow'] === true
+    const fleet = stringOption(input, 'fleet')
+    if (fleet !== undefined) {
+      if (name === undefined && !isFollowed) return await showFleet(context, fleet)
+      throw new UserError('--fleet cannot go with a name or --follow', {
+        fix: 'leave one of them out',
+        exitCode: EXIT.usage,
+      })
+    }
     const api = await context.api()
     if (name === undefined) {
       if (isFollowed)

@@ -205,7 +205,12 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
 /** For replicas that are not the leader. */
 const NOT_HERE = { passes: 0, message: 'only the leader runs health checks' }
 
-const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({ name, passes: 0, message: 'no result yet' })
+const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({
+  name,
+  passes: 0,
+  pending: true,
+  message: 'no result yet',
+})
 
 /** Nothing of a cluster that is started or stopped as a whole waits for a Job. */
 function changesNodes({ status }: ManagedCluster): boolean {

@@ -10,6 +10,7 @@ import { missingData } from '../limits/preflight.ts'
 import type { NodesObserved, Settings } from '../model.ts'
 import { replaceRefusal } from '../replace/refusal.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { awaitPredecessor } from '../rotation/plan-requests.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
@@ -54,7 +55,7 @@ export function planClaim(observed: NodesObserved, now: number): Step {
   if (stateOf(cluster) === 'Recovering' && missingData(observed) === undefined)
     return waitForData('the cluster is recovering', now)
   const refused = refusal(observed) ?? settingsRefusal(observed)
-  if (refused !== undefined) return over('Failed', refused.reason, refused.message)
+  if (refused !== undefined) return refuse(observed, refused)
   const unchecked = cannotCheckYet(observed)
   if (unchecked !== undefined) return waitOrFail(observed, unchecked, now)
   if (!(operation.metadata.finalizers ?? []).includes(Finalizer.nodeOperation)) {
@@ -63,6 +64,9 @@ export function planClaim(observed: NodesObserved, now: number): Step {
   }
   return take(observed, now)
 }
+
+const refuse = (observed: NodesObserved, { reason, message }: Problem): Step =>
+  awaitPredecessor(observed) ?? over('Failed', reason, message)
 
 function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: number): Step {
   if (now < momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)) return waitForData(why, now)

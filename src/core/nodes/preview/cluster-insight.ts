@@ -16,6 +16,8 @@ export interface ClusterInsight {
    * what the cluster and its machines have, so that changing one group does not change another.
    */
   validateSettings(cluster: ManagedCluster, asked: SettingsCheck): Promise<ValidatedSettings>
+  /** Whether the rotation could start once a running one is superseded. */
+  checkRotation(cluster: ManagedCluster, request: RotateRequest): Promise<RotationCheck>
   /** Every node and machine of the groups, in the order of the groups, then by name. What cannot be read is absent. */
   nodes(cluster: ManagedCluster): Promise<readonly NodeRow[]>
 }
@@ -35,6 +37,19 @@ export interface RolloutRequest
   readonly allowLastWorker?: boolean
   readonly selector?: NodeSelector
   readonly restart?: RestartRequest
+}
+
+export interface RotateRequest
+  extends Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | keyof typeof REPLACE_FIELDS> {
+  readonly image?: string
+  /** Names or types of the groups that get the image. Default: those with a selected node. */
+  readonly groups?: readonly string[]
+}
+
+export interface RotationCheck {
+  /** The groups that get the image. */
+  readonly groups: readonly string[]
+  readonly refusal?: Refusal | undefined
 }
 
 export interface SettingsCheck {

@@ -114,7 +114,10 @@ function factsOf(
 }
 
 /** A check that passes now will have passed as often as it has to; Jobs are only made while a run changes nodes. */
-function foreseenHealth({ cluster, health }: RolloutObserved): NodesObserved['health'] {
+export function foreseenHealth({
+  cluster,
+  health,
+}: Pick<RolloutObserved, 'cluster' | 'health'>): NodesObserved['health'] {
   const jobs = new Set(cluster.spec.healthChecks.filter(({ type }) => type === 'job').map(({ name }) => name))
   const known = health.map((one) => (one.passes > 0 ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one))
   const foreseen = [...jobs].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))

@@ -5,7 +5,7 @@
 import type { ConfigMap } from '../../../api/core-resources.ts'
 import type { Draft } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
-import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Freeze } from '../model.ts'
@@ -59,3 +59,11 @@ export function renderFreeze(
 /** The reasons of `policy.freeze` and of the freeze objects; undefined if the cluster is not frozen. */
 export const freezeReason = ({ spec }: ManagedCluster, freezes: readonly Freeze[]): string | undefined =>
   [spec.policy.freeze, ...freezes].flatMap((freeze) => freeze?.reason ?? []).join('; ') || undefined
+
+/** `Rotate` while a rollout holds the cluster and nothing freezes it. */
+export function rotationState(
+  cluster: ManagedCluster,
+  { operation, freezes = [] }: Pick<ManagedClusterStatus, 'operation' | 'freezes'>,
+): 'Freeze' | 'Rotate' {
+  return operation?.type === 'Rollout' && freezeReason(cluster, freezes) === undefined ? 'Rotate' : 'Freeze'
+}

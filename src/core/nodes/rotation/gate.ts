@@ -1,14 +1,24 @@
 /** Windows and waves bind automatic operations only. A requested operation is the operator's override. */
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import type { NodesObserved } from '../model.ts'
+import { setOutcome } from '../cluster/held-cluster.ts'
+import { momentOf, type RunFacts } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
 import { waveHold } from './waves.ts'
-import { type Hold, windowHold } from './windows.ts'
+import { windowHold } from './windows.ts'
 
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
 
-/** Why the operation may not start a batch now. */
-export function policyHold({ operation, cluster, earlierWaves = [] }: NodesObserved, now: number): Hold | undefined {
-  if (!isAutomatic(operation)) return undefined
-  return waveHold(cluster, earlierWaves, now) ?? windowHold(cluster, now)
+/** Ends an operation that may start no further batch. Waiting would keep the cluster claimed and its nodes tainted for days. */
+export function deferred({ observed, holder, now }: RunFacts): Step | undefined {
+  const { operation, cluster, earlierWaves = [] } = observed
+  const hold = isAutomatic(operation) ? (waveHold(cluster, earlierWaves, now) ?? windowHold(cluster, now)) : undefined
+  if (hold === undefined) return undefined
+  const { reason } = hold
+  const message = `${holder.done ?? 0} node(s) done, the rest is deferred: ${hold.message}`
+  return { actions: [setOutcome(cluster, holder, { phase: 'Succeeded', reason, message })], reason, message }
 }
+
+/** Resuming from a freeze restarts the batch's clock, at any time of day. */
+export const missedWindow = ({ observed: { operation, cluster }, batch, now }: RunFacts): boolean =>
+  isAutomatic(operation) && windowHold(cluster, momentOf(batch?.startedAt, now)) !== undefined

@@ -12,7 +12,12 @@ function next(policy: RotationPolicy, now: string, minutes = 30): string {
   return start === Date.parse(now) ? 'now' : formatTimestamp(start)
 }
 
-const berlin = (start: string, end: string, day: 'Sat' | 'Sun' = 'Sun'): MaintenanceWindow => ({ days: [day], start, end, timeZone: 'Europe/Berlin' })
+const berlin = (start: string, end: string, day: 'Sat' | 'Sun' = 'Sun'): MaintenanceWindow => ({
+  days: [day],
+  start,
+  end,
+  timeZone: 'Europe/Berlin',
+})
 
 describe('an overnight window', () => {
   test.each([
@@ -30,11 +35,17 @@ describe('an overnight window', () => {
 
 describe('daylight saving', () => {
   test.each([
-    ['a window inside the skipped hour waits a week', berlin('02:00', '03:00'), '2027-03-27', 30, '2027-04-04T00:00:00Z'],
+    [
+      'a window inside the skipped hour waits a week',
+      berlin('02:00', '03:00'),
+      '2027-03-27',
+      30,
+      '2027-04-04T00:00:00Z',
+    ],
     ['a skipped opening time opens at the jump', berlin('02:30', '04:00'), '2027-03-27', 30, '2027-03-28T01:00:00Z'],
     ['a shortened window may be too short', berlin('01:00', '04:00'), '2027-03-27', 150, '2027-04-03T23:00:00Z'],
     ['the repeated hour lengthens a window', berlin('01:00', '04:00'), '2027-10-30', 200, '2027-10-30T23:00:00Z'],
-  ])('%s', (_, window, now, minutes, expected) => {
+  ])('%s', (_, ...[window, now, minutes, expected]) => {
     expect(next({ windows: [window] }, now, minutes)).toBe(expected)
   })
 

@@ -76,7 +76,9 @@ function betweenExceptions(policy: RotationPolicy, now: number): Interval[] {
 function openIntervals({ windows = [] }: RotationPolicy, range: Interval): Interval[] {
   if (windows.length === 0) return [range]
   return union(
-    windows.flatMap((window) => offsetIntervals(window.timeZone ?? 'UTC', range).flatMap((piece) => occurrences(window, piece))),
+    windows.flatMap((window) =>
+      offsetIntervals(window.timeZone ?? 'UTC', range).flatMap((piece) => occurrences(window, piece)),
+    ),
   )
 }
 

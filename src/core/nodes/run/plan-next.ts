@@ -19,6 +19,7 @@ import type { Member } from '../model.ts'
 import { withFailure } from '../replace/auto-freeze.ts'
 import { isCordonedInAdvance } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { deferred } from '../rotation/gate.ts'
 import { restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
 import { cancellation, isCancelled } from './cancellation.ts'
@@ -109,7 +110,7 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
   const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
-  const next = problems.length > 0 ? wait(facts, problems) : procedure.start(facts, pick)
+  const next = problems.length > 0 ? wait(facts, problems) : (deferred(facts) ?? procedure.start(facts, pick))
   return { ...next, notes: [...notes, ...(next.notes ?? [])] }
 }
 

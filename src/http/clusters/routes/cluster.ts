@@ -7,7 +7,7 @@ import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
 import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
 import { amountOf } from '../../operations/amount.ts'
 import { requireFieldsOfType } from '../../operations/operation-request.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { storeAsCaller } from '../caller-actions.ts'
 import { ClusterDetail, ClusterView, StoreSettingsBody } from '../cluster-schema.ts'
@@ -16,27 +16,15 @@ import { clusterDetail, clusterView } from '../cluster-view.ts'
 import { visibleCluster } from '../find-cluster.ts'
 import { PlanBody, RolloutPlanView } from '../rollout-plan-schema.ts'
 import { rolloutPlanView } from '../rollout-plan-view.ts'
-
-const ClusterParams = Type.Object({ name: Type.String({ description: 'Name of the cluster.' }) })
-type Params = Static<typeof ClusterParams>
-
-const COMMON = ['unauthorized', 'cluster_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
-const cluster = (operationId: string, summary: string, description: string) => ({
-  tags: ['clusters'],
-  operationId,
-  summary,
-  description,
-  security: BEARER,
-  params: ClusterParams,
-})
+import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../route-schema.ts'
 
 const GET_SCHEMA = {
-  ...cluster(
+  ...clusterRoute(
     'getCluster',
     'Get a cluster and its nodes',
     'Nodes are read live. Fields whose source is unreachable are omitted.',
   ),
-  response: { 200: ClusterDetail, ...errorResponses('rate_limited', ...COMMON) },
+  response: { 200: ClusterDetail, ...errorResponses('rate_limited', ...CLUSTER_ROUTE_ERRORS) },
 }
 
 const PlanQuery = Type.Object({
@@ -53,9 +41,9 @@ const PlanQuery = Type.Object({
     }),
   ),
 })
-const PLAN_ERRORS = ['invalid_request', 'rate_limited', ...COMMON] as const
+const PLAN_ERRORS = ['invalid_request', 'rate_limited', ...CLUSTER_ROUTE_ERRORS] as const
 const PLAN_SCHEMA = {
-  ...cluster(
+  ...clusterRoute(
     'planRollout',
     'Preview a rollout',
     'Lists the nodes in order, with reasons, drain obstacles and estimates. Evictions are dry runs; nothing is changed.',
@@ -64,7 +52,7 @@ const PLAN_SCHEMA = {
   response: { 200: RolloutPlanView, ...errorResponses(...PLAN_ERRORS) },
 }
 const PLAN_SETTINGS_SCHEMA = {
-  ...cluster(
+  ...clusterRoute(
     'planRolloutOfSettings',
     'Preview a rollout with other settings, an upgrade or a scale',
     'Uses the given settings without storing them. Nothing is changed.',
@@ -78,7 +66,7 @@ const PLAN_SETTINGS_SCHEMA = {
 }
 
 const STORE_SCHEMA = {
-  ...cluster(
+  ...clusterRoute(
     'setClusterSettings',
     'Store settings without touching a node',
     'Omitted settings are unchanged. Rejected while an operation holds the cluster or it is being destroyed. Requires the verb `set`.',
@@ -100,17 +88,17 @@ const STORE_SCHEMA = {
       'settings_refused',
       'rate_limited',
       'cluster_unreachable',
-      ...COMMON,
+      ...CLUSTER_ROUTE_ERRORS,
     ),
   },
 }
 
 export function clusterRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions, deps, operations } = services
-  const visible = (request: FastifyRequest<{ Params: Params }>) =>
+  const visible = (request: FastifyRequest<{ Params: ClusterParams }>) =>
     visibleCluster(services, sessions.principalOf(request), request.params.name)
 
-  app.get<{ Params: Params }>(
+  app.get<{ Params: ClusterParams }>(
     '/v1/clusters/:name',
     { schema: GET_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
@@ -119,7 +107,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
       return clusterDetail(found, await deps.insight.nodes(found), holder?.status?.nodes ?? [])
     },
   )
-  app.get<{ Params: Params; Querystring: Static<typeof PlanQuery> }>(
+  app.get<{ Params: ClusterParams; Querystring: Static<typeof PlanQuery> }>(
     '/v1/clusters/:name/plan',
     { schema: PLAN_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
@@ -131,7 +119,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
       return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
     },
   )
-  app.post<{ Params: Params; Body: PlanBody }>(
+  app.post<{ Params: ClusterParams; Body: PlanBody }>(
     '/v1/clusters/:name/plan',
     { schema: PLAN_SETTINGS_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {
@@ -143,7 +131,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
       return rolloutPlanView(await deps.insight.plan(await visible(request), asked))
     },
   )
-  app.patch<{ Params: Params; Body: StoreSettingsBody }>(
+  app.patch<{ Params: ClusterParams; Body: StoreSettingsBody }>(
     '/v1/clusters/:name/settings',
     { schema: STORE_SCHEMA, onRequest: sessions.requireCounted },
     async (request) => {

@@ -1,0 +1,76 @@
+import { formatDuration } from '../../../api/duration.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Input } from '../../../client/api.ts'
+import { type CommandInput, defineCommand, listOption, stringOption } from '../../define-command.ts'
+import { durationOption } from '../../duration-option.ts'
+import { aboutCluster } from '../../nodes/about-cluster.ts'
+import { createAndFollow, followingOf } from '../../nodes/begin-operation.ts'
+import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { announcePlan, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
+import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
+
+type RotateBody = Input<'rotateCluster'>['body']
+
+export const rotateCommand = defineCommand({
+  details: [
+    'Replaces every node whose image or settings are outdated with a new machine. A running rotation is superseded once',
+    'its nodes in progress finish; to roll back, rotate to the former image. A hard failure freezes the rotation until',
+    '`kobe node unfreeze`. Output and exit codes are those of `kobe node rollout`.',
+  ].join('\n'),
+  examples: [
+    ['kobe node rotate prod-1 --image v2 --dry-run', 'show the order and what would block'],
+    ['kobe node rotate prod-1 --image v2', 'replace all nodes, and watch'],
+    [
+      'kobe node rotate prod-1 --image v2 --group workers --zone a --max-surge 2',
+      'the workers of one zone, two at a time',
+    ],
+    ['kobe node rotate prod-1 --older-than 720h', 'replace machines older than 30 days'],
+  ],
+  args: [CLUSTER_ARGUMENT],
+  options: [
+    { flags: '--image <image>', description: 'the target image (default: the one that is stored)' },
+    {
+      flags: '--group <group>',
+      description: 'the group or node type that gets the image; may be repeated (default: all with a selected node)',
+      repeatable: true,
+      complete: 'group',
+    },
+    { flags: '--older-than <duration>', description: 'also replace up-to-date machines that are older than this' },
+    {
+      flags: '--max-surge <amount>',
+      description:
+        'new nodes per group that join before old ones are drained; 0 terminates first (default: as --max-unavailable)',
+    },
+    ...SCOPE_OPTIONS,
+    { flags: '--drain-timeout <duration>', description: 'then delete the remaining pods, ignoring disruption budgets' },
+    { flags: '--cordon-all-old', description: 'cordon every outdated node from the start' },
+    ...PREVIEW_OR_RUN_OPTIONS,
+  ],
+  async run(context, input) {
+    const following = followingOf(input)
+    const params = { name: input.args[0] ?? '' }
+    const body = rotateBody(input)
+    const api = await context.api()
+    const plan = await aboutCluster(params.name, api.call('planRotation', { params, body }, { signal: context.signal }))
+    if (input.options['dryRun'] === true) return await printDryRun(context, plan)
+    const expectedMs = announcePlan(context, plan, 'Rollout')
+    return await createAndFollow(context, params.name, { ...following, expectedMs }, (idempotencyKey, options) =>
+      api.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
+    )
+  },
+})
+
+function rotateBody(input: CommandInput): RotateBody {
+  const groups = [...listOption(input, 'group')]
+  const ageMs = durationOption(input, 'olderThan')
+  const drainMs = durationOption(input, 'drainTimeout')
+  return omitUndefined<RotateBody>({
+    ...scopeOf(input),
+    image: stringOption(input, 'image'),
+    groups: groups.length === 0 ? undefined : groups,
+    maxSurge: stringOption(input, 'maxSurge'),
+    drainTimeout: drainMs === undefined ? undefined : formatDuration(drainMs),
+    createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),
+    cordonAllOld: input.options['cordonAllOld'] === true || undefined,
+  })
+}

@@ -1,0 +1,38 @@
+/** `kobe node status --fleet`: the clusters of a fleet, wave by wave. */
+import type { CommandContext } from '../define-command.ts'
+import { EXIT, UserError } from '../user-error.ts'
+import { type ClusterView, totalOf } from './cluster-table.ts'
+
+const waveOf = ({ policy }: ClusterView): number => policy?.wave ?? 0
+
+export async function showFleet(context: CommandContext, fleet: string): Promise<number> {
+  const { output, format, signal } = context
+  const api = await context.api()
+  const { clusters: visible } = await api.call('listClusters', {}, { signal })
+  const clusters = visible.filter(({ policy }) => policy?.fleet === fleet).sort((a, b) => waveOf(a) - waveOf(b))
+  if (clusters.length === 0) throw unknownFleet(fleet, visible)
+  const settled = clusters.filter(({ policy }) => policy?.settledSince !== undefined).length
+  const frozen = clusters.filter((cluster) => cluster.frozen !== undefined).length
+  if (format === 'json' || format === 'yaml') {
+    await output.data({ fleet, settled, frozen, clusters }, format)
+    return EXIT.ok
+  }
+  output.line(`Fleet ${fleet}: ${settled} of ${clusters.length} cluster(s) on target and healthy, ${frozen} frozen`)
+  output.table(['WAVE', 'CLUSTER', 'MODE', 'STATE', 'READY', 'STATUS', 'DETAIL'], clusters.map(rowOf))
+  return EXIT.ok
+}
+
+function rowOf(cluster: ClusterView): string[] {
+  const { mode = '-', reason = '-', message = 'not evaluated yet' } = cluster.policy ?? {}
+  const ready = `${totalOf(cluster, 'ready')}/${totalOf(cluster, 'nodes')}`
+  return [String(waveOf(cluster)), cluster.name, mode, cluster.state, ready, reason, message]
+}
+
+function unknownFleet(fleet: string, visible: readonly ClusterView[]): UserError {
+  const known = [...new Set(visible.flatMap(({ policy }) => policy?.fleet ?? []))]
+  return new UserError(`no cluster that you may see is in fleet ${fleet}`, {
+    why: known.length === 0 ? undefined : `the fleets are: ${known.join(', ')}`,
+    fix: `label its ManagedClusters kobe.kunobi.ninja/fleet=${fleet}`,
+    exitCode: EXIT.notFound,
+  })
+}

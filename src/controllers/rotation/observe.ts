@@ -1,0 +1,74 @@
+/** Gathers the input of `planRotation`. */
+import type { ConfigMap } from '../../api/core-resources.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
+import type { RotationObserved } from '../../core/nodes/rotation/model.ts'
+import { parseRotateTrigger } from '../../core/nodes/rotation/parse-trigger.ts'
+import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
+import { pendingTriggers } from '../../core/nodes/rotation/plan-triggers.ts'
+import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { refOf } from '../../kube/request-path.ts'
+import { listTriggers } from '../../kube/triggers.ts'
+import type { NodeDeps } from '../cluster/deps.ts'
+import { checkRotation, operationsOf } from '../cluster/insight.ts'
+import { capabilitiesOf, observeCluster } from '../cluster/observe-cluster.ts'
+
+/** Without a policy nothing here depends on nodes or machines, and a hanging provider must not delay a freeze's status. */
+const UNOBSERVED = {
+  members: [],
+  ungrouped: [],
+  nodesKnown: false,
+  machinesKnown: false,
+  etcd: undefined,
+  serving: new Set<string>(),
+  health: [],
+  capabilities: { restart: false, replace: false, changes: new Set<never>() },
+}
+
+export const observeCached = (deps: NodeDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
+  observe(deps, cluster, operationsOf(deps, cluster), deps.caches.triggers.list())
+
+/** Reads the cluster, its operations and its triggers from the API server. Undefined if the cluster is gone. */
+export async function observeFresh(deps: NodeDeps, cached: ManagedCluster): Promise<RotationObserved | undefined> {
+  const { client } = deps
+  const { name, namespace = '' } = cached.metadata
+  const cluster = await getIfPresent(client, MANAGED_CLUSTERS, refOf(cached))
+  if (cluster === undefined) return undefined
+  const [{ items }, triggers] = await Promise.all([
+    client.list(NODE_OPERATIONS, { namespace }),
+    listTriggers(client, cluster),
+  ])
+  return await observe(
+    deps,
+    cluster,
+    items.filter(({ spec }) => spec.clusterRef.name === name),
+    triggers,
+  )
+}
+
+/** Adds the verdict on the newest pending trigger, which costs provider calls. */
+export async function withTriggerCheck(deps: NodeDeps, observed: RotationObserved): Promise<RotationObserved> {
+  const parsed = observed.triggers[0] && parseRotateTrigger(observed.triggers[0])
+  if (parsed === undefined || 'error' in parsed) return observed
+  return { ...observed, triggerCheck: await checkRotation(deps, observed.cluster, parsed.request) }
+}
+
+async function observe(
+  deps: NodeDeps,
+  cluster: ManagedCluster,
+  operations: readonly NodeOperation[],
+  triggers: readonly ConfigMap[],
+): Promise<RotationObserved> {
+  const seen = hasPolicy(cluster) ? await observeCluster(deps, cluster) : undefined
+  return {
+    ...(seen === undefined ? UNOBSERVED : { ...seen.facts, capabilities: capabilitiesOf(seen) }),
+    cluster,
+    operations,
+    freezes: freezesFor(cluster, triggers),
+    triggers: pendingTriggers(cluster, triggers),
+    earlierWaves: earlierWaves(cluster, deps.caches.clusters.list(), triggers),
+  }
+}

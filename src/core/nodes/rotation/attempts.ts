@@ -1,0 +1,76 @@
+/**
+ * Paces automatic operations. Their record is in the cluster's status, because a deleted operation leaves none. It starts afresh
+ * when the target changes.
+ */
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import { fnvHash } from '../../../base/fnv-hash.ts'
+import { hasEnded } from '../run/operation-status.ts'
+import { momentOf } from '../run/run-facts.ts'
+import { isAutomatic } from './gate.ts'
+import type { RotationObserved } from './model.ts'
+import type { Hold } from './windows.ts'
+
+const MINUTE_MS = 60_000
+const PAUSE_MS = {
+  success: MINUTE_MS,
+  firstFailure: 10 * MINUTE_MS,
+  longestFailure: 360 * MINUTE_MS,
+  cancel: 1440 * MINUTE_MS,
+}
+
+export type Attempts = Pick<PolicyStatus, 'target' | 'targetSince' | 'attempt'>
+
+/** Deterministic, so that a crash between creating an operation and recording it creates no second one. */
+export const attemptName = ({ target, targetSince, attempt }: Attempts, ahead: 0 | 1): string =>
+  `auto-${fnvHash(targetSince + target).slice(0, 10)}-${(attempt?.number ?? 0) + ahead}`
+
+/** Records an operation that has appeared or ended. */
+export function trackAttempt({ operations }: RotationObserved, attempts: Attempts, now: number): Attempts['attempt'] {
+  const { attempt } = attempts
+  const { number = 0, failures = 0 } = attempt ?? {}
+  const find = (ahead: 0 | 1) => operations.find(({ metadata }) => metadata.name === attemptName(attempts, ahead))
+  if (find(1) !== undefined) return { number: number + 1, failures }
+  if (attempt === undefined || attempt.retryAt !== undefined) return attempt
+  const operation = find(0)
+  if (operation !== undefined)
+    return hasEnded(operation) ? { number, ...pauseAfter(operation, failures, now) } : attempt
+  return {
+    ...attempt,
+    retryAt: formatTimestamp(now + PAUSE_MS.cancel),
+    result: `${attemptName(attempts, 0)} was deleted`,
+  }
+}
+
+function pauseAfter({ metadata, status = {} }: NodeOperation, earlierFailures: number, now: number) {
+  const { phase, counts, message, finishedAt } = status
+  const pause = (ms: number, failures: number) => ({
+    failures,
+    retryAt: formatTimestamp(momentOf(finishedAt, now) + ms),
+    result: `${metadata.name} ended as ${phase} (${message?.slice(0, 512)})`,
+  })
+  if (phase === 'Cancelled') return pause(PAUSE_MS.cancel, earlierFailures)
+  if (phase === 'Superseded' || (phase === 'Succeeded' && counts?.done)) return pause(PAUSE_MS.success, 0)
+  return pause(Math.min(PAUSE_MS.firstFailure * 2 ** earlierFailures, PAUSE_MS.longestFailure), earlierFailures + 1)
+}
+
+export function backoffHold(observed: RotationObserved, attempts: Attempts, now: number): Hold | undefined {
+  const requested = lastRequested(observed, attempts)
+  const { retryAt, result } = (requested ? pauseAfter(requested, 0, now) : attempts.attempt) ?? {}
+  const until = momentOf(retryAt, now)
+  if (until <= now) return undefined
+  return { reason: NodeReason.RetryBackoff, message: `${result}; the next attempt waits until ${retryAt}`, until }
+}
+
+/** A requested operation for this target sets the pace too: cancelling it must not hand its work to automatic mode. */
+function lastRequested(
+  { cluster, operations }: RotationObserved,
+  { targetSince }: Attempts,
+): NodeOperation | undefined {
+  const { uid, finishedAt = '' } = cluster.status?.lastOperation ?? {}
+  const last = operations.find(({ metadata }) => metadata.uid === uid)
+  if (last === undefined || isAutomatic(last) || finishedAt < targetSince) return undefined
+  return last.spec.type === 'Rollout' || last.spec.type === 'Upgrade' ? last : undefined
+}

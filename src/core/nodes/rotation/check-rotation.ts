@@ -1,0 +1,47 @@
+/** Whether a rotate request can be carried out. Checked before anything is superseded, so that a typo stops no rotation. */
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
+import { stateOf } from '../cluster/held-cluster.ts'
+import { missingData } from '../limits/preflight.ts'
+import type { Member } from '../model.ts'
+import type { Refusal, RotateRequest } from '../preview/cluster-insight.ts'
+import type { RolloutObserved } from '../preview/rollout-plan.ts'
+import { fits } from '../run/run-facts.ts'
+import { withSettings } from '../settings/store-settings.ts'
+import { dryRun } from './dry-run.ts'
+import { isSupersedable } from './plan-requests.ts'
+import { imageChanges, optionsOf } from './rotate-request.ts'
+
+/** The groups that get the image: those named, or else those with a selected node. */
+export function targetGroups(
+  { spec }: ManagedCluster,
+  members: readonly Member[],
+  { groups, selector }: RotateRequest,
+): readonly string[] {
+  if (groups !== undefined) return groups
+  if (selector === undefined) return spec.nodeGroups.map(({ name }) => name)
+  return [...new Set(members.filter((member) => fits(selector, member)).map(({ group }) => group))]
+}
+
+export function rotationRefusal(observed: RolloutObserved, request: RotateRequest, now: number): Refusal | undefined {
+  const free = afterSuperseding(observed)
+  const changes = imageChanges({ image: request.image, groups: targetGroups(free, observed.members, request) })
+  const { nodeGroups, problems } = withSettings(free.spec.nodeGroups, changes)
+  const cluster = { ...free, spec: { ...free.spec, nodeGroups } }
+  const asked = dryRun({ ...observed, cluster }, optionsOf(request), now).observed
+  const problem = problems[0] ?? missingData(observed) ?? refusal(asked) ?? settingsRefusal(asked)
+  if (problem === undefined) return undefined
+  const isNew = problem.reason === NodeReason.StateRefused && stateOf(cluster) === 'Created'
+  return {
+    ...problem,
+    temporary: isNew || problem.reason === NodeReason.NoData || problem.reason === NodeReason.ClusterBusy,
+  }
+}
+
+/** The cluster as the new operation will find it. */
+function afterSuperseding({ cluster, operations }: RolloutObserved): ManagedCluster {
+  const { operation: holder, ...status } = cluster.status ?? {}
+  const yields = operations.some((operation) => operation.metadata.uid === holder?.uid && isSupersedable(operation))
+  return yields || status.state === 'Recovering' ? { ...cluster, status: { ...status, state: 'Running' } } : cluster
+}

@@ -1,0 +1,27 @@
+/** Asks the rollout engine about an operation that does not exist yet. */
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
+import { wantedNow } from '../cluster/claim-cluster.ts'
+import { stateOf } from '../cluster/held-cluster.ts'
+import type { NodesObserved } from '../model.ts'
+import { foreseenHealth } from '../preview/rollout-plan.ts'
+import { type RunFacts, runFacts } from '../run/run-facts.ts'
+import type { OperationOptions } from './rotate-request.ts'
+
+export function dryRun(observed: Omit<NodesObserved, 'operation'>, options: OperationOptions, now: number): RunFacts {
+  const { cluster } = observed
+  const metadata = { name: '', uid: '' }
+  const operation = withNodeOperationDefaults({
+    metadata,
+    spec: { ...options, clusterRef: { name: cluster.metadata.name } },
+  })
+  const asked = { ...observed, health: foreseenHealth(observed), operation }
+  const holder = {
+    ...metadata,
+    type: options.type,
+    startedAt: formatTimestamp(now),
+    from: stateOf(cluster),
+    wanted: wantedNow(asked),
+  }
+  return runFacts(asked, holder, now)
+}

@@ -1,0 +1,230 @@
+import { describe, expect, test } from 'vitest'
+import {
+  aManagedCluster,
+  aMember,
+  aNodeOperation,
+  CAN_RESTART,
+  heldNodes,
+} from '../../../../test/support/objects/node-builders.ts'
+import { aTrigger, ON_V1, observedRotation } from '../../../../test/support/objects/rotation-builders.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
+import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
+import { planNodeOperation } from '../run/plan-node-operation.ts'
+import type { RotationObserved } from './model.ts'
+import { planRotation } from './plan-rotation.ts'
+import { earlierWaves } from './waves.ts'
+
+const MINUTE = 60_000
+const NOON = Date.parse('2027-01-04T12:00:00Z')
+const NIGHTLY = { windows: [{ start: '22:00', end: '04:00' }] }
+const V2 = { image: 'v2' }
+
+const workers = (node = {}) =>
+  ['w1', 'w2'].map((name) =>
+    aMember(name, {
+      machine: { ...ON_V1, createdAt: NOON - 600 * MINUTE },
+      node: { kubeletVersion: 'v1.33.1', ...node },
+    }),
+  )
+
+/** Feeds each plan's status and new operations into the next pass. */
+class Scenario {
+  readonly cluster: ManagedCluster
+  operations: NodeOperation[] = []
+  facts: Partial<RotationObserved>
+  now = NOON
+
+  constructor(settings: NodeSettings, policy: RotationPolicy = {}, facts: Partial<RotationObserved> = {}) {
+    this.cluster = aManagedCluster({
+      nodeGroups: [{ name: 'worker', type: 'worker', settings }],
+      policy: { mode: 'Automatic', ...policy },
+    })
+    this.cluster.metadata.labels = { [Label.fleet]: 'all' }
+    this.facts = facts
+  }
+
+  plan() {
+    const { cluster, operations } = this
+    return planRotation(observedRotation({ cluster, operations, members: workers(), ...this.facts }), this.now)
+  }
+
+  advance(minutes: number) {
+    this.now += minutes * MINUTE
+    for (let pass = 0; pass < 3; pass += 1) {
+      const { status, actions } = this.plan()
+      this.cluster.status = status
+      for (const action of actions)
+        if (action.kind === 'CreateOperation')
+          this.operations.push(aNodeOperation(action.operation.spec, action.operation))
+    }
+    return this.cluster.status!.policy!
+  }
+
+  /** Ends the latest operation and returns the pause in minutes. */
+  end(status: NodeOperationStatus): number {
+    this.operations.at(-1)!.status = status
+    return (Date.parse(this.advance(0).attempt!.retryAt!) - this.now) / MINUTE
+  }
+}
+
+function started(...args: ConstructorParameters<typeof Scenario>): Scenario {
+  const scenario = new Scenario(...args)
+  scenario.advance(0)
+  return scenario
+}
+
+describe('R3: the target is stated once', () => {
+  const inPlace = { capabilities: { ...CAN_RESTART, upgrade: true } }
+  test.each<[string, NodeSettings, RotationPolicy, Partial<RotationObserved>, object]>([
+    ['image', V2, {}, {}, { strategy: 'Replace' }],
+    ['settings', { offering: 'large' }, {}, {}, { strategy: 'Restart' }],
+    ['image and settings', { ...V2, offering: 'large' }, {}, {}, { strategy: 'Replace' }],
+    ['age', {}, { maxNodeAge: '9h' }, {}, { strategy: 'Replace', createdBefore: '2027-01-04T03:00:00Z' }],
+    ['version', {}, { version: 'v1.33.2' }, inPlace, { type: 'Upgrade', version: 'v1.33.2' }],
+    ['version without in-place upgrades', {}, { version: 'v1.33.2' }, {}, { strategy: 'Replace', version: 'v1.33.2' }],
+    ['settings beside an image that cannot change', { ...V2, offering: 'large' }, {}, inPlace, { strategy: 'Restart' }],
+  ])('drift of %s starts one operation', (_, ...[settings, policy, facts, spec]) => {
+    expect(started(settings, policy, facts).operations).toMatchObject([{ spec }])
+  })
+
+  test.each<[string, ...ConstructorParameters<typeof Scenario>]>([
+    ['UpToDate', { image: 'v1' }, { maxNodeAge: '11h', version: 'v1.33.0' }],
+    ['Drifted', V2, { mode: 'Manual' }],
+    ['Frozen', V2, {}, { freezes: [{ name: 'stop', reason: 'incident' }] }],
+    ['NoData', V2, {}, { nodesKnown: false }],
+    ['Unsupported', V2, {}, inPlace],
+    ['DoNotDisrupt', V2, {}, { members: workers({ doNotDisrupt: true }) }],
+    [
+      'PreflightFailed',
+      V2,
+      {},
+      { members: [...workers(), aMember('w3', { machine: { settings: V2 }, node: { ready: false } })] },
+    ],
+    ['WindowTooShort', V2, { windows: [{ start: '12:00', end: '12:20' }] }],
+    ['PolicyInvalid', V2, { windows: [{ start: '00:00', end: '00:00', timeZone: 'Europe/Berlim' }] }],
+    ['PolicyInvalid', V2, { bakeTime: '9000h' }],
+  ])('nothing starts, and the status says %s', (reason, ...args) => {
+    const scenario = started(...args)
+    expect(scenario.advance(0).reason).toBe(reason)
+    expect(scenario.operations).toEqual([])
+  })
+
+  test('it starts at the opening of the window that the status announces', () => {
+    const scenario = started(V2, NIGHTLY)
+    expect(scenario.advance(599.95)).toMatchObject({ reason: 'WindowClosed', nextWindow: '2027-01-04T22:00:00Z' })
+    expect(scenario.plan().requeueAfterMs).toBe(3_000)
+    expect(scenario.advance(0.05).reason).toBe('Operating')
+  })
+
+  test('a changed target supersedes the running operation, and manual mode cancels it', () => {
+    const scenario = started(V2)
+    expect(scenario.plan().actions).toEqual([])
+    scenario.cluster.spec.nodeGroups[0]!.settings = { image: 'v1' }
+    expect(scenario.plan().actions).toMatchObject([{ kind: 'SupersedeOperation' }])
+    scenario.cluster.spec.policy = {}
+    expect(scenario.plan().actions).toMatchObject([{ kind: 'CancelOperation' }])
+  })
+})
+
+test('L2: a closed window ends an automatic operation, and does not bind a requested one', () => {
+  const observed = heldNodes(workers(), { spec: { policy: NIGHTLY } })
+  expect(planNodeOperation(observed, NOON).actions).toMatchObject([{ status: { operation: { batch: {} } } }])
+  observed.operation.metadata.labels = { [Label.automatic]: 'true' }
+  expect(planNodeOperation(observed, NOON).actions).toMatchObject([
+    { status: { operation: { outcome: { reason: 'WindowClosed' } } } },
+  ])
+})
+
+describe('no hot loop', () => {
+  test.each(['Failed', 'Succeeded'] as const)('operations that end as %s without progress back off', (phase) => {
+    const scenario = started(V2)
+    for (const pause of [10, 20, 40, 80, 160, 320, 360]) {
+      expect(scenario.end({ phase })).toBe(pause)
+      expect(scenario.advance(pause - 1).reason).toBe('RetryBackoff')
+      expect(scenario.advance(1).reason).toBe('Operating')
+    }
+  })
+
+  test('R1: nodes that an operation skipped come back in the next one', () => {
+    const scenario = started(V2)
+    const counts = { total: 3, done: 1, skipped: 2, outOfDate: 0, inFlight: 0, failed: 0 }
+    scenario.advance(scenario.end({ phase: 'Succeeded', counts }))
+    expect(scenario.operations).toHaveLength(2)
+  })
+
+  test('cancelling or deleting the operation pauses for a day, unless the target changes', () => {
+    const scenario = started(V2)
+    expect(scenario.end({ phase: 'Cancelled' })).toBe(1440)
+    expect(scenario.advance(1440).reason).toBe('Operating')
+    scenario.operations = []
+    scenario.advance(0)
+    expect(scenario.advance(1439).reason).toBe('RetryBackoff')
+    scenario.cluster.spec.nodeGroups[0]!.settings = { image: 'v3' }
+    expect(scenario.advance(0).reason).toBe('Operating')
+  })
+
+  test('a cancelled requested rotation is not taken over', () => {
+    const scenario = new Scenario(V2)
+    const status = { phase: 'Cancelled', finishedAt: formatTimestamp(NOON) } as const
+    scenario.operations = [aNodeOperation({}, { status })]
+    scenario.cluster.status!.lastOperation = { name: 'roll', uid: 'op-1', ...status }
+    expect(scenario.advance(0).reason).toBe('RetryBackoff')
+  })
+})
+
+describe('R4: waves', () => {
+  function fleet(settings: NodeSettings = {}, triggers = [] as ReturnType<typeof aTrigger>[]) {
+    const first = started(settings, { mode: 'Manual', bakeTime: '1h' })
+    first.cluster.metadata.name = 'staging'
+    const second = new Scenario(V2, { wave: 5 })
+    second.facts = {
+      earlierWaves: earlierWaves(second.cluster, [first.cluster, second.cluster, aManagedCluster()], triggers),
+    }
+    const advance = (minutes: number) => first.advance(minutes) && second.advance(minutes)
+    return { first, second, advance }
+  }
+
+  test('a wave starts when the one before has been on target for the bake time', () => {
+    const { first, advance } = fleet(V2)
+    expect(advance(500).message).toContain('cluster staging of wave 0 is not on target')
+    first.facts = { members: [aMember('w1', { machine: { settings: V2 } })] }
+    expect([advance(10), advance(59), advance(1)].map(({ reason }) => reason)).toEqual([
+      'WaveWaiting',
+      'WaveWaiting',
+      'Operating',
+    ])
+  })
+
+  test('a later wave does not overtake when its manifest arrives first', () => {
+    const { first, second, advance } = fleet()
+    expect(advance(500).reason).toBe('WaveWaiting')
+    first.cluster.metadata.generation = 2
+    expect(second.advance(500).reason).toBe('WaveWaiting')
+  })
+
+  test.each([
+    ['a failing check restarts the bake', { health: [{ name: 'p99', passes: 0, message: 'slow' }] }, 'WaveWaiting'],
+    ['an API outage restarts the bake', { nodesKnown: false, nodesError: 'refused' }, 'WaveWaiting'],
+    ['an operator restart does not', { health: [{ name: 'p99', passes: 0, message: '', pending: true }] }, 'Operating'],
+  ])('%s', (_, facts, reason) => {
+    const { first, advance } = fleet()
+    advance(0)
+    first.facts = facts
+    expect(advance(60).reason).toBe('WaveWaiting')
+    first.facts = {}
+    expect(advance(1).reason).toBe(reason)
+  })
+
+  test('a frozen cluster holds later waves, with an Event that names it', () => {
+    const { second, advance } = fleet({}, [aTrigger('freeze', { clusterName: 'staging' })])
+    advance(0)
+    advance(500)
+    expect(second.operations).toEqual([])
+    expect(second.plan().notes).toMatchObject([
+      { reason: 'WaveFrozen', level: 'Warning', message: expect.stringContaining('staging') },
+    ])
+  })
+})

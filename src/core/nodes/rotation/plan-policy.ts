@@ -1,0 +1,150 @@
+/**
+ * Automatic mode, and what a fleet needs to know of a cluster. First match: invalid policy; frozen; an operation is running; no
+ * data; no drift; manual mode; backoff, wave, window, obstacle; otherwise start an operation.
+ */
+import { parseDuration } from '../../../api/duration.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import { fnvHash } from '../../../base/fnv-hash.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { canonicalJson } from '../../fleet/canonical-json.ts'
+import { holderOf } from '../cluster/held-cluster.ts'
+import { missingData, type Problem } from '../limits/preflight.ts'
+import { hasEnded } from '../run/operation-status.ts'
+import { note } from '../run/step.ts'
+import { type Attempts, attemptName, backoffHold, trackAttempt } from './attempts.ts'
+import { type Drift, describeDrift, findDrift, obstacle } from './drift.ts'
+import { freezeReason } from './freeze.ts'
+import { isAutomatic } from './gate.ts'
+import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
+import { isActive, isSupersedable } from './plan-requests.ts'
+import { type OperationOptions, renderOperation } from './rotate-request.ts'
+import { healthProblem, settledSince } from './settled.ts'
+import { fleetOf, waveHold } from './waves.ts'
+import { type Hold, windowHold } from './windows.ts'
+
+export interface PolicyStep extends RotationStep {
+  readonly status?: PolicyStatus
+  readonly wakeAt?: number | undefined
+}
+
+interface PolicyFacts {
+  readonly observed: RotationObserved
+  readonly attempts: Attempts
+  readonly drifts: readonly Drift[]
+  readonly window: Hold | undefined
+  readonly now: number
+}
+
+interface Decision extends Hold {
+  readonly start?: OperationOptions
+}
+
+const isAutomaticMode = ({ spec }: ManagedCluster): boolean => spec.policy.mode === 'Automatic'
+
+export const hasPolicy = (cluster: ManagedCluster): boolean =>
+  isAutomaticMode(cluster) || fleetOf(cluster) !== undefined
+
+const ROUTINE: ReadonlySet<NodeReason> = new Set(['UpToDate', 'Drifted', 'Operating', 'WindowClosed', 'WaveWaiting'])
+
+export function planPolicy(observed: RotationObserved, now: number): PolicyStep {
+  const { cluster } = observed
+  const attempts = attemptsOf(observed, now)
+  const actions = stopOutdated(observed, attempts)
+  if (!hasPolicy(cluster)) return { actions, notes: [] }
+  const window = windowHold(cluster, now)
+  const drifts = findDrift(observed, now)
+  const { reason, message, start, until } = decide({ observed, attempts, drifts, window, now })
+  const status = omitUndefined<PolicyStatus>({
+    ...attempts,
+    observedGeneration: cluster.metadata.generation ?? 0,
+    reason,
+    message: message.slice(0, 2048),
+    settledSince: settledSince(observed, drifts, now),
+    nextWindow: window?.until === undefined ? undefined : formatTimestamp(window.until),
+  })
+  return {
+    actions: start === undefined ? actions : [...actions, create(cluster, attempts, start)],
+    notes: [note(reason, status.message, ROUTINE.has(reason) ? 'Info' : 'Warning')],
+    status,
+    wakeAt: until,
+  }
+}
+
+function attemptsOf(observed: RotationObserved, now: number): Attempts {
+  const { metadata, spec, status } = observed.cluster
+  const { mode, version, maxNodeAge } = spec.policy
+  const settings = Object.fromEntries(spec.nodeGroups.map((group) => [group.name, group.settings]))
+  const target = fnvHash(canonicalJson({ uid: metadata.uid, mode, version, maxNodeAge, settings }))
+  const before = status?.policy
+  if (before?.target !== target) return { target, targetSince: formatTimestamp(now) }
+  return omitUndefined<Attempts>({
+    target,
+    targetSince: before.targetSince,
+    attempt: trackAttempt(observed, before, now),
+  })
+}
+
+/** Reverting the spec must stop the spread of a bad image. An upgrade cannot be reverted, so it continues. */
+function stopOutdated({ cluster, operations }: RotationObserved, attempts: Attempts): RotationAction[] {
+  const running = operations.filter((operation) => isAutomatic(operation) && isActive(operation))
+  if (!isAutomaticMode(cluster))
+    return running.map((operation) => ({ kind: 'CancelOperation', operation, reason: 'automatic mode was turned off' }))
+  return running
+    .filter((operation) => isSupersedable(operation) && operation.metadata.name !== attemptName(attempts, 0))
+    .map((operation) => ({ kind: 'SupersedeOperation', operation, by: attemptName(attempts, 1) }))
+}
+
+function create(cluster: ManagedCluster, attempts: Attempts, options: OperationOptions): RotationAction {
+  const metadata = {
+    name: attemptName(attempts, 1),
+    labels: { [Label.automatic]: 'true' },
+    annotations: { [Annotation.requestedBy]: 'automatic mode' },
+  }
+  return { kind: 'CreateOperation', operation: renderOperation(cluster, metadata, options) }
+}
+
+function decide(facts: PolicyFacts): Decision {
+  const { observed, drifts } = facts
+  const blocked = invalidPolicy(facts) ?? occupied(observed) ?? missingData(observed)
+  if (blocked !== undefined) return blocked
+  if (drifts.length === 0)
+    return healthProblem(observed) ?? { reason: NodeReason.UpToDate, message: 'every node is on target' }
+  const decision = decideOnDrift(facts)
+  return { ...decision, message: `${describeDrift(drifts)}: ${decision.message}` }
+}
+
+/** Reported before any drift, so that the mistake shows when it is made. */
+function invalidPolicy({ observed, window }: PolicyFacts): Problem | undefined {
+  const { policy } = observed.cluster.spec
+  const field = (['maxNodeAge', 'bakeTime'] as const).find((key) => parseDuration(policy[key] ?? '1s') === undefined)
+  if (field !== undefined) return { reason: NodeReason.PolicyInvalid, message: `policy.${field} may be 8760h at most` }
+  return window?.until === undefined ? window : undefined
+}
+
+function occupied({ cluster, freezes, operations }: RotationObserved): Problem | undefined {
+  const frozen = freezeReason(cluster, freezes)
+  if (frozen !== undefined) return { reason: NodeReason.Frozen, message: `frozen: ${frozen}` }
+  const running = holderOf(cluster) ?? operations.find((operation) => !hasEnded(operation))?.metadata
+  return running && { reason: NodeReason.Operating, message: `operation ${running.name} is running` }
+}
+
+function decideOnDrift({ observed, attempts, drifts, window, now }: PolicyFacts): Decision {
+  const { cluster, earlierWaves, triggers } = observed
+  const drifted = (message: string): Decision => ({ reason: NodeReason.Drifted, message })
+  if (!isAutomaticMode(cluster)) return drifted('policy.mode is Manual, so an operation must be requested')
+  // Operation names, backoff and bake time rest on this record, so it is stored first.
+  const stored = cluster.status?.policy
+  if (stored?.target !== attempts.target) return drifted('the target is new')
+  if (stored.attempt?.number !== attempts.attempt?.number) return drifted('an operation has just ended')
+  if (triggers.length > 0) return drifted('a rotate trigger goes first')
+  const hold = backoffHold(observed, attempts, now) ?? waveHold(cluster, earlierWaves, now) ?? window
+  if (hold !== undefined) return hold
+  const obstacles = drifts.map((drift) => obstacle(observed, drift, now))
+  const start = drifts[obstacles.indexOf(undefined)]?.remedy
+  if (start !== undefined) return { ...drifted(`starting operation ${attemptName(attempts, 1)}`), start }
+  return obstacles[0] ?? drifted('nothing can start')
+}

@@ -1,0 +1,47 @@
+/** The newest rotate request supersedes every other rotation. Once it holds the cluster, its image is stored in the spec. */
+import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { holderOf } from '../cluster/held-cluster.ts'
+import type { NodesObserved } from '../model.ts'
+import { hasEnded } from '../run/operation-status.ts'
+import type { Step } from '../run/step.ts'
+import { withSettings } from '../settings/store-settings.ts'
+import { isAutomatic } from './gate.ts'
+import type { RotationAction, RotationObserved } from './model.ts'
+import { imageChanges, requestedRotations, storedRequest } from './rotate-request.ts'
+
+/** It has neither ended nor been told to. */
+export function isActive(operation: NodeOperation): boolean {
+  const { spec, metadata } = operation
+  return !hasEnded(operation) && !spec.cancel && spec.supersededBy === undefined && !metadata.deletionTimestamp
+}
+
+/** Any other operation is somebody's unrelated work, which a rotation must not cut short. */
+export const isSupersedable = (operation: NodeOperation): boolean =>
+  operation.spec.type === 'Rollout' && (operation.spec.strategy === 'Replace' || isAutomatic(operation))
+
+export function planRequests({ cluster, operations }: RotationObserved): RotationAction[] {
+  const active = operations.filter(isActive)
+  const [newest] = requestedRotations(active)
+  if (newest === undefined) return []
+  const { operation, request } = newest
+  const supersede = active
+    .filter((other) => other !== operation && isSupersedable(other))
+    .map((other): RotationAction => ({ kind: 'SupersedeOperation', operation: other, by: operation.metadata.name }))
+  const holder = holderOf(cluster)
+  if (operation.spec.settingsStored || holder?.uid !== operation.metadata.uid || holder.outcome) return supersede
+  const { nodeGroups, problems } = withSettings(cluster.spec.nodeGroups, imageChanges(request))
+  if (problems[0] !== undefined) return [{ kind: 'CancelOperation', operation, reason: problems[0].message }]
+  return [...supersede, { kind: 'StoreSettings', nodeGroups }, { kind: 'ConfirmSettings', operation }]
+}
+
+/** Any other operation fails on a busy cluster; a requested rotation waits for the one that it supersedes. */
+export function awaitPredecessor({ cluster, operation }: NodesObserved): Step | undefined {
+  const holder = holderOf(cluster)
+  if (holder === undefined || storedRequest(operation) === undefined) return undefined
+  return {
+    phase: 'Pending',
+    reason: NodeReason.ClusterBusy,
+    message: `waiting for operation ${holder.name} to release the cluster`,
+  }
+}

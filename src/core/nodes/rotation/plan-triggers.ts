@@ -1,0 +1,104 @@
+/**
+ * Rotate triggers act once per UID and data; an annotation on the ConfigMap records the result. Each pass handles the newest
+ * pending one. Accepting it retires the older pending ones, so that an outdated target never starts.
+ */
+import type { ConfigMap } from '../../../api/core-resources.ts'
+import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { fnvHash } from '../../../base/fnv-hash.ts'
+import { canonicalJson } from '../../fleet/canonical-json.ts'
+import type { Note } from '../../plan.ts'
+import { note } from '../run/step.ts'
+import { isTriggerFor, triggerCluster, triggerKind } from './freeze.ts'
+import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
+import { parseRotateTrigger } from './parse-trigger.ts'
+import { jsonAnnotation, renderRotation, requestedRotations } from './rotate-request.ts'
+
+const revisionOf = ({ metadata, data = {} }: ConfigMap): string => `${metadata.uid}/${fnvHash(canonicalJson(data))}`
+
+/** Last written first. */
+export const pendingTriggers = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>
+  triggers
+    .filter((trigger) => triggerKind(trigger) === 'rotate' && isTriggerFor(cluster, trigger))
+    .filter((trigger) => jsonAnnotation(trigger, Annotation.triggerStatus)['revision'] !== revisionOf(trigger))
+    .sort((a, b) => Number(b.metadata.resourceVersion) - Number(a.metadata.resourceVersion))
+
+export function planTriggers(observed: RotationObserved, now: number): RotationStep {
+  const [trigger, ...older] = observed.triggers
+  if (trigger === undefined) return { actions: [], notes: [] }
+  const started = startedBy(observed, trigger)
+  if (started !== undefined) return { actions: [record(trigger, 'Accepted', { operation: started })], notes: [] }
+  const parsed = parseRotateTrigger(trigger)
+  if ('error' in parsed) return refuse(trigger, parsed.error)
+  if (observed.triggerCheck === undefined) return { actions: [], notes: [] }
+  const { groups, refusal } = observed.triggerCheck
+  if (refusal?.temporary)
+    return { actions: [], notes: [about(trigger, NodeReason.TriggerWaiting, `waits: ${refusal.message}`)] }
+  if (refusal !== undefined) return refuse(trigger, refusal.message)
+  const { name, uid, resourceVersion } = trigger.metadata
+  const metadata = {
+    name: `rotate-${fnvHash(`${resourceVersion}/${uid}`).slice(0, 12)}`,
+    annotations: { [Annotation.requestedBy]: `configmap/${name}` },
+  }
+  const operation = renderRotation(observed.cluster, metadata, parsed.request, {
+    at: now,
+    groups,
+    trigger: revisionOf(trigger),
+  })
+  return {
+    actions: [
+      ...older.map((one) => record(one, 'Superseded', { message: `trigger ${name} is newer` })),
+      { kind: 'CreateOperation', operation },
+      record(trigger, 'Accepted', { operation: metadata.name }),
+    ],
+    notes: [about(trigger, NodeReason.TriggerAccepted, `started operation ${metadata.name}`, 'Info')],
+  }
+}
+
+/** The record is missing after a crash, and after `kubectl replace`, which drops annotations. */
+function startedBy({ operations }: RotationObserved, trigger: ConfigMap): string | undefined {
+  const latest = requestedRotations(operations).find(({ request }) =>
+    request.trigger?.startsWith(`${trigger.metadata.uid}/`),
+  )
+  return latest?.request.trigger === revisionOf(trigger) ? latest.operation.metadata.name : undefined
+}
+
+const record = (
+  trigger: ConfigMap,
+  result: 'Accepted' | 'Refused' | 'Superseded',
+  details: { readonly operation: string } | { readonly message: string },
+): RotationAction => ({
+  kind: 'RecordTrigger',
+  trigger,
+  status: JSON.stringify({ result, ...details, revision: revisionOf(trigger) }),
+})
+
+function refuse(trigger: ConfigMap, why: string): RotationStep {
+  const message = why.slice(0, 900)
+  return {
+    actions: [record(trigger, 'Refused', { message })],
+    notes: [about(trigger, NodeReason.TriggerRefused, `is refused: ${message}`)],
+  }
+}
+
+function about(
+  { metadata: { name } }: ConfigMap,
+  reason: NodeReason,
+  text: string,
+  level: Note['level'] = 'Warning',
+): Note {
+  return note(reason, `trigger ${name} ${text}`, level, { kind: 'ConfigMap', name })
+}
+
+/** Explains a trigger that no cluster will act on. */
+export function ignoredTrigger(trigger: ConfigMap, clusters: readonly ManagedCluster[]): Note[] {
+  const ignored = (why: string) => [about(trigger, NodeReason.TriggerIgnored, `is ignored: ${why}`)]
+  const kind = triggerKind(trigger)
+  if (kind !== 'rotate' && kind !== 'freeze')
+    return ignored(`label ${Label.trigger} must be rotate or freeze, not "${kind}"`)
+  const name = triggerCluster(trigger)
+  if (name === undefined) return ignored('it has no key clusterName')
+  if (clusters.some((cluster) => isTriggerFor(cluster, trigger))) return []
+  return ignored(`it is for cluster ${name.slice(0, 253)}, which this operator does not manage`)
+}

@@ -1,0 +1,67 @@
+/** `DELETE /v1/clusters/{name}`. */
+import type { FastifyInstance } from 'fastify'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
+import { isKubeError } from '../../../kube/errors.ts'
+import { fenceOf } from '../../../kube/fenced-patch.ts'
+import { refOf } from '../../../kube/request-path.ts'
+import { requireVerbs } from '../../auth/cluster-access.ts'
+import { ApiError } from '../../errors.ts'
+import { errorResponses } from '../../server/openapi.ts'
+import { ClusterView } from '../cluster-schema.ts'
+import type { ClusterServices } from '../cluster-services.ts'
+import { clusterView } from '../cluster-view.ts'
+import { visibleCluster } from '../find-cluster.ts'
+import { recordChange } from '../record-change.ts'
+import { requireFree } from '../refusals.ts'
+import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../route-schema.ts'
+
+const SCHEMA = {
+  ...clusterRoute(
+    'deleteCluster',
+    'Unregister a cluster',
+    'Deletes the ManagedCluster and the credentials uploaded with it. Nodes and machines are not touched. Rejected while an operation holds the cluster. Requires the verb `destroy`.',
+  ),
+  response: {
+    200: ClusterView,
+    ...errorResponses(
+      'cluster_forbidden',
+      'cluster_busy',
+      'conflict_retryable',
+      'rate_limited',
+      ...CLUSTER_ROUTE_ERRORS,
+    ),
+  },
+}
+
+export function unregisterRoute(app: FastifyInstance, services: ClusterServices): void {
+  const { sessions } = services
+  app.delete<{ Params: ClusterParams }>(
+    '/v1/clusters/:name',
+    { schema: SCHEMA, onRequest: sessions.requireCounted },
+    async (request) => {
+      const { name } = request.params
+      const principal = sessions.principalOf(request)
+      await visibleCluster(services, principal, name)
+      requireVerbs(principal, name, 'destroy')
+      const cluster = await unregister(services, name)
+      recordChange(services, request, { ManagedCluster: name, change: 'delete' })
+      return clusterView(cluster)
+    },
+  )
+}
+
+/** Fenced, because an operation that claims the cluster in between could never release its nodes. */
+async function unregister({ deps, clusters }: ClusterServices, name: string): Promise<ManagedCluster> {
+  const cluster = await clusters.read(name)
+  if (cluster === undefined) throw new ApiError('cluster_not_found', { field: 'name' })
+  requireFree(cluster)
+  try {
+    await deps.client.delete(MANAGED_CLUSTERS, refOf(cluster), fenceOf(cluster))
+  } catch (error) {
+    if (isKubeError(error, 'Conflict'))
+      throw new ApiError('conflict_retryable', { error: 'The cluster has just changed', detail: 'Retry the request' })
+    if (!isKubeError(error, 'NotFound')) throw error
+  }
+  return cluster
+}

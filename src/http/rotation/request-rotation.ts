@@ -1,0 +1,82 @@
+/** Checks a rotate request and creates its operation. The rotation controller does the rest. */
+import { createHash } from 'node:crypto'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { ownerKey } from '../../core/access/owner.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { canonicalJson } from '../../core/fleet/canonical-json.ts'
+import type { RolloutPlan, RotateRequest } from '../../core/nodes/preview/cluster-insight.ts'
+import { imageChanges, renderRotation } from '../../core/nodes/rotation/rotate-request.ts'
+import { invalidOption } from '../../core/nodes/rotation/validate-request.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { ApiError } from '../errors.ts'
+import { refusalError } from '../operations/await-operation.ts'
+import type { Stores } from '../operations/create-operation.ts'
+import { refusedByServer } from '../server/refused-by-server.ts'
+
+export interface RotateCall {
+  readonly principal: Principal
+  readonly request: RotateRequest
+  readonly idempotencyKey: string | undefined
+}
+
+const sha256 = (value: unknown): string => createHash('sha256').update(canonicalJson(value)).digest('hex')
+
+/** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
+export async function requestRotation(
+  { deps, operations }: Stores,
+  cluster: ManagedCluster,
+  { principal, request, idempotencyKey = deps.random.uuid() }: RotateCall,
+): Promise<NodeOperation> {
+  requireValid(request)
+  const mark = `${sha256([ownerKey(principal), idempotencyKey])}.${sha256([cluster.metadata.uid, request])}`
+  const name = `rotate-${mark.slice(0, 12)}`
+  const earlier = await operations.read(name)
+  if (earlier !== undefined) return sameRequest(earlier, mark)
+  const { groups, refusal } = await deps.insight.checkRotation(cluster, request)
+  if (refusal !== undefined)
+    throw (
+      refusalError(refusal.reason, refusal.message) ??
+      new ApiError('cluster_unreachable', { detail: refusal.message, retryAfterSeconds: 5 })
+    )
+  const annotations = { [Annotation.requestedBy]: principal.identity, [Annotation.idempotency]: mark }
+  try {
+    const draft = renderRotation(cluster, { name, annotations }, request, { at: deps.clock.now(), groups })
+    const operation = await deps.client.create(NODE_OPERATIONS, draft)
+    operations.wrote(operation)
+    return operation
+  } catch (error) {
+    if (isKubeError(error, 'AlreadyExists')) return sameRequest(await operations.read(name), mark)
+    throw refusedByServer(error, 'operation')
+  }
+}
+
+function sameRequest(operation: NodeOperation | undefined, mark: string): NodeOperation {
+  if (operation?.metadata.annotations?.[Annotation.idempotency] === mark) return operation
+  throw new ApiError('idempotency_mismatch', { field: 'idempotencyKey' })
+}
+
+function requireValid(request: RotateRequest): void {
+  const invalid = invalidOption(request)
+  if (invalid !== undefined) throw new ApiError('invalid_request', { detail: invalid.message, field: invalid.field })
+}
+
+/** Like any plan, except that a running rotation is no obstacle. @throws ApiError `invalid_request` */
+export async function previewRotation(
+  { deps }: Stores,
+  cluster: ManagedCluster,
+  request: RotateRequest,
+): Promise<RolloutPlan> {
+  requireValid(request)
+  const { image, groups: _named, ...options } = request
+  const { groups, refusal } = await deps.insight.checkRotation(cluster, request)
+  const plan = await deps.insight.plan(cluster, {
+    ...options,
+    strategy: 'Replace',
+    settings: imageChanges({ image, groups }),
+  })
+  return omitUndefined({ ...plan, refused: refusal && { reason: refusal.reason, message: refusal.message } })
+}

@@ -1,0 +1,54 @@
+/** Freezes and policy of a ManagedCluster on the wire. */
+import { type Static, Type } from '@sinclair/typebox'
+import { choice, optional, text } from '../../api/field.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { ROTATIONS } from '../../api/v1alpha1/node-phases.ts'
+import { POLICY_MODES } from '../../api/v1alpha1/rotation-policy.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { freezeReason, rotationState } from '../../core/nodes/rotation/freeze.ts'
+import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
+import { fleetOf, waveOf } from '../../core/nodes/rotation/waves.ts'
+
+const PolicyView = Type.Object(
+  {
+    mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
+    fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
+    wave: Type.Integer({ description: 'Its wave in the fleet.' }),
+    reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
+    message: optional(text('What has drifted, and what the next operation waits for.')),
+    settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
+    nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
+  },
+  { description: 'Present in automatic mode and in a fleet.' },
+)
+
+export const RotationFields = Type.Object({
+  frozen: optional(text('If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.')),
+  rotation: optional(choice(ROTATIONS, '`Rotate` while a rollout runs and nothing freezes it.')),
+  policy: optional(PolicyView),
+})
+
+export function rotationFields(cluster: ManagedCluster): Static<typeof RotationFields> {
+  const { status = {} } = cluster
+  return omitUndefined({
+    frozen: freezeReason(cluster, status.freezes ?? []),
+    rotation: rotationState(cluster, status),
+    policy: hasPolicy(cluster) ? policyView(cluster) : undefined,
+  })
+}
+
+function policyView(cluster: ManagedCluster): Static<typeof PolicyView> {
+  const { metadata, spec, status } = cluster
+  const current = status?.policy?.observedGeneration === metadata.generation ? status?.policy : undefined
+  const { reason, message, settledSince, nextWindow } = current ?? {}
+  const { mode = 'Manual' } = spec.policy
+  return omitUndefined({
+    mode,
+    fleet: fleetOf(cluster),
+    wave: waveOf(cluster),
+    reason,
+    message,
+    settledSince,
+    nextWindow,
+  })
+}

@@ -1,0 +1,156 @@
+/** `/v1/clusters/{name}/rotate` and `/freeze`. */
+import { Type } from '@sinclair/typebox'
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { freezeName, freezeObjects, freezesFor, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
+import { applyTrigger, deleteTrigger, listTriggers } from '../../kube/triggers.ts'
+import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
+import { ClusterView } from '../clusters/cluster-schema.ts'
+import type { ClusterServices } from '../clusters/cluster-services.ts'
+import { clusterView } from '../clusters/cluster-view.ts'
+import { visibleCluster } from '../clusters/find-cluster.ts'
+import { recordChange } from '../clusters/record-change.ts'
+import { RolloutPlanView } from '../clusters/rollout-plan-schema.ts'
+import { rolloutPlanView } from '../clusters/rollout-plan-view.ts'
+import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../clusters/route-schema.ts'
+import { ApiError } from '../errors.ts'
+import { idempotencyKeyOf } from '../leases/lease-request.ts'
+import { OperationView } from '../operations/operation-schema.ts'
+import { operationView } from '../operations/operation-view.ts'
+import { errorResponses } from '../server/openapi.ts'
+import { FieldValidation } from '../server/unknown-fields.ts'
+import { previewRotation, requestRotation } from './request-rotation.ts'
+import { FreezeBody, RotateBody } from './rotation-schema.ts'
+
+const ERRORS = [
+  'cluster_forbidden',
+  'rate_limited',
+  'invalid_json',
+  'invalid_request',
+  'request_timeout',
+  'body_too_large',
+  'unsupported_media_type',
+  ...CLUSTER_ROUTE_ERRORS,
+] as const
+
+const ROTATE_SCHEMA = {
+  ...clusterRoute(
+    'rotateCluster',
+    'Replace outdated nodes',
+    'Supersedes a running rotation, whose nodes in progress finish first. Returns a Pending operation; the image is stored once it holds the cluster. Requires the verb `rollout`, plus `set` with an image or a `drainTimeout`.',
+  ),
+  headers: Type.Object({
+    'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
+  }),
+  body: RotateBody,
+  response: {
+    202: OperationView,
+    ...errorResponses(
+      'invalid_idempotency_key',
+      'idempotency_mismatch',
+      'cluster_busy',
+      'cluster_state_refused',
+      'settings_refused',
+      'selector_refused',
+      'operation_unsupported',
+      'cluster_unreachable',
+      ...ERRORS,
+    ),
+  },
+}
+
+const PLAN_SCHEMA = {
+  ...clusterRoute('planRotation', 'Preview a rotation', 'Nothing is stored and no node is changed.'),
+  body: RotateBody,
+  response: { 200: RolloutPlanView, ...errorResponses(...ERRORS) },
+}
+
+const FREEZE_SCHEMA = {
+  ...clusterRoute(
+    'freezeCluster',
+    'Freeze a cluster',
+    'Nothing new starts; nodes in progress finish. Repeating it updates the reason. Requires the verb `rollout`.',
+  ),
+  querystring: FieldValidation,
+  body: FreezeBody,
+  response: { 200: ClusterView, ...errorResponses(...ERRORS) },
+}
+
+const UNFREEZE_SCHEMA = {
+  ...clusterRoute(
+    'unfreezeCluster',
+    'Unfreeze a cluster',
+    'Deletes all its freeze objects, so a frozen operation continues. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.',
+  ),
+  response: { 200: ClusterView, ...errorResponses('cluster_state_refused', ...ERRORS) },
+}
+
+export function rotationRoutes(app: FastifyInstance, services: ClusterServices): void {
+  const { sessions, deps } = services
+  const onRequest = sessions.requireCounted
+  app.post<{ Params: ClusterParams; Body: RotateBody; Headers: { 'idempotency-key'?: string } }>(
+    '/v1/clusters/:name/rotate',
+    { schema: ROTATE_SCHEMA, onRequest },
+    async (request, reply) => {
+      const { idempotencyKey: _key, ...asked } = request.body
+      const cluster = await authorize(services, request, (asked.image ?? asked.drainTimeout) !== undefined)
+      const idempotencyKey = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
+      const call = { principal: sessions.principalOf(request), request: asked, idempotencyKey }
+      const operation = await requestRotation(services, cluster, call)
+      const { name } = operation.metadata
+      recordChange(services, request, { ManagedCluster: request.params.name, NodeOperation: name, change: 'rotate' })
+      return reply.status(202).send(operationView(operation, deps.clock.now()))
+    },
+  )
+  app.post<{ Params: ClusterParams; Body: RotateBody }>(
+    '/v1/clusters/:name/rotate/plan',
+    { schema: PLAN_SCHEMA, onRequest },
+    async (request) => {
+      const { idempotencyKey: _key, ...asked } = request.body
+      const cluster = await visibleCluster(services, sessions.principalOf(request), request.params.name)
+      return rolloutPlanView(await previewRotation(services, cluster, asked))
+    },
+  )
+  const path = '/v1/clusters/:name/freeze'
+  app.post<{ Params: ClusterParams; Body: FreezeBody }>(path, { schema: FREEZE_SCHEMA, onRequest }, async (request) => {
+    const cluster = await authorize(services, request)
+    const requestedBy = sessions.principalOf(request).identity
+    const { reason = `requested by ${requestedBy}` } = request.body
+    await applyTrigger(deps.client, renderFreeze(cluster, { name: freezeName(cluster, 'freeze'), reason, requestedBy }))
+    recordChange(services, request, { ManagedCluster: request.params.name, change: 'freeze' })
+    return await viewWithFreezes(services, cluster)
+  })
+  app.delete<{ Params: ClusterParams }>(path, { schema: UNFREEZE_SCHEMA, onRequest }, async (request) => {
+    const cluster = await authorize(services, request)
+    await unfreeze(services, cluster)
+    recordChange(services, request, { ManagedCluster: request.params.name, change: 'unfreeze' })
+    return await viewWithFreezes(services, cluster)
+  })
+}
+
+async function authorize(
+  services: ClusterServices,
+  request: FastifyRequest<{ Params: ClusterParams }>,
+  needsSet = false,
+): Promise<ManagedCluster> {
+  const principal = services.sessions.principalOf(request)
+  const cluster = await visibleCluster(services, principal, request.params.name)
+  requireVerbs(principal, request.params.name, ...verbsFor('Rollout', needsSet))
+  return cluster
+}
+
+/** `policy.freeze` belongs to whoever owns the manifest, and GitOps would put it back. */
+async function unfreeze({ deps: { client } }: ClusterServices, cluster: ManagedCluster): Promise<void> {
+  const { freeze } = cluster.spec.policy
+  if (freeze !== undefined) {
+    const detail = `spec.policy.freeze is set (${freeze.reason}): remove it from the ManagedCluster first`
+    throw new ApiError('cluster_state_refused', { detail, field: 'name' })
+  }
+  for (const object of freezeObjects(cluster, await listTriggers(client, cluster))) await deleteTrigger(client, object)
+}
+
+/** The status follows a moment later, and only while an operator leads. */
+async function viewWithFreezes({ deps }: ClusterServices, cluster: ManagedCluster): Promise<ClusterView> {
+  const freezes = freezesFor(cluster, await listTriggers(deps.client, cluster))
+  return clusterView({ ...cluster, status: { ...cluster.status, freezes } })
+}
