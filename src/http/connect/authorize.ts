@@ -11,6 +11,7 @@ import type { ConnectTokens } from '../leases/connect-token.ts'
 import type { LeaseAccess } from '../leases/lease-access.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
 import { type Guest, withCallerToken } from './guest.ts'
+import { createIssuerIndex, type Issuers } from './issuer-index.ts'
 import type { ConnectRoute } from './route.ts'
 import { keyIdOf, type ServiceAccounts } from './service-accounts.ts'
 import { ConnectError } from './status-body.ts'
@@ -54,12 +55,16 @@ const tryAgain = (why: string, reason: 'binding_resolution' | 'lease_lookup'): C
 
 /** Throws `ConnectError`, or `KubeError` when the API server is needed and does not answer. */
 export function createAuthorize(deps: AuthorizeDeps): Authorize {
+  const issuersOf = createIssuerIndex({
+    ...deps,
+    keyIds: async (lease) => deps.accounts.keyIds((await asAdministrator(deps, lease)).guest),
+  })
   return async ({ leaseName, token }) => {
     if (token === undefined) {
       const message = 'no bearer token in the request: use the kubeconfig that `kobe lease` wrote'
       throw new ConnectError({ status: 401, message, outcome: 'missing_token' })
     }
-    const lease = leaseName === undefined ? await findIssuer(deps, token) : await deps.store.find(leaseName)
+    const lease = leaseName === undefined ? await findIssuer(deps, issuersOf, token) : await deps.store.find(leaseName)
     if (lease === undefined) throw wrongToken('lease_not_found')
     // An ended lease may have lost its Secret already; then its token is as wrong as any.
     if (!equals(token, await deps.tokens.find(lease))) return await asServiceAccount(deps, lease, token)
@@ -93,17 +98,16 @@ async function asServiceAccount(deps: AuthorizeDeps, lease: ClusterLease, token:
  * The lease whose cluster signed a ServiceAccount token. It is found by the ID of the key, so that the token is not shown to other
  * tenants' clusters; when two of them claim the key, it is shown to neither.
  */
-async function findIssuer(deps: AuthorizeDeps, token: string): Promise<ClusterLease | undefined> {
+async function findIssuer(
+  deps: AuthorizeDeps,
+  issuersOf: (keyId: string) => Promise<Issuers>,
+  token: string,
+): Promise<ClusterLease | undefined> {
   if (deps.notReady() !== undefined) throw tryAgain('the operator is starting', 'lease_lookup')
   const keyId = keyIdOf(token)
   if (keyId === undefined) return undefined
-  const leases = deps.store.list().filter((lease) => usableUntil(lease, deps.clock.now()) !== undefined)
-  // One cluster that is down must not fail the requests for another.
-  const keys = await Promise.allSettled(
-    leases.map(async (lease) => deps.accounts.keyIds((await asAdministrator(deps, lease)).guest)),
-  )
-  const issuers = leases.filter((_, at) => keys[at]?.status === 'fulfilled' && keys[at].value.includes(keyId))
-  if (issuers.length === 0 && keys.some(({ status }) => status === 'rejected'))
+  const { leases: issuers, complete } = await issuersOf(keyId)
+  if (issuers.length === 0 && !complete)
     throw tryAgain('a leased cluster that may have issued the token does not answer', 'lease_lookup')
   return issuers.length === 1 ? issuers[0] : undefined
 }
