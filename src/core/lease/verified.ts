@@ -55,7 +55,8 @@ export function awaitInventory(observed: LeaseObserved, now: number): LeaseStep 
 export function awaitReceipt({ lease, bound }: LeaseObserved, now: number): LeaseStep | undefined {
   const { binding, endedAt, teardownReceipt } = lease.status ?? {}
   if (binding === undefined || !isOwedReceipt(lease)) return undefined
-  if (bound.state === 'found') return {}
+  const message = `the lease is kept until the verified cleanup of ${binding.instance.name} has ended`
+  if (bound.state === 'found') return { notes: [leaseNote({ reason: Reason.DestroyPending, message }, 'Debug')] }
   if (isFinal(teardownReceipt)) return undefined
   const reason = 'the ClusterInstance was removed before its cleanup was verified'
   const subjects = [{ subject: 'instance', state: 'unknown', how: reason }] as const
