@@ -47,7 +47,12 @@ export type AnswerCheck = (answer: SeenAnswer) => string | undefined
 
 export function createAnswerCheck(document: OpenApiDocument): AnswerCheck {
   // The document is no JSON schema itself: to compare it with the schema of schemas takes long and says nothing.
-  const ajv = new Ajv2020({ strict: false, allErrors: true, validateSchema: false })
+  const ajv = new Ajv2020({
+    formats: { int32: true, 'date-time': (text: string) => !Number.isNaN(Date.parse(text)) },
+    strict: false,
+    allErrors: true,
+    validateSchema: false,
+  })
   ajv.addSchema({ ...document }, 'openapi')
   const validators = new Map<string, ValidateFunction>()
   const templates = Object.keys(document.paths).map((path) => ({
