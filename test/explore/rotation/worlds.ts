@@ -1,0 +1,41 @@
+/** Every scenario runs in four variants: Kobe or a scaling group (`-asg`) creates the machines, with surge or without (`-0`). */
+
+import type { RotationConfig } from './world.ts'
+
+const TWO_AT_ONCE = { size: 3, operation: { maxSurge: 2, maxUnavailable: 2 } }
+const CONTROL = { size: 3, type: 'control' } as const
+
+const SCENARIOS: Readonly<Record<string, Partial<RotationConfig>>> = {
+  plain: { size: 3, ownNode: 'n1', disturbances: ['crash', 'timeout'] },
+  freeze: { disturbances: ['freeze', 'cancel', 'crash'] },
+  rollback: { disturbances: ['supersede', 'freeze', 'crash'] },
+  capacity: { disturbances: ['noCapacity', 'cancel', 'crash'] },
+  hasty: { faults: ['noCapacity'], disturbances: ['hastyUnfreeze', 'crash'] },
+  image: { faults: ['badImage'], disturbances: ['supersede', 'crash'] },
+  ignored: { faults: ['ignoresImage'], disturbances: ['crash'] },
+  health: { disturbances: ['unhealthy', 'supersede'] },
+  drain: { faults: ['drainBlocked'], disturbances: ['supersede', 'crash'] },
+  skip: { faults: ['drainBlocked'], spec: { drain: { onTimeout: 'Skip' } } },
+  refused: { faults: ['refusesTerminate'], disturbances: ['crash'] },
+  killed: { size: 3, disturbances: ['kill'] },
+  late: { disturbances: ['timeout', 'slow', 'crash'] },
+  outage: { disturbances: ['providerDown', 'cancel'] },
+  blind: { disturbances: ['apiDown', 'freeze'] },
+  cordon: { operation: { cordonAllOld: true }, disturbances: ['freeze', 'noCapacity', 'cancel'] },
+  pair: { ...TWO_AT_ONCE, disturbances: ['noCapacity'] },
+  'pair-kill': { ...TWO_AT_ONCE, disturbances: ['kill'] },
+  'pair-bad': { ...TWO_AT_ONCE, faults: ['badImage'], disturbances: ['supersede'] },
+  control: { ...CONTROL, disturbances: ['crash', 'supersede'] },
+  'ctl-slow': { ...CONTROL, disturbances: ['slow'] },
+  'ctl-kill': { ...CONTROL, disturbances: ['kill'] },
+  'ctl-full': { ...CONTROL, disturbances: ['noCapacity'] },
+  'ctl-deny': { ...CONTROL, faults: ['refusesTerminate'] },
+  etcd: { size: 3, type: 'etcd', disturbances: ['crash', 'unhealthy'] },
+}
+
+export const ROTATION_WORLDS: readonly RotationConfig[] = Object.entries(SCENARIOS).flatMap(([scenario, config]) =>
+  [false, true].flatMap((scalingGroup) => {
+    const world = { size: 2, ...config, scalingGroup, name: `rotation-${scenario}${scalingGroup ? '-asg' : ''}` }
+    return [world, { ...world, name: `${world.name}-0`, operation: { ...config.operation, maxSurge: 0 } }]
+  }),
+)
