@@ -1744,14 +1744,14 @@ spec:
                       - group
                       - settings
                 surges:
-                  description: Scaling groups that are above their size.
+                  description: Scaling groups whose replacements are not complete yet.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - group
                   maxItems: 64
                   type: array
                   items:
-                    description: A scaling group that was grown temporarily.
+                    description: A scaling group that launches replacements.
                     type: object
                     properties:
                       group:
@@ -1771,7 +1771,7 @@ spec:
                         maximum: 2147483647
                         type: integer
                       startedAt:
-                        description: When it was grown.
+                        description: Machines launched since then are replacements.
                         format: date-time
                         type: string
                     required:

@@ -2,6 +2,7 @@
  * `npm run explore -- pools`: every reachable state of small worlds of one pool, its members and its leases.
  * `npm run explore -- leases`: of small queues, with two operators and the requests of two people.
  * `npm run explore -- nodes`: of small standing clusters whose nodes are rolled.
+ * `npm run explore -- rotation`: of a node group whose machines are replaced.
  * `npm run explore -- crash`: the operator dies after every single write of some scenarios, over a real API server.
  *   --scenario NAME only this one; may be given more than once
  *   --fault KIND    after (default), before: dies at each write; lost: never gets the answer to it
@@ -44,7 +45,9 @@ export async function main(args: readonly string[]): Promise<number> {
   const [subject = 'pools', ...more] = positionals
   const worlds = SUBJECTS.get(subject)
   if (worlds === undefined || more.length > 0) {
-    console.error(`there is nothing to explore called ${positionals.join(' ')}: say pools, leases, nodes or crash`)
+    console.error(
+      `there is nothing to explore called ${positionals.join(' ')}: say pools, leases, nodes, rotation or crash`,
+    )
     return 2
   }
   if (values.mutants) {

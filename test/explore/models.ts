@@ -7,12 +7,15 @@ import { nodesModel } from './nodes/nodes-model.ts'
 import { NODE_WORLDS } from './nodes/worlds.ts'
 import { poolModel } from './pools/pool-model.ts'
 import { WORLDS } from './pools/worlds.ts'
+import { rotationModel } from './rotation/rotation-model.ts'
+import { ROTATION_WORLDS } from './rotation/worlds.ts'
 
 /** The worlds of each subject, by name. */
 export const SUBJECTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['pools', WORLDS.map(({ name }) => name)],
   ['leases', LEASE_WORLDS.map(({ name }) => name)],
   ['nodes', NODE_WORLDS.map(({ name }) => name)],
+  ['rotation', ROTATION_WORLDS.map(({ name }) => name)],
 ])
 
 /** Explores the world of that name, of whatever subject. */
@@ -23,5 +26,7 @@ export async function exploreNamed(name: string, bounds: Bounds): Promise<Explor
   if (leases !== undefined) return await explore(leaseModel(leases), bounds)
   const nodes = NODE_WORLDS.find((world) => world.name === name)
   if (nodes !== undefined) return await explore(nodesModel(nodes), bounds)
+  const rotation = ROTATION_WORLDS.find((world) => world.name === name)
+  if (rotation !== undefined) return await explore(rotationModel(rotation), bounds)
   throw new RangeError(`there is no world ${name}`)
 }

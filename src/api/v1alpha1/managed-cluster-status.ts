@@ -148,7 +148,9 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   replacements: optional(
     keyedList('Replacements that are not complete yet.', ReplacementSchema, ['name'], { maxItems: 4 * MAX_BATCH }),
   ),
-  surges: optional(keyedList('Scaling groups that are above their size.', SurgeSchema, ['group'], { maxItems: 64 })),
+  surges: optional(
+    keyedList('Scaling groups whose replacements are not complete yet.', SurgeSchema, ['group'], { maxItems: 64 }),
+  ),
   lastOperation: optional(
     object('The previous operation.', {
       name: name('Name of the NodeOperation.'),

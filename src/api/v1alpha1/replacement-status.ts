@@ -14,11 +14,11 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   settings: NodeSettingsSchema,
 })
 
-export const SurgeSchema = object('A scaling group that was grown temporarily.', {
+export const SurgeSchema = object('A scaling group that launches replacements.', {
   group: name('Name of the group.'),
   size: count('The size to return to.'),
   peak: count('The size it was grown to.'),
-  startedAt: timestamp('When it was grown.'),
+  startedAt: timestamp('Machines launched since then are replacements.'),
 })
 
 export type Replacement = Static<typeof ReplacementSchema>

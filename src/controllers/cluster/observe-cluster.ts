@@ -3,7 +3,9 @@ import { NODES, type Node } from '../../api/core-resources.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Capabilities, ClusterFacts, EtcdFacts, MachineFacts } from '../../core/nodes/model.ts'
+import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
+import { workloadOf } from '../../core/nodes/limits/workload.ts'
+import type { Capabilities, ClusterFacts, EtcdFacts, MachineFacts, Member } from '../../core/nodes/model.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -16,6 +18,7 @@ import { requestScope } from './provider/machine-requests.ts'
 import type { CallResult } from './provider/provider-calls.ts'
 import { CALL_TIMEOUT_MS } from './provider/provider-calls.ts'
 import type { ProviderLink } from './provider/provider-link.ts'
+import { BY_NODE } from './session-caches.ts'
 import type { ClusterSession } from './sessions.ts'
 import { trimNode } from './trim.ts'
 
@@ -52,6 +55,7 @@ export async function observeCluster(
   const [etcd, serving] = await Promise.all([readEtcd(seen, freshWithinMs), readServing(seen, freshWithinMs)])
   const facts = {
     ...seen.facts,
+    members: withWorkloads(cluster, seen),
     etcd: etcd?.value,
     etcdError: etcd?.error?.message,
     serving,
@@ -59,6 +63,18 @@ export async function observeCluster(
   }
   const health = deps.health.results({ cluster, facts, session: seen.session })
   return { ...seen, facts: { ...facts, health } }
+}
+
+/** During a batch, when passes are frequent, only its own nodes matter. */
+function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedMembers): readonly Member[] {
+  if (session === undefined) return facts.members
+  const batch = holderOf(cluster)?.batch
+  const claimed = batch && new Set(batch.nodes.map(({ name }) => name))
+  return facts.members.map((member) =>
+    claimed?.has(member.name) === false
+      ? member
+      : { ...member, workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name)) },
+  )
 }
 
 interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {

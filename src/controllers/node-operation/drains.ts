@@ -6,6 +6,7 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { DrainObserved, DrainPlan, EvictionAnswer } from '../../core/drain/model.ts'
 import { planDrain } from '../../core/drain/plan-drain.ts'
+import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
@@ -17,7 +18,12 @@ import { drainPolicyOf } from './drain/policy.ts'
 import { AttachedVolumes } from './drain/volumes.ts'
 
 type DrainNode = Extract<NodeAction, { kind: 'DrainNode' }>
-type NodeDrain = Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'>
+
+interface NodeDrain extends Pick<DrainObserved, 'startedAt' | 'operationDeadline' | 'memory' | 'history'> {
+  readonly overrides: DrainNode['overrides']
+  /** Claims of the pods that it has evicted. */
+  readonly evicted: readonly string[]
+}
 
 interface DrainContext {
   readonly cluster: ManagedCluster
@@ -74,8 +80,8 @@ export class Drains {
   async run(context: DrainContext, actions: readonly DrainNode[]): Promise<void> {
     const starting = actions.filter(({ node }) => !this.#drains.has(node))
     if (starting.length > 0) await this.#readVolumes(context)
-    for (const { node, startedAt, deadline } of starting)
-      this.#drains.set(node, { startedAt, operationDeadline: deadline, memory: EMPTY_MEMORY })
+    for (const { node, startedAt, deadline, overrides } of starting)
+      this.#drains.set(node, { startedAt, operationDeadline: deadline, memory: EMPTY_MEMORY, overrides, evicted: [] })
     const { clock, random, meter } = this.#deps
     const onAnswer = (answer: EvictionAnswer['answer']): void => meter.evicted(context.cluster.metadata.name, answer)
     const deps = { client: context.session.client, now: () => clock.now(), random, onAnswer }
@@ -84,15 +90,15 @@ export class Drains {
       .filter(({ node }) => due.has(node.name))
       .map(async (observed) => {
         const { memory, history } = await drainPass(deps, observed)
-        const { node, startedAt, operationDeadline } = observed
-        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history })
+        const { node, startedAt, operationDeadline, overrides } = observed
+        const evicted = [...observed.evicted, ...evictedClaims({ ...observed, memory })]
+        this.#drains.set(node.name, { startedAt, operationDeadline, memory, history, overrides, evicted })
       })
     await Promise.all(passes)
   }
 
-  #observed({ cluster, session, members }: DrainContext): DrainObserved[] {
+  #observed({ cluster, session, members }: DrainContext): (DrainObserved & NodeDrain)[] {
     const shared = {
-      policy: drainPolicyOf(cluster),
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
     }
@@ -102,6 +108,8 @@ export class Drains {
       return {
         ...shared,
         ...drain,
+        policy: { ...drainPolicyOf(cluster), ...drain.overrides },
+        unservedClaims: drain.evicted.length === 0 ? [] : unservedClaims(drain.evicted, session.pods.list()),
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },
         pods: session.pods.byIndex(BY_NODE, name),
         attachedClaims: this.#volumes.claimsOn(name),

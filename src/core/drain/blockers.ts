@@ -36,6 +36,8 @@ export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedP
   const blockers = [...groups].map(([cause, pods]) => blocker(observed, cause, pods))
   const claims = detaching(observed)
   if (claims.length > 0) blockers.push({ cause: 'VolumeAttached', pods: claims, budgets: [], attempts: 0 })
+  const { unservedClaims: unserved = [] } = observed
+  if (unserved.length > 0) blockers.push({ cause: 'SuccessorNotReady', pods: unserved, budgets: [], attempts: 0 })
   return blockers.toSorted((a, b) => (a.cause < b.cause ? -1 : 1))
 }
 

@@ -7,15 +7,17 @@
  *    4. label `skip`                                 -> skip
  *    5. finished                                     -> evict
  *    6. came back after eviction                     -> skip, if its budgets allow that
- *    7. label `wait-completed`                       -> wait until it has finished
+ *    7. label `wait-completed`                       -> wait until it has finished, or its deadline
  *    8. emptyDir data that must not be lost          -> block
  *    9. no controller                                -> block
  *   10. any other                                    -> evict
  *
  * Rules 1, 2, 5, 8 and 9 are those of `kubectl drain`.
  */
+
+import { labelsMatch } from '../../api/label-selector.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
-import type { DrainObserved, DrainPod } from './model.ts'
+import type { DrainObserved, DrainPod, DrainPolicy } from './model.ts'
 import { controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
 
@@ -103,8 +105,15 @@ function returned(pod: DrainPod, context: FilterContext): PodVerdict | undefined
     : undefined
 }
 
-function labelledWait(pod: DrainPod): PodVerdict | undefined {
-  return labelled(pod, 'wait-completed') ? { kind: 'wait', cause: 'LongJob' } : undefined
+export function isLongJob(pod: DrainPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
+  const isMatched =
+    labelled(pod, 'wait-completed') || (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
+  return isMatched && !isFinished(pod) && !isTerminating(pod) && !labelled(pod, 'skip')
+}
+
+function labelledWait(pod: DrainPod, { policy, now }: FilterContext): PodVerdict | undefined {
+  if (policy.longJobsUntil !== undefined && now >= policy.longJobsUntil) return undefined
+  return isLongJob(pod, policy.longJobLabels) ? { kind: 'wait', cause: 'LongJob' } : undefined
 }
 
 function emptyDirData(pod: DrainPod, { policy }: FilterContext): PodVerdict | undefined {

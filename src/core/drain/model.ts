@@ -77,6 +77,12 @@ export interface DrainPolicy {
   /** Whether pods without a controller may be evicted. Default false. */
   readonly force: boolean
   readonly onTimeout: OnTimeout
+  /** Pods with all of these labels are treated like `wait-completed`. */
+  readonly longJobLabels?: Readonly<Record<string, string>> | undefined
+  /** From then on long jobs are evicted. Epoch milliseconds; absent: never. */
+  readonly longJobsUntil?: number
+  /** After a pod with a volume, wait until its successor is Ready. */
+  readonly awaitSuccessors?: boolean
 }
 
 export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
@@ -102,6 +108,8 @@ export interface DrainObserved {
   readonly daemonSets: ReadonlySet<string> | undefined
   /** `namespace/claim` of claims whose volume is still attached to this node. */
   readonly attachedClaims: ReadonlySet<string>
+  /** Claims of evicted pods that no Ready pod uses yet: see `successors.ts`. */
+  readonly unservedClaims?: readonly string[]
   /** All budgets of the cluster, or of the namespaces of these pods. */
   readonly budgets: readonly DisruptionBudget[]
   readonly policy: DrainPolicy
@@ -183,6 +191,7 @@ const BLOCK_CAUSES = {
   Terminating: 'Terminating',
   LongJob: 'LongJob',
   VolumeAttached: 'VolumeAttached',
+  SuccessorNotReady: 'SuccessorNotReady',
   NotTried: 'NotTried',
 } as const
 export type BlockCause = keyof typeof BLOCK_CAUSES

@@ -35,8 +35,9 @@ function mayAsk({ memory, budgets }: DrainObserved, pod: DrainPod, now: number):
   return (known === undefined || known.notBefore <= now) && !isPermanent(known, pod, budgets)
 }
 
-/** A pod with volumes is ending, or its volumes are still being detached. */
+/** A pod with volumes is ending, its volumes are still being detached, or its successor is not Ready. */
 function volumeUnderWay(observed: DrainObserved, { evict, wait }: Pending): boolean {
+  if (observed.unservedClaims?.length) return true
   const accepted = evict.filter(({ metadata }) => observed.memory.get(metadata.uid)?.last.answer === 'Accepted')
   return [...wait, ...accepted].some((pod) => claimsOf(pod).length > 0) || detaching(observed).length > 0
 }

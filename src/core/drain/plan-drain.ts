@@ -46,7 +46,7 @@ export function planDrain(observed: DrainObserved, now: number): DrainPlan {
   const judged = observed.pods.map((pod) => ({ pod, verdict: verdictOf(pod, { ...observed, now }) }))
   const left = judged.filter(({ verdict }) => verdict.kind !== 'skip').map(({ pod }) => pod)
   const situation = { observed, now, judged, left, deadline: drainDeadline(observed) }
-  if (left.length === 0 && detaching(observed).length === 0) return ending(situation, 'Drained')
+  if (isDrained(situation)) return ending(situation, 'Drained')
   if (now >= situation.deadline) return expired(situation)
   const gaveUp = observed.policy.onTimeout === 'Skip' ? 'Skipped' : 'Failed'
   const patient = observed.policy.onTimeout === 'Force'
@@ -54,6 +54,11 @@ export function planDrain(observed: DrainObserved, now: number): DrainPlan {
   const actions = evictions(situation)
   if (!patient && actions.length === 0 && isHopeless(situation)) return ending(situation, gaveUp)
   return inProgress(situation, actions, situation.deadline)
+}
+
+function isDrained({ observed, left, now, deadline }: DrainState): boolean {
+  const isForced = observed.policy.onTimeout === 'Force' && now >= deadline
+  return left.length === 0 && detaching(observed).length === 0 && (isForced || !observed.unservedClaims?.length)
 }
 
 function evictions({ observed, judged, now }: DrainState): readonly DrainAction[] {

@@ -8,7 +8,7 @@ import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
 import type { NodeFacts } from '../../../src/core/nodes/model.ts'
 import { releasedNode } from '../../../src/core/nodes/preview/projected-cluster.ts'
-import type { NodeAction, ProviderAction } from '../../../src/core/nodes/run/action.ts'
+import type { MachineAction, NodeAction, ProviderAction } from '../../../src/core/nodes/run/action.ts'
 import { isMachineAction, isProviderAction, requestKey } from '../../../src/core/nodes/run/action.ts'
 import { isHeld } from '../../../src/core/nodes/run/node-step.ts'
 import type { Host, RotationWorld } from './world.ts'
@@ -22,7 +22,12 @@ export function applyAction(world: RotationWorld, action: NodeAction): RotationW
       ...demand(world, world.troubled, `L13: frozen without cause: ${action.reason}`),
       freezes: [...world.freezes, action.name],
     }
-  if (!('node' in action)) return world
+  return 'node' in action ? changeNode(world, action) : world
+}
+
+type NodeWrite = Exclude<Extract<NodeAction, { node: string }>, MachineAction>
+
+function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
   const host = hostNamed(world, action.node)
   const node = host.node!
   const set = (change: Partial<NodeFacts>) => changeHost(world, host.name, { node: { ...node, ...change } })

@@ -161,15 +161,13 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
         { ...applyAction(world, action), failures: {} },
       ]),
     timeout: () =>
-      actions
-        .filter(isProviderAction)
-        .map((action) => [
-          `${labelOf(action)} times out`,
-          {
-            ...failRequest(world, action, 'Transient'),
-            late: action.kind === 'TerminateMachine' ? action : world.late,
-          },
-        ]),
+      actions.filter(isProviderAction).map((action) => [
+        `${labelOf(action)} times out`,
+        {
+          ...failRequest(world, action, 'Transient'),
+          late: action.kind === 'TerminateMachine' ? action : world.late,
+        },
+      ]),
     freeze: () => [['freeze', { ...world, freezes: [...world.freezes, 'requested'] }]],
     hastyUnfreeze: () => (world.freezes.length === 0 ? [] : [['unfreeze without a repair', { ...world, freezes: [] }]]),
     cancel: () => [['cancel', withSpec({ cancel: true })]],

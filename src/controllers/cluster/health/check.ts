@@ -1,6 +1,8 @@
 /** A health check inspects a cluster and returns what is wrong with it. */
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterFacts, Member } from '../../../core/nodes/model.ts'
+import { isInLedger } from '../../../core/nodes/replace/ledger.ts'
+import { isOrphan } from '../../../core/nodes/run/run-facts.ts'
 import type { ObjectRef } from '../../../kube/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { ClusterSession } from '../sessions.ts'
@@ -48,9 +50,16 @@ export function listed(names: readonly string[], what: string): CheckFailure {
 }
 
 /** A run takes down the nodes of its batch, and brings back what an earlier one left behind: neither is a fault. */
-export function isWorkOfRun({ cluster }: CheckInput, { name, machine, node }: Member): boolean {
+export function isWorkOfRun({ cluster }: CheckInput, member: Member): boolean {
   const holder = cluster.status?.operation
   if (holder === undefined) return false
+  const { name, machine, node } = member
   const isInBatch = holder.batch?.nodes.some((entry) => entry.name === name) ?? false
-  return isInBatch || machine?.state === 'Stopped' || node?.mark !== undefined
+  return (
+    isInBatch ||
+    machine?.state === 'Stopped' ||
+    node?.mark !== undefined ||
+    isOrphan(member) ||
+    isInLedger({ cluster }, member)
+  )
 }

@@ -12,5 +12,6 @@ export function drainPolicyOf({ spec }: ManagedCluster): DrainPolicy {
     deleteEmptyDirData,
     force,
     onTimeout,
+    longJobLabels: spec.drain.waitCompleted?.matchLabels,
   }
 }

@@ -20,6 +20,7 @@ import { sameStatus } from '../../status-equality.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { named, type Problem } from '../limits/preflight.ts'
 import type { ManagedClusterObserved, Member } from '../model.ts'
+import { settledLedger } from '../replace/ledger.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isHeld } from '../run/node-step.ts'
 import { hasEnded } from '../run/operation-status.ts'
@@ -143,6 +144,7 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
   return omitUndefined({
     ...before,
     ...counted(observed),
+    ...(holder === undefined && settledLedger(observed)),
     upgrade: unfinishedUpgrade(observed),
     sameClusterAs: observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs,
     operation,

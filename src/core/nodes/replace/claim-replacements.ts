@@ -26,6 +26,7 @@ import {
   isSpare,
   notInService,
   predecessorOf,
+  replacementRecordOf,
   replacementsOf,
   scalingGroupOf,
   settledLedger,
@@ -94,11 +95,8 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   }
 }
 
-const recordOf = ({ observed }: RunFacts, { machine }: Member): Replacement | undefined =>
-  replacementsOf(observed).find(({ name }) => name === machine?.name)
-
 function isSpareMember(facts: RunFacts, member: Member): boolean {
-  const record = recordOf(facts, member)
+  const record = replacementRecordOf(facts.observed, member)
   return record !== undefined && isAlive(predecessorOf(facts.observed, record))
 }
 
@@ -122,12 +120,14 @@ const entryFor = (facts: RunFacts, member: Member): BatchNode =>
 function withSurge({ observed }: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
   const ledger = settledLedger(observed)
   const scaling = scalingGroupOf(observed, group)
-  if (!surge || scaling === undefined) return ledger
+  if (scaling === undefined) return ledger
   const size = baseSize(observed, scaling)
-  const others = (ledger.surges ?? []).filter((one) => one.group !== group)
+  const peak = Math.max(scaling.size, size + (surge ? nodes.length : 0))
+  const open = ledger.surges?.find((one) => one.group === group)
+  const others = (ledger.surges ?? []).filter((one) => one !== open)
   return {
     ...ledger,
-    surges: [...others, { group, size, peak: Math.max(scaling.size, size + nodes.length), startedAt }],
+    surges: [...others, { group, size, peak, startedAt: open?.startedAt ?? startedAt }],
   }
 }
 

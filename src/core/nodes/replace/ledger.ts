@@ -20,9 +20,10 @@ export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
 export const scalingGroupOf = ({ scalingGroups }: ClusterFacts, group: string): ScalingGroupFacts | undefined =>
   scalingGroups?.find(({ name }) => name === group)
 
-export const replacementsOf = ({ cluster }: ClusterView): readonly Replacement[] => cluster.status?.replacements ?? []
+export const replacementsOf = ({ cluster }: Pick<ClusterView, 'cluster'>): readonly Replacement[] =>
+  cluster.status?.replacements ?? []
 
-export const surgeOf = ({ cluster }: ClusterView, group: string): Surge | undefined =>
+export const surgeOf = ({ cluster }: Pick<ClusterView, 'cluster'>, group: string): Surge | undefined =>
   cluster.status?.surges?.find((surge) => surge.group === group)
 
 export const isAlive = (member: Member | undefined): boolean =>
@@ -66,14 +67,22 @@ export function notInService({ members, etcd }: ClusterFacts, { type, machine, n
   return etcd === undefined || own?.voter ? undefined : 'it is not a voting member of etcd'
 }
 
+const isCreatedSince = (member: Member, time: string | undefined): boolean =>
+  (createdAtOf(member) ?? 0) >= (parseTimestamp(time) ?? Number.POSITIVE_INFINITY)
+
+export const replacementRecordOf = (view: Pick<ClusterView, 'cluster'>, { machine }: Member): Replacement | undefined =>
+  replacementsOf(view).find(({ name }) => name === machine?.name)
+
+export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: Member): boolean =>
+  replacementRecordOf(view, member) !== undefined || isCreatedSince(member, surgeOf(view, member.group)?.startedAt)
+
 /** An earlier batch created it, and it is not in service. */
 export function isFailedReplacement(view: ClusterView, member: Member): boolean {
-  if (!isAlive(member) || notInService(view, member) === undefined) return false
+  if (!isAlive(member) || notInService(view, member) === undefined || !isInLedger(view, member)) return false
   const batch = holderOf(view.cluster)?.batch
-  const surge = surgeOf(view, member.group)
-  if (surge !== undefined) return !batch?.surge && (createdAtOf(member) ?? 0) >= (parseTimestamp(surge.startedAt) ?? 0)
-  const replacement = replacementsOf(view).find(({ name }) => name === member.machine?.name)
-  return replacement !== undefined && !batch?.nodes.some(({ name }) => name === replacement.replaces)
+  const record = replacementRecordOf(view, member)
+  if (record === undefined) return !isCreatedSince(member, batch?.startedAt)
+  return !batch?.nodes.some(({ name }) => name === record.replaces)
 }
 
 export interface Ledger {
@@ -88,9 +97,11 @@ export function settledLedger(view: ClusterView): Ledger {
   const open = replacements?.filter((replacement) => isOpen(view, replacement))
   const grown = surges?.flatMap((surge) => {
     const group = scalingGroupOf(view, surge.group)
-    return group === undefined || group.size <= surge.size
-      ? []
-      : { ...surge, size: baseSize(view, group), peak: group.size }
+    if (group === undefined) return []
+    const size = baseSize(view, group)
+    const isComplete =
+      size === group.size && aliveIn(view, group.name).every((member) => notInService(view, member) === undefined)
+    return isComplete ? [] : { ...surge, size, peak: group.size }
   })
   return { replacements: open?.length ? open : undefined, surges: grown?.length ? grown : undefined }
 }
@@ -114,6 +125,10 @@ export function describeLedger(view: ClusterView): string[] {
   }
   return [
     ...replacements.map(describe),
-    ...surges.map(({ group, size, peak }) => `group ${group} has size ${peak} instead of ${size}`),
+    ...surges.map(({ group, size, peak }) =>
+      peak > size
+        ? `group ${group} has size ${peak} instead of ${size}`
+        : `group ${group} has a machine that is not in service`,
+    ),
   ]
 }

@@ -5,6 +5,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Problem } from '../limits/preflight.ts'
+import { missingData } from '../limits/preflight.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { MachineFailure, Member, ScalingGroupFacts } from '../model.ts'
 import type { NewMachine, NodeAction, ProviderAction } from '../run/action.ts'
@@ -12,7 +13,7 @@ import { lastFailure } from '../run/action.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { isPermanent } from '../run/machine-step.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import { batchDeadline, differs, momentOf, reasonsToUpdate } from '../run/run-facts.ts'
+import { batchDeadline, differs, momentOf, PROVIDER_PATIENCE_MS, reasonsToUpdate } from '../run/run-facts.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
 import { withLeadingV } from '../upgrade/version.ts'
 import {
@@ -37,7 +38,6 @@ export interface Supply {
 
 /** A scaling group retries in other zones, and keeps reporting its last failure until a launch succeeds. */
 const LAUNCH_PATIENCE_MS = 60_000
-const MAX_CLEANUP_ATTEMPTS = 5
 
 export function supplyOf(facts: RunFacts, batch: Batch): Supply {
   const group = scalingGroupOf(facts.observed, batch.group)
@@ -173,8 +173,9 @@ export const launchProblem = ({ name, failure }: ScalingGroupFacts): Problem =>
     ? { reason: NodeReason.Provisioning, message: `group ${name} has yet to launch a machine` }
     : providerProblem(`group ${name} cannot launch a machine`, failure)
 
-/** Takes back requests that produced no usable machine. What the provider will not take back stays in the ledger. */
-export function cancelFailedLaunches({ observed }: RunFacts): ProviderAction[] {
+/** After a batch, takes back requests that produced no usable machine. What the provider does not take back soon stays in the ledger. */
+export function cancelFailedLaunches({ observed, holder, now }: RunFacts): ProviderAction[] {
+  if (missingData(observed) !== undefined || now >= momentOf(holder.lastBatchAt, 0) + PROVIDER_PATIENCE_MS) return []
   const terminations = replacementsOf(observed).flatMap((replacement): ProviderAction[] => {
     const { name = '', machine, node } = successorOf(observed, replacement) ?? {}
     const hasJoined = node !== undefined || observed.etcd?.members.some(({ machineId }) => machineId === machine?.id)
@@ -186,8 +187,5 @@ export function cancelFailedLaunches({ observed }: RunFacts): ProviderAction[] {
     const size = Math.max(baseSize(observed, group), aliveIn(observed, group.name).length)
     return size < group.size ? [{ kind: 'UpdateGroup', group: group.name, update: { size } }] : []
   })
-  return [...terminations, ...resizes].filter((action) => {
-    const failure = lastFailure(observed, action)
-    return failure === undefined || (!isPermanent(failure) && (failure.attempts ?? 0) < MAX_CLEANUP_ATTEMPTS)
-  })
+  return [...terminations, ...resizes].filter((action) => lastFailure(observed, action)?.code !== 'Refused')
 }

@@ -81,7 +81,11 @@ const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =
 function terminate(facts: RunFacts, { member, machine }: MemberWithMachine): NextStep {
   const action = { kind: 'TerminateMachine', node: member.name, machineId: machine.id } as const
   const surge = surgeOf(facts.observed, member.group)
-  return askProvider(facts, 'Terminating', surge === undefined ? action : { ...action, shrinkTo: surge.size })
+  return askProvider(
+    facts,
+    'Terminating',
+    surge === undefined || surge.peak === surge.size ? action : { ...action, shrinkTo: surge.size },
+  )
 }
 
 function askProvider({ observed }: RunFacts, step: NodeStep, action: MachineAction): NextStep {

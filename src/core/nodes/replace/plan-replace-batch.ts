@@ -28,7 +28,7 @@ import type { StepView } from '../run/step-view.ts'
 import { withFailure } from './auto-freeze.ts'
 import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from './ledger.ts'
 import type { Supply } from './new-machines.ts'
-import { cancelFailedLaunches, launchProblem, othersInGroup, supplyOf } from './new-machines.ts'
+import { launchProblem, othersInGroup, supplyOf } from './new-machines.ts'
 import { isStaying, oldNodeStep } from './old-node-step.ts'
 
 export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
@@ -147,8 +147,7 @@ function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): P
   const open = views.filter(({ done, settled, member }) => !done && !settled && (!givesUp || isAlive(member)))
   if (open.length > 0 || (supply.waits !== undefined && !givesUp))
     return { actions: [...open.flatMap(({ action }) => action ?? []), ...supply.actions] }
-  const actions = cancelFailedLaunches(facts)
-  return actions.length > 0 ? { actions } : closeBatch(facts, views)
+  return closeBatch(facts, views)
 }
 
 function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'actions' | 'notes'> {

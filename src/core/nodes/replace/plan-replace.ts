@@ -8,10 +8,11 @@ import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import type { BatchSelection } from '../limits/pick-batch.ts'
+import { workOf } from '../limits/pick-batch.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isCancelled } from '../run/cancellation.ts'
-import { freezesOf, giveUp, planNext, wait } from '../run/plan-next.ts'
+import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { isSelected } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
@@ -19,18 +20,25 @@ import { settingsDrift } from '../settings/out-of-date.ts'
 import { planAutoFreeze } from './auto-freeze.ts'
 import { claimReplacements, pickReplacements } from './claim-replacements.ts'
 import { aliveIn, isMissing, replacementsOf } from './ledger.ts'
-import { requestSupply } from './new-machines.ts'
+import { cancelFailedLaunches, requestSupply } from './new-machines.ts'
 import { liftAdvanceCordons, markOldNodes } from './node-labels.ts'
 import { belowSize, planReplaceBatch } from './plan-replace-batch.ts'
 
 export function planReplace(facts: RunFacts): Step {
   const { batch, freeze } = facts.holder
-  const inBatch = batch && planReplaceBatch(facts, batch)
-  if (isCancelled(facts.observed)) return inBatch ?? planNext(facts)
-  if (freeze !== undefined) return planAutoFreeze(facts, freeze, inBatch ?? uncordonOld(facts))
-  if (inBatch !== undefined) return inBatch
+  const current = batch === undefined ? afterBatch(facts) : planReplaceBatch(facts, batch)
+  if (isCancelled(facts.observed)) return current ?? planNext(facts)
+  if (freeze !== undefined) return planAutoFreeze(facts, freeze, current ?? uncordonOld(facts))
+  if (current !== undefined) return current
   const first = freezesOf(facts).length > 0 ? uncordonOld(facts) : prepare(facts)
   return first ?? planNext(facts, { pick: pickReplacements, start, beforeSuccess })
+}
+
+function afterBatch(facts: RunFacts): Step | undefined {
+  const actions = cancelFailedLaunches(facts)
+  return actions.length === 0
+    ? undefined
+    : { actions, reason: NodeReason.Terminating, message: 'cleaning up failed launches' }
 }
 
 const labelling = (actions: readonly NodeAction[], message: string): Step | undefined =>
@@ -77,6 +85,9 @@ function start(facts: RunFacts, pick: BatchSelection): Step {
 
 function beforeSuccess(facts: RunFacts): Step | undefined {
   const { observed, holder } = facts
+  // Only a freeze keeps `prepare` from creating it.
+  if (replacementsOf(observed).some((one) => facts.groups.has(one.group) && isMissing(observed, one)))
+    return frozen(facts, freezesOf(facts), [])
   const { skipped, ...rest } = holder
   if (skipped !== undefined && !holder.retriedSkipped) {
     const message = `trying the skipped nodes once more: ${named(skipped)}`
@@ -86,8 +97,8 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
       message,
     }
   }
-  if (holder.batches === undefined) return undefined
+  if (holder.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
   const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
-  const problems = [...short, ...preflight(facts, [])]
+  const problems = [...short, ...(holder.batches === undefined ? [] : preflight(facts, []))]
   return problems.length === 0 ? undefined : wait(facts, problems)
 }

@@ -8,6 +8,7 @@
  */
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
+import type { DrainPolicy } from '../../drain/model.ts'
 import type { ClusterFacts, Freeze, MachineFailure, NodeFacts, RotationLabel, Settings, Taint } from '../model.ts'
 
 interface OfNode {
@@ -44,7 +45,13 @@ export type NodeAction =
   /** Sets `spec.unschedulable` and, in the same write, whose cordon it is. */
   | ({ readonly kind: 'CordonNode' } & OfNode)
   /** One pass of `core/drain`; what it answers becomes `Member.drain`. Both moments are epoch milliseconds. */
-  | { readonly kind: 'DrainNode'; readonly node: string; readonly startedAt: number; readonly deadline: number }
+  | {
+      readonly kind: 'DrainNode'
+      readonly node: string
+      readonly startedAt: number
+      readonly deadline: number
+      readonly overrides?: Partial<DrainPolicy> | undefined
+    }
   | ({ readonly kind: 'StopMachine' } & OfMachine)
   /** Restarts the machine in place if it still runs this boot. */
   | ({ readonly kind: 'RebootMachine'; readonly bootId: string } & OfMachine)

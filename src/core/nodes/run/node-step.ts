@@ -18,6 +18,7 @@ import { missingData } from '../limits/preflight.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { MachineFacts, Member, NodeFacts } from '../model.ts'
 import { nodeFence, releaseNode } from './action.ts'
+import { drainOverrides } from './drain-overrides.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
@@ -124,7 +125,13 @@ export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | 
       return { step: 'Skipped', change: { skipped: truncate(`drain: ${drain.message}`) } }
     default: {
       const startedAt = momentOf(facts.batch?.drainStartedAt ?? facts.batch?.startedAt, facts.now)
-      const action = { kind: 'DrainNode', node: name, startedAt, deadline: batchDeadline(facts) } as const
+      const action = {
+        kind: 'DrainNode',
+        node: name,
+        startedAt,
+        deadline: batchDeadline(facts),
+        overrides: drainOverrides(facts),
+      } as const
       return omitUndefined({ step: 'Draining', beforeStop: true, action, waits: drain?.message })
     }
   }

@@ -147,8 +147,12 @@ export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
 export const momentOf = (text: string | undefined, otherwise: number): number =>
   text === undefined ? otherwise : (parseTimestamp(text) ?? otherwise)
 
-export const batchDeadline = (facts: RunFacts): number =>
-  momentOf(facts.batch?.startedAt, facts.now) + nodeTimeoutMs(facts)
+/** An operation's own `drainTimeout` comes on top once the drain has begun; a long one could never expire otherwise. */
+export function batchDeadline(facts: RunFacts): number {
+  const { startedAt, surge, drainStartedAt } = facts.batch ?? {}
+  const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
+  return momentOf(startedAt, facts.now) + nodeTimeoutMs(facts) + (parseDuration(drainTimeout ?? '') ?? 0)
+}
 
 /** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */
 export const PROVIDER_PATIENCE_MS = 120_000

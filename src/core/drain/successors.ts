@@ -1,0 +1,27 @@
+/** A stateful pod has moved only once another pod is Ready with its volume. Until then the next one stays. */
+
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import type { DrainObserved, DrainPod } from './model.ts'
+import { controllerOf, isTerminating } from './pod.ts'
+
+/** Other controllers, such as Jobs, may never start a successor. */
+const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])
+
+/** `namespace/claim` of the volumes that a successor takes over. Empty unless the pod is serving now. */
+export function servedClaims(pod: DrainPod): string[] {
+  const claims = pod.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
+  if (claims.length === 0 || !RECREATING.has(controllerOf(pod)?.kind) || !hasReadyCondition(pod) || isTerminating(pod))
+    return []
+  return claims.map((claim) => `${pod.metadata.namespace}/${claim}`)
+}
+
+/** `pods` are those from before a pass, `memory` has its answers. */
+export function evictedClaims({ pods, memory, policy }: Pick<DrainObserved, 'pods' | 'memory' | 'policy'>): string[] {
+  if (!policy.awaitSuccessors) return []
+  return pods.filter(({ metadata }) => memory.get(metadata.uid)?.last.answer === 'Accepted').flatMap(servedClaims)
+}
+
+export function unservedClaims(evicted: readonly string[], allPods: readonly DrainPod[]): string[] {
+  const served = new Set(allPods.flatMap(servedClaims))
+  return evicted.filter((claim) => !served.has(claim))
+}

@@ -1,0 +1,22 @@
+/** What the pods of a node mean for its turn: long jobs, service tier, volumes. */
+
+import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
+import { isLongJob } from '../../drain/filters.ts'
+import type { DrainPod } from '../../drain/model.ts'
+import { controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
+import { servedClaims } from '../../drain/successors.ts'
+import type { WorkloadFacts } from '../model.ts'
+
+export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly DrainPod[]): WorkloadFacts {
+  // Daemons run on every node, so they say nothing about this one.
+  const moved = pods.filter((pod) => !isFinished(pod) && !isMirror(pod) && controllerOf(pod)?.kind !== 'DaemonSet')
+  const runsTier = (entry: string): boolean => {
+    const [label = '', value] = entry.split('=')
+    return value !== undefined && moved.some(({ metadata }) => metadata.labels?.[label] === value)
+  }
+  return {
+    longJobs: moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels)).map(podName),
+    tier: order.findLastIndex(runsTier) + 1,
+    stateful: moved.some((pod) => servedClaims(pod).length > 0),
+  }
+}
