@@ -80,9 +80,17 @@ export const PROVIDER_DEFECTS: readonly PlantedDefect[] = [
     name: 'a node is uncordoned while its stop may still arrive',
     breaks: 'C18',
     file: `${RUN}/node-step.ts`,
-    find: 'member.machine?.mayGoDown',
+    find: 'mayStillGoDown(entry, member.machine)',
     replace: 'false',
     worlds: ['nodes-late-stop'],
+  },
+  {
+    name: 'a stop request is forgotten with the operator',
+    breaks: 'C18',
+    file: `${RUN}/node-step.ts`,
+    find: 'mayStillGoDown(entry, member.machine)',
+    replace: 'member.machine?.mayGoDown',
+    worlds: ['nodes-late-stop-crash'],
   },
   {
     name: 'a node falsely reported as stopped stays cordoned',

@@ -76,16 +76,18 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
   ]
   if (holder === undefined) return base.join(';')
   const batch = holder.batch
-  const nodes = (batch?.nodes ?? []).map(({ name, bootId, before, restoring, failed, skipped, stopped }) =>
-    [
-      name,
-      bootId,
-      stopped,
-      before?.offering,
-      restoring ? 'r' : '',
-      failed?.reason,
-      skipped === undefined ? '' : 's',
-    ].join(':'),
+  const nodes = (batch?.nodes ?? []).map(
+    ({ name, bootId, before, restoring, failed, skipped, stopped, stopRequestedAt }) =>
+      [
+        name,
+        bootId,
+        stopped,
+        stopRequestedAt !== undefined,
+        before?.offering,
+        restoring ? 'r' : '',
+        failed?.reason,
+        skipped === undefined ? '' : 's',
+      ].join(':'),
   )
   return [
     ...base,

@@ -111,7 +111,7 @@ function machineFacts({ fault, attempted }: NodesWorld, member: SimMember, uid: 
     memoryMiB: 4096,
     restartRequired: machine.restartRequired ? 'a marker file exists' : undefined,
     failure: isOurs ? machine.failure : undefined,
-    mayGoDown: isOurs && machine.lateStop === true,
+    mayGoDown: isOurs ? machine.lateStop === true : undefined,
     // In the product this takes two minutes, after which the Node shows the truth.
     undisturbed: serves(member) && !machine.lateStop,
   })

@@ -82,7 +82,12 @@ export class MachineRequests {
     const isLongAgo = (time?: number): boolean => time !== undefined && listedAt - time >= PROVIDER_PATIENCE_MS
     // Unlike a failed request, state Error does not go away with another try.
     const fatal = machine.state === 'Error' ? listed : undefined
-    if (last === undefined) return omitUndefined({ ...rest, failure: fatal, undisturbed: isLongAgo(this.#createdAt) })
+    if (last === undefined)
+      return omitUndefined({
+        ...rest,
+        failure: fatal,
+        undisturbed: isLongAgo(this.#byKey.get(machine.id)?.finishedAt ?? this.#createdAt),
+      })
     const isListCurrent = last.finishedAt !== undefined && listedAt >= last.finishedAt
     const failure = failureOf(last, isListCurrent ? listed : undefined)
     return omitUndefined({

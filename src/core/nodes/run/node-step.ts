@@ -192,7 +192,7 @@ function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefin
   const isBack = member.node.ready && (hasRestarted(entry, member) || stayedUp)
   if (isRestartPending(facts, entry, member)) return { waits: 'the requested restart may still happen' }
   if (!isBack && !neverWentDown(facts, entry, member)) return { settled: true }
-  if (!isBack && member.machine?.mayGoDown) return { waits: 'the provider may still take the machine down' }
+  if (!isBack && mayStillGoDown(entry, member.machine)) return { waits: 'the provider may still take the machine down' }
   return { action: releaseNode(member.node) }
 }
 

@@ -9,6 +9,7 @@ import {
   stopped,
   upToDate,
 } from '../../../../test/support/objects/node-builders.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
 import type { NodeAction } from './action.ts'
@@ -17,8 +18,15 @@ import { planNodeOperation } from './plan-node-operation.ts'
 const control = ['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate))
 const rest = [...control, aMember('w8', upToDate), aMember('w9', upToDate)]
 
-const plan = (members: readonly Member[], options: HeldOptions, now = T0) =>
-  planNodeOperation(heldNodes(members, options), now)
+/** Looks past the write that stores the intent to stop. */
+function plan(members: readonly Member[], options: HeldOptions, now = T0) {
+  const first = planNodeOperation(heldNodes(members, options), now)
+  const [action] = first.actions
+  const batch = action?.kind === 'SetCluster' ? action.status.operation?.batch?.nodes : undefined
+  return batch?.some(({ stopRequestedAt }) => stopRequestedAt)
+    ? planNodeOperation(heldNodes(members, { ...options, batch }), now)
+    : first
+}
 
 /** What the plan does, in words. */
 function told(actions: readonly NodeAction[]): string[] {
@@ -327,5 +335,22 @@ describe('something else fails while a batch is under way', () => {
     expect(told(plan(all, { batch: ['w1', 'w2'], operation: { maxUnavailable: 1 } }).actions)).toEqual([
       'StopMachine w1',
     ])
+  })
+})
+
+describe('a stop request survives the operator', () => {
+  const stopRequestedAt = formatTimestamp(T0)
+
+  it('is stored before it is sent', () => {
+    const observed = heldNodes([...rest, aMember('w1', { node: ours, drain: drained })], { batch: ['w1'] })
+    expect(planNodeOperation(observed, T0).actions).toMatchObject([
+      { status: { operation: { batch: { nodes: [{ stopRequestedAt }] } } } },
+    ])
+  })
+
+  it('keeps a failed node cordoned until the stop would have shown', () => {
+    const entry = { name: 'w1', bootId: 'boot-1', stopRequestedAt, failed: { reason: 'NodeTimeout', message: '' } }
+    expect(next({ node: ours }, entry)).toEqual([])
+    expect(next({ node: ours, machine: { undisturbed: true } }, entry)).toEqual(['ReleaseNode w1'])
   })
 })

@@ -28,7 +28,7 @@ export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): S
     .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
-  return remember(facts, batch, settled) ?? takeSteps(facts, settled)
+  return remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
 }
 
 /** A node whose time is over is given up where it is. */
@@ -127,9 +127,18 @@ export function tooManySkipped(count: number): Outcome | undefined {
   return count > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined
 }
 
-function takeSteps(facts: RunFacts, views: readonly StepView[]): Step {
+/** The intent is stored first: an operator that takes over must know that the machine may be about to go down. */
+function withStopIntent({ now }: RunFacts, view: StepView): StepView {
+  const stops = view.action?.kind === 'StopMachine' || view.action?.kind === 'RebootMachine'
+  if (!stops || view.entry.stopRequestedAt !== undefined) return view
+  return { ...view, change: { stopRequestedAt: formatTimestamp(now) } }
+}
+
+function takeSteps(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
   const hold = holdOf(facts, views)
-  const nodes = gated(facts, hold, views)
+  const nodes = gated(facts, hold, views).map((view) => withStopIntent(facts, view))
+  const intent = remember(facts, batch, nodes)
+  if (intent !== undefined) return intent
   const actions = nodes.flatMap(({ action }) => action ?? [])
   return {
     actions,
