@@ -1,0 +1,30 @@
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+import { type AddressInfo, connect } from 'node:net'
+import { pipeline } from 'node:stream'
+import { expect, test } from 'vitest'
+import { createTestCertificates } from '../../test/support/certificates.ts'
+import { startScriptedServer } from '../../test/support/scripted-server.ts'
+import { post } from './post.ts'
+
+test('a request through a proxy authenticates there, and still verifies the server', async () => {
+  const { ca, server: tls } = await createTestCertificates()
+  await using server = await startScriptedServer(({ body }, response) => response.end(body), tls)
+  const credentials: unknown[] = []
+  await using proxy = createServer().on('connect', ({ headers }, socket) => {
+    credentials.push(headers['proxy-authorization'])
+    socket.write('HTTP/1.1 200 OK\r\n\r\n')
+    pipeline(socket, connect(Number(new URL(server.url).port), '127.0.0.1'), socket, () => socket.destroy())
+  })
+  await once(proxy.listen(0, '127.0.0.1'), 'listening')
+  const request = {
+    body: 'hello',
+    headers: {},
+    signal: new AbortController().signal,
+    maxResponseBytes: 100,
+    proxy: new URL(`http://user:word@127.0.0.1:${(proxy.address() as AddressInfo).port}`),
+  }
+  expect(await post(server.url, { ...request, ca })).toMatchObject({ status: 200, text: 'hello' })
+  expect(credentials).toEqual([`Basic ${btoa('user:word')}`])
+  await expect(post(server.url, request)).rejects.toThrow('UNABLE_TO_VERIFY')
+})
