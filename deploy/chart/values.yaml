@@ -30,6 +30,9 @@ crds:
 # Default: the address of a LoadBalancer Service. Required for an Ingress or a NodePort.
 publicUrl: ""
 
+# "::" where pods have IPv6 addresses.
+listenAddress: 0.0.0.0
+
 service:
   # ClusterIP, NodePort or LoadBalancer.
   type: ClusterIP

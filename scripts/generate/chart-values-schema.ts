@@ -21,6 +21,7 @@ const OVERRIDES: Readonly<Record<string, object>> = {
   'image.pullPolicy': { enum: ['Always', 'IfNotPresent', 'Never'] },
   logLevel: { enum: LOG_LEVELS },
   publicUrl: emptyOr('https://[^/@?#\\s]+/?'),
+  listenAddress: { enum: ['0.0.0.0', '::'] },
   'service.type': { enum: ['ClusterIP', 'NodePort', 'LoadBalancer'] },
   'service.port': { type: 'integer', minimum: 1, maximum: 65_535 },
   'service.loadBalancerSourceRanges': { type: 'array', items: { type: 'string' } },

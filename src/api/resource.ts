@@ -62,3 +62,10 @@ export interface ResourceType<T extends KubeObject = KubeObject> {
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`
 }
+
+export const ownerReference = (type: ResourceType, { name, uid }: { name: string; uid: string }): OwnerReference => ({
+  apiVersion: apiVersionOf(type),
+  kind: type.kind,
+  name,
+  uid,
+})

@@ -63,6 +63,19 @@ async function leaseOf(kube: MemoryKube) {
 }
 
 describe('leader election', () => {
+  it('takes over before the Lease expires only when its holder is known to have exited', async () => {
+    const clock = new FakeClock()
+    const kube = createMemoryKube()
+    await kube.create(LEASES, { metadata: REF, spec: { holderIdentity: 'a', leaseDurationSeconds: 15 } })
+    const exited = new Set<string>()
+    const b = candidate('b', kube, clock, { hasExited: async (holder) => exited.has(holder) })
+    await clock.advance(5000)
+    expect(b.leading).toBe(false)
+    exited.add('a')
+    await clock.advance(2000)
+    expect(b.leading).toBe(true)
+  })
+
   it('makes the first candidate the leader and writes a Lease that others understand', async () => {
     const clock = new FakeClock(Date.UTC(2026, 0, 2, 3, 4, 5, 678))
     const kube = createMemoryKube()

@@ -5,11 +5,13 @@ import type { Log } from '../kube/log.ts'
 import type { RunningOperator } from '../operator/operator.ts'
 import { type ListenerOptions, type ListenerTls, loadListenerTls } from './listener-tls.ts'
 
-export const TLS_REFRESH_MS = 10_000
+const TLS_REFRESH_MS = 10_000
 
 export interface TlsSource {
   readonly initial: ServingTls & Pick<ListenerTls, 'caFile'>
   reload(): Promise<ServingTls>
+  /** Undefined: the usual interval. */
+  nextReloadMs?(): number | undefined
   /** Called on the leader only, so that replicas with different settings do not undo each other's writes. */
   publish?(): Promise<void>
 }
@@ -29,7 +31,7 @@ export async function refreshTls(
 ): Promise<void> {
   const warn = (message: string) => (error: unknown) => log.warn({ err: error }, message)
   for (;;) {
-    await clock.after(TLS_REFRESH_MS, signal)
+    await clock.after(source.nextReloadMs?.() ?? TLS_REFRESH_MS, signal)
     if (signal.aborted) return
     await source.reload().then(operator.setTls).catch(warn('cannot reload the certificate; serving the previous one'))
     if (operator.isLeader()) await source.publish?.().catch(warn('cannot publish the client configuration'))

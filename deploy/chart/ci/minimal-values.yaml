@@ -1,5 +1,6 @@
 image: {repository: registry.example.com/kobe}
 publicUrl: https://kobe.example.com:30443
+listenAddress: "::"
 service: {type: NodePort}
 tls: {source: offload}
 auditLog: {enabled: false}

@@ -51,7 +51,7 @@ spec:
             - --stateless
             - --no-install-crds
             - --namespace={{ .Release.Namespace }}
-            - --listen=0.0.0.0
+            - "--listen={{ .Values.listenAddress }}"
             - --log-level={{ .Values.logLevel }}
             {{- with .Values.publicUrl }}
             - {{ print "--public-url=" . | quote }}

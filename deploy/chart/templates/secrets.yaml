@@ -14,13 +14,6 @@ metadata:
   {{- include "kobe.metadata" . | nindent 2 }}
 data:
   rules.json: {{ toJson .Values.admin.rules | b64enc }}
-{{- end }}
-{{- if and .Values.ingress.enabled (eq .Values.tls.source "kobe") }}
----
-# Opaque, because a kubernetes.io/tls Secret cannot be created without its keys.
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ include "kobe.tlsSecret" . }}
-  {{- include "kobe.metadata" . | nindent 2 }}
+  {{- $given := has .Values.tls.source (list "secret" "certManager") | ternary (include "kobe.tlsSecret" .) "" }}
+  settings.json: {{ dict "publicUrl" .Values.publicUrl "tlsSecret" $given "tlsOffload" (eq .Values.tls.source "offload") | toJson | b64enc }}
 {{- end }}

@@ -4,7 +4,7 @@
  */
 import { BlockList, isIPv4 } from 'node:net'
 import { CONFIG_MAPS, SECRETS, SERVICES, type Secret } from '../../api/core-resources.ts'
-import { apiVersionOf, type KubeObject, type OwnerReference, type ResourceType } from '../../api/resource.ts'
+import { type KubeObject, ownerReference, type ResourceType } from '../../api/resource.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -50,13 +50,6 @@ async function ensureAnchor(member: K3sMember, input: K3sInput): Promise<KubeObj
   }
   return anchor
 }
-
-const ownerReference = (type: ResourceType, { name, uid }: { name: string; uid: string }): OwnerReference => ({
-  apiVersion: apiVersionOf(type),
-  kind: type.kind,
-  name,
-  uid,
-})
 
 type SecretValues = Record<string, string>
 

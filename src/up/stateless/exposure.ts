@@ -33,6 +33,7 @@ export interface StatelessContext extends StatelessFlags {
 export interface Exposure {
   readonly authority: Authority
   readonly tls: ServingTls & Required<Pick<ServingTls, 'internal' | 'publicUrl'>>
+  readonly service: Service
   readonly serviceUrl: string
   /** The Service is a LoadBalancer that has no address yet. */
   readonly addressPending: boolean
@@ -61,6 +62,7 @@ export async function readExposure(context: StatelessContext, previous?: Exposur
   const { cert, key, ca } = (await readGivenCertificate(context, publicHost)) ?? own
   return {
     authority,
+    service,
     serviceUrl,
     tls: omitUndefined({ cert, key, ca: context.tlsOffload ? undefined : ca, publicUrl, internal: { ...own, hosts } }),
     addressPending: service.spec?.type === 'LoadBalancer' && publicUrl === serviceUrl,

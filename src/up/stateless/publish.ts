@@ -1,10 +1,12 @@
 /**
- * Fills the objects through which clients learn the address, the CA and the first token. The chart creates them empty and
- * removes them; one that does not exist is not wanted.
+ * Publishes the address, the CA and the first token for clients. The chart creates the admin Secret and the ConfigMaps
+ * without them; one that does not exist is not wanted.
  */
+
 import { randomBytes } from 'node:crypto'
-import { CONFIG_MAPS, SECRETS, type Secret } from '../../api/core-resources.ts'
-import { apiVersionOf, type KubeObject, type ResourceType } from '../../api/resource.ts'
+import { isDeepStrictEqual } from 'node:util'
+import { CONFIG_MAPS, SECRETS, SERVICES, type Secret } from '../../api/core-resources.ts'
+import { apiVersionOf, type KubeObject, ownerReference, type ResourceType } from '../../api/resource.ts'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../kube/client.ts'
@@ -18,11 +20,15 @@ import { isUsable } from '../serving-certificate.ts'
 import type { Exposure, StatelessContext } from './exposure.ts'
 import { ADMIN, CLIENT_CONFIG_MAP, INGRESS_SECRET, PORT_FORWARD_URL, SERVICE } from './names.ts'
 
-export async function publishAdmin({ client, namespace }: StatelessContext, exposure: Exposure): Promise<void> {
+export async function publishAdmin(context: StatelessContext, exposure: Exposure): Promise<void> {
+  const { client, namespace, publicUrl = '', tlsSecret = '', tlsOffload } = context
   const secret = await getIfPresent(client, SECRETS, { namespace, name: ADMIN })
   const rules = secretText(secret, 'rules.json')
   if (secret === undefined || rules === undefined) return
   await applyAdminPolicy(client, secret, JSON.parse(rules))
+  // During an upgrade, a leader with the old settings must not put the old address back.
+  const settings: unknown = JSON.parse(secretText(secret, 'settings.json') ?? '{}')
+  if (!isDeepStrictEqual(settings, { publicUrl, tlsSecret, tlsOffload })) return
   const { tls, serviceUrl, addressPending } = exposure
   const token = secretText(secret, POLICY_TOKEN_KEY) ?? randomBytes(32).toString('hex')
   const target =
@@ -36,26 +42,28 @@ export async function publishAdmin({ client, namespace }: StatelessContext, expo
 
 /** Helm cannot create an object in the release that installs its CRD. The Secret owns the policy, so both go together. */
 async function applyAdminPolicy(client: KubeClient, secret: Secret, rules: unknown): Promise<void> {
-  const owner = { apiVersion: 'v1', kind: SECRETS.kind, name: ADMIN, uid: secret.metadata.uid }
   const body = {
     apiVersion: apiVersionOf(ACCESS_POLICIES),
     kind: ACCESS_POLICIES.kind,
-    metadata: { ...refOf(secret), ownerReferences: [owner] },
+    metadata: { ...refOf(secret), ownerReferences: [ownerReference(SECRETS, secret.metadata)] },
     spec: { auth: { token: { secretRef: ADMIN } }, rules },
   }
   await client.patch(ACCESS_POLICIES, refOf(secret), { type: 'apply', body }, { force: true })
 }
 
-export async function publishIngressCertificate(context: StatelessContext, { tls }: Exposure): Promise<void> {
-  const { client, namespace, clock } = context
+export async function publishIngressCertificate(context: StatelessContext, { tls, service }: Exposure): Promise<void> {
+  const { client, namespace, clock, publicUrl, tlsSecret, tlsOffload } = context
+  if (publicUrl === undefined || tlsSecret !== undefined || tlsOffload) return
   const ref = { namespace, name: INGRESS_SECRET }
   const secret = await getIfPresent(client, SECRETS, ref)
-  if (secret === undefined) return
   const { ca, cert, key } = tls.internal
   const stored = { ca, cert: secretText(secret, 'tls.crt') ?? '', key: secretText(secret, 'tls.key') ?? '' }
   // Another replica's certificate is as good, and a change makes ingress controllers reload.
-  if (isUsable(stored, [hostOf(new URL(tls.publicUrl))], clock.now())) return
-  await fill(client, SECRETS, secret, encodeSecretData({ 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key }))
+  if (isUsable(stored, [hostOf(new URL(publicUrl))], clock.now())) return
+  const metadata = { ...ref, ownerReferences: [ownerReference(SERVICES, service.metadata)] }
+  const data = encodeSecretData({ 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key })
+  const body = { apiVersion: 'v1', kind: SECRETS.kind, type: 'kubernetes.io/tls', metadata, data }
+  await client.patch(SECRETS, ref, { type: 'apply', body }, { force: true })
 }
 
 export async function publishClientConfig(client: KubeClient, namespace: string, exposure: Exposure): Promise<void> {

@@ -7,19 +7,28 @@ import { type Exposure, readExposure, type StatelessContext } from './exposure.t
 import { publishAdmin, publishClientConfig, publishIngressCertificate } from './publish.ts'
 
 const SECRET_POLL_MS = 2000
+const ADDRESS_POLL_MS = 1000
+/** A load balancer's new address is published only when the other replicas have had time to issue a certificate for it. */
+const ADDRESS_SETTLE_MS = 3000
 
 /** Publishes before the replica is Ready, so that clients can connect when `helm install --wait` returns. */
 export async function openStatelessTls(context: StatelessContext, log: Log, signal: AbortSignal): Promise<TlsSource> {
   await waitForCertificate(context, log, signal)
   let exposure = await readExposure(context)
   await publish(context, exposure, log)
+  let wasPending = false
   return {
     initial: exposure.tls,
     async reload() {
+      wasPending = exposure.addressPending
       exposure = await readExposure(context, exposure)
       return exposure.tls
     },
-    publish: () => publish(context, exposure, log),
+    nextReloadMs() {
+      if (exposure.addressPending) return ADDRESS_POLL_MS
+      return wasPending ? ADDRESS_SETTLE_MS : undefined
+    },
+    publish: () => publish(context, wasPending ? { ...exposure, addressPending: true } : exposure, log),
   }
 }
 
