@@ -1,0 +1,45 @@
+import { readFileSync } from 'node:fs'
+import { type RequestOptions, request } from 'node:https'
+import { delimiter, dirname, join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { tool } from '../../support/helm.ts'
+import { hasRealPair } from '../../support/real-pair.ts'
+import { hasKubectl, ROOT } from '../../support/run.ts'
+import { isNamedRun, TOOL_PATH } from '../first-hour/shell.ts'
+
+/** These suites run by name (`npm run e2e -- install`), after `npm run assets`. */
+export const canInstall = isNamedRun && hasRealPair && hasKubectl
+
+/** The commands under a heading of a guide. */
+export function commandsUnder(guide: string, heading: string): string {
+  const sections = readFileSync(join(ROOT, 'docs', 'guides', guide), 'utf8').split(/^## /m)
+  const block = sections.find((section) => section.startsWith(heading))?.match(/^```sh\n(.*?)^```/ms)?.[1]
+  if (block === undefined) throw new Error(`${guide} has no commands under "${heading}"`)
+  return block
+}
+
+export const guideEnvironment = (kubeconfig: string): Record<string, string> => ({
+  KUBECONFIG: kubeconfig,
+  KOBE_IMAGE: 'localhost/kobe',
+  PATH: `${dirname(tool('helm'))}${delimiter}${TOOL_PATH}`,
+})
+
+/** The target in the Secret kobe-admin. */
+export interface AdminTarget {
+  readonly endpoint: string
+  readonly token: string
+  readonly ca_data?: string
+}
+
+/** One request on a new connection. @throws Error unless the status is 2xx */
+export function callApi(options: RequestOptions & { token: string; name?: string }, body?: object): Promise<string> {
+  const host = options.name === undefined ? {} : { host: options.name }
+  const headers = { authorization: `Bearer ${options.token}`, 'content-type': 'application/json', ...host }
+  return new Promise((resolve, reject) => {
+    const sent = request({ path: '/v1/pools', ...options, headers, agent: false }, (response) => {
+      const status = response.statusCode ?? 500
+      text(response).then((said) => (status < 300 ? resolve(said) : reject(new Error(`${status} ${said}`))), reject)
+    })
+    sent.on('error', reject).end(body && JSON.stringify(body))
+  })
+}
