@@ -1,5 +1,6 @@
 /** Process entry, and the only file that ends the process: signals in, exit code out. */
 import { basename } from 'node:path'
+import { isatty } from 'node:tty'
 import type { CliIo } from './cli/cli-io.ts'
 import { ENDING_SIGNALS, type EndingSignal, Interrupt, interruptCode, SIGNALS_TO_FORCE } from './cli/interrupt.ts'
 import { runCli } from './cli/program.ts'
@@ -54,7 +55,8 @@ process.exit(
 
 /** Prompts need a terminal on both stdin and stderr. */
 function terminal(): Pick<CliIo, 'ask'> {
-  if (process.stdin.isTTY !== true || process.stderr.isTTY !== true) return {}
+  // Touching `process.stdin` makes a pipe non-blocking, and reading `-` from a slow writer then fails with EAGAIN.
+  if (!isatty(0) || process.stderr.isTTY !== true) return {}
   return {
     async ask(question) {
       const { createInterface } = await import('node:readline/promises')
