@@ -1,10 +1,9 @@
-/** Programs that build the image, install the chart and stand in for S3. Each is fetched on first use. */
+/** Programs that build the image and stand in for S3. Each is fetched on first use. */
 import { join } from 'node:path'
 import { sharedCache } from './cache.ts'
 import { ensureConda } from './conda.ts'
 
 const TOOLS = {
-  helm: { packages: ['kubernetes-helm==4.2.0'] },
   minio: { packages: ['minio-server==2025.01.20.14.49.07'] },
   buildah: { packages: ['buildah==1.43.0', 'netavark==1.17.2'], withDependencies: true },
 } as const

@@ -20,7 +20,7 @@ export async function ensureNamespace(client: KubeClient, name: string): Promise
 }
 
 /** Whoever runs `kobe up` may do everything, on every cluster. */
-const ADMIN_RULE: AccessRule = {
+export const ADMIN_RULE: AccessRule = {
   pools: ['*'],
   maxTtl: '24h',
   maxConcurrentLeases: 100,

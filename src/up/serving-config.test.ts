@@ -3,6 +3,22 @@ import { ConfigError } from '../config.ts'
 import { readServing } from './serving-config.ts'
 
 describe('readServing', () => {
+  it.each([
+    ['s3://logs', ''],
+    ['s3://logs/', ''],
+    ['s3://logs/team/kobe/', 'team/kobe/'],
+  ])('reads the bucket and prefix of %s', (url, prefix) => {
+    expect(readServing({ KOBE_DIAGNOSTICS_S3_URL: url, AWS_REGION: 'eu-west-1' }, undefined)).toEqual({
+      diagnosticsS3: { bucket: 'logs', prefix, region: 'eu-west-1' },
+      limits: {},
+    })
+  })
+
+  it('refuses an S3 URL with a key in it, without repeating the key', () => {
+    const env = { KOBE_DIAGNOSTICS_S3_URL: 's3://id:hunter2@logs' }
+    expect(() => readServing(env, undefined)).toThrow(/^KOBE_DIAGNOSTICS_S3_URL must have the form s3:..bucket.prefix$/)
+  })
+
   it('keeps diagnostics in the state folder and the limits as they are, when nothing is set', () => {
     expect(readServing({}, '/state')).toEqual({ diagnosticsDir: '/state/diagnostics', limits: {} })
   })

@@ -1,22 +1,16 @@
 /** Helm, the chart, and an operator process started as the chart's Deployment would start it. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { ensureTool } from '../../scripts/assets/install-tools.ts'
 import type { RealPair } from './real-pair.ts'
-import { eventually, kubectl, NODE, ok, ROOT, type Running, start } from './run.ts'
+import { eventually, KUBECTL, kubectl, NODE, ok, ROOT, type Running, start } from './run.ts'
 
 export const CHART = join(ROOT, 'deploy', 'chart')
 export const NAMESPACE = 'kobe-system'
 
-/** @throws Error if it cannot be installed here */
-export function tool(name: Parameters<typeof ensureTool>[0]): string {
-  const program = ensureTool(name)
-  if (typeof program !== 'string') throw new Error(program.skipped)
-  return program
-}
+const HELM = join(KUBECTL, '..', 'helm')
 
 export const helm = (kubeconfig: string, ...args: string[]): Promise<string> =>
-  ok(tool('helm'), ['--kubeconfig', kubeconfig, '--namespace', NAMESPACE, ...args], { timeoutMs: 400_000 })
+  ok(HELM, ['--kubeconfig', kubeconfig, '--namespace', NAMESPACE, ...args], { timeoutMs: 400_000 })
 
 /** Installs or upgrades the release; each setting is a `--set`. */
 export function deployChart(kubeconfig: string, ...settings: string[]): Promise<string> {

@@ -25,6 +25,7 @@ serviceAccount:
 diagnostics:
   s3: {url: "s3://diagnostics/kobe", region: eu-west-1, endpoint: "https://s3.example.com", credentialsSecret: s3}
 resources:
+  requests: {cpu: 750m}
   limits: {memory: 2Gi}
 networkPolicy:
   from: [{namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: ingress-nginx}}}]

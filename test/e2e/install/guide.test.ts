@@ -37,6 +37,8 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
   let api: { host: string; token: string; ca: string | undefined }
   /** Held from the first disruption to the end. */
   let held: K3sLease
+  /** Milliseconds, by what was waited for. */
+  const waits: Record<string, number> = {}
   let broken = false
   const stop = new AbortController()
 
@@ -128,7 +130,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     const longestGap = (times: number[]) => Math.max(...times.map((time, at) => (times[at + 1] ?? Date.now()) - time))
     const gaps = [longestGap(answers), longestGap(renewals)]
     say(`${what}: at most ${gaps[0]} ms between answers (${failures} failed), ${gaps[1]} ms between renewals`)
-    expect.soft(Math.max(...gaps)).toBeLessThan(RECOVERY_MS)
+    waits[what] = Math.max(...gaps)
     expect(await held.kubectl(['get', 'configmap/my-work', '-o=name'])).toContain('my-work')
   }
 
@@ -142,7 +144,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
   test('the image is under 250 MB, read-only, not root, without build tools, and has all dependencies', async () => {
     say(`image: ${statSync(images[0]).size / 1e6} MB`)
     expect(statSync(images[0]).size).toBeLessThan(250e6)
-    const script = `id -u; which npm npx yarn cc make; find /opt -name 'tsc*' ! -name '*.json'; touch /tmp/x 2>&1
+    const script = `id -u; which npm npx yarn cc make; find /opt -name tsc -o -name vitest; touch /tmp/x 2>&1
       cd /opt/kobe && node -e 'require("reflect-metadata"); Object.keys(require("./package.json").dependencies).map((name) => import(name))'`
     const output = await world.host('exec', 'deployment/kobe', '--', 'sh', '-c', script)
     expect(output).toBe('65532\ntouch: /tmp/x: Read-only file system\n')
@@ -213,7 +215,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
       id = (await retry({ method: 'POST', path: '/v1/leases' }, { profile: 'api' })).id
       expect(await retry({ path: `/v1/leases/${id}?wait=60s` })).toMatchObject({ cluster_name: idle!.metadata.name })
       say(`bound ${Date.now() - killedAt} ms after the kill`)
-      expect.soft(Date.now() - killedAt).toBeLessThan(RECOVERY_MS)
+      waits['from SIGKILL to a bound lease'] = Date.now() - killedAt
     })
     const { items } = await world.client.list(CLUSTER_LEASES, { namespace: NAMESPACE })
     expect(items.filter((lease) => lease.spec.poolRef === 'api')).toHaveLength(2)
@@ -287,6 +289,13 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     expect(await inventory()).toEqual(before)
   })
 
+  test('a rollback changes no member either', async () => {
+    const before = await inventory()
+    await staysAvailable('rollback', () => upgradeStep('Roll back'))
+    expect(await callApi({ ...api, path: '/v1/status' })).not.toContain('-next')
+    expect(await inventory()).toEqual(before)
+  })
+
   test('a version that renders members differently replaces the idle one only', async () => {
     const leased = await world.objectsOf(held.cluster_name)
     const [idle] = world.members('api', 'Ready')
@@ -324,5 +333,10 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     await upgradeStep('Remove everything')
     const kinds = 'crds,namespaces,clusterroles,clusterrolebindings,roles,rolebindings,configmaps'
     expect(await world.host('get', kinds, '-A', '-o=name')).not.toContain('kobe')
+  })
+
+  test('after every disruption, requests were answered and a replica led within 5 s', () => {
+    expect(waits).not.toEqual({})
+    expect(Object.entries(waits).filter(([, ms]) => ms >= RECOVERY_MS)).toEqual([])
   })
 })

@@ -1,11 +1,10 @@
 import { readFileSync } from 'node:fs'
 import { type RequestOptions, request } from 'node:https'
-import { delimiter, dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { tool } from '../../support/helm.ts'
 import { hasRealPair } from '../../support/real-pair.ts'
 import { hasKubectl, ROOT } from '../../support/run.ts'
-import { isNamedRun, TOOL_PATH } from '../first-hour/shell.ts'
+import { isNamedRun } from '../first-hour/shell.ts'
 
 /** These suites run by name (`npm run e2e -- install`), after `npm run assets`. */
 export const canInstall = isNamedRun && hasRealPair && hasKubectl
@@ -21,7 +20,6 @@ export function commandsUnder(guide: string, heading: string): string {
 export const guideEnvironment = (kubeconfig: string): Record<string, string> => ({
   KUBECONFIG: kubeconfig,
   KOBE_IMAGE: 'localhost/kobe',
-  PATH: `${dirname(tool('helm'))}${delimiter}${TOOL_PATH}`,
 })
 
 /** The target in the Secret kobe-admin. */

@@ -1,0 +1,149 @@
+/** The chart's values, judged by Helm and by a real API server that enforces Pod Security `restricted`. */
+import { globSync, readFileSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
+import { parse } from 'yaml'
+import { isRecord } from '../../../src/base/is-record.ts'
+import { ADMIN_RULE } from '../../../src/up/seed.ts'
+import { KOBE_VERSION } from '../../../src/version.ts'
+import { CHART, deployChart, helm, NAMESPACE } from '../../support/helm.ts'
+import { createTestKobe } from '../../support/kobe.ts'
+import { type RealPair, startRealPair } from '../../support/real-pair.ts'
+import { eventually, kubectl, ROOT } from '../../support/run.ts'
+import { shellOk } from '../first-hour/shell.ts'
+import { canInstall, commandsUnder, guideEnvironment } from './support.ts'
+
+const read = (file: string) => parse(readFileSync(join(CHART, file), 'utf8'))
+const DEFAULTS = read('values.yaml')
+const VALUE_FILES = globSync('ci/*.yaml', { cwd: CHART })
+
+interface Schema {
+  readonly properties?: Record<string, Schema>
+}
+const pathsOf = ({ properties }: Schema, path: string[] = []): string[][] =>
+  properties ? Object.entries(properties).flatMap(([key, child]) => pathsOf(child, [...path, key])) : [path]
+const at = (values: unknown, path: readonly string[]): unknown =>
+  path.reduce((value, key) => (isRecord(value) ? value[key] : undefined), values)
+const DOCUMENTED = pathsOf(read('values.schema.json')).filter((path) => at(DEFAULTS, path) !== undefined)
+
+test('the files in ci/ set every documented value', () => {
+  const files = VALUE_FILES.map(read)
+  expect(DOCUMENTED.filter((path) => files.every((values) => at(values, path) === undefined))).toEqual([])
+})
+
+test('the chart has the version of Kobe, and its admin the rights of the local one', () => {
+  expect(read('Chart.yaml')).toMatchObject({ version: KOBE_VERSION, appVersion: KOBE_VERSION })
+  expect(DEFAULTS.admin.rules).toEqual([ADMIN_RULE])
+})
+
+/** Stands in for the CRD of another project, and accepts any spec. */
+const openCrd = (group: string, kind: string) => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `${kind.toLowerCase()}s.${group}` },
+  spec: {
+    group,
+    scope: 'Namespaced',
+    names: { kind, plural: `${kind.toLowerCase()}s` },
+    versions: [
+      {
+        name: 'v1',
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
+})
+
+describe.runIf(canInstall)('the chart on a real API server', () => {
+  let host: RealPair
+  const ask = (line: string, input = '') => kubectl(host.kubeconfigPath, line.split(' '), input ? { input } : {})
+  const render = (...args: string[]) => helm(host.kubeconfigPath, 'template', 'kobe', CHART, ...args)
+
+  beforeAll(async () => {
+    host = await startRealPair()
+    const level = {
+      'pod-security.kubernetes.io/enforce': 'restricted',
+      'pod-security.kubernetes.io/warn': 'restricted',
+    }
+    const items = [
+      { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels: level } },
+      { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: 'default', namespace: NAMESPACE } },
+      openCrd('cert-manager.io', 'Certificate'),
+      openCrd('monitoring.coreos.com', 'ServiceMonitor'),
+      // A dry run does not create the namespace that the next object needs.
+      ...['guests', 'kobe-members'].map((name) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })),
+    ]
+    await ask('apply -f -', JSON.stringify({ apiVersion: 'v1', kind: 'List', items }))
+  })
+  afterAll(() => host.stop())
+
+  test.each(VALUE_FILES)('%s passes helm lint and a server-side dry run without warnings', async (file) => {
+    const values = `--values=${join(CHART, file)}`
+    await helm(host.kubeconfigPath, 'lint', '--strict', CHART, values)
+    const result = await ask('apply --server-side --dry-run=server --warnings-as-errors -f -', await render(values))
+    expect(result).toContain('deployment.apps/kobe')
+  })
+
+  test.each(VALUE_FILES)('every value in %s has an effect', async (file) => {
+    const values = read(file)
+    // Rendering the CRDs takes most of the time.
+    const base = [`--values=${join(CHART, file)}`, ...(values.crds ? [] : ['--set=crds.enabled=false'])]
+    const rendered = await render(...base)
+    const leaves = (value: unknown): unknown[] =>
+      value instanceof Object ? Object.values(value).flatMap(leaves) : [value]
+    for (const path of DOCUMENTED.filter((one) => at(values, one) !== undefined)) {
+      const [name, value] = [path.join('.'), at(values, path)]
+      if (isRecord(value)) for (const leaf of leaves(value)) expect(rendered, name).toContain(String(leaf))
+      else {
+        const reset = await render(...base, `--set-json=${name}=${JSON.stringify(at(DEFAULTS, path))}`).catch(String)
+        expect(reset === rendered, name).toBe(false)
+      }
+    }
+  })
+
+  test.each([
+    ['image.repository=', 'No Kobe image is published'],
+    ['replicas=3', "'replicas' not allowed"],
+    ['resources.limit.memory=1Gi', "'limit' not allowed"],
+    ['admin.rules[0].pool=ci', "'pool' not allowed"],
+    ['publicUrl=http://kobe.example.com', 'does not match pattern'],
+    ['ingress.enabled=true', 'publicUrl is required'],
+    ['ingress.enabled=true,publicUrl=https://192.0.2.1', 'needs a host name'],
+    ['tls.secretName=mine', 'must be set together'],
+    ['rbac.reboot=true', 'needs rbac.nodes'],
+    ['diagnostics.s3.region=eu-west-1', 'need diagnostics.s3.url'],
+    [`members.namespace=${NAMESPACE}`, 'must differ'],
+  ])('%s is refused', async (setting, message) => {
+    await expect(render('--set=image.repository=kobe', `--set=${setting}`)).rejects.toThrow(message)
+  })
+
+  test('a single replica gets no disruption budget, and another namespace is used throughout', async () => {
+    const rendered = await render('--namespace=123', '--set=image.repository=kobe,replicaCount=1,rbac.nodes=true')
+    expect(rendered).not.toMatch(/kind: PodDisruptionBudget|namespace: "?kobe-system|namespace: 123/)
+  })
+
+  test('it adopts an installation made with kubectl, and grants rights on nodes only when asked', async () => {
+    const user = createTestKobe()
+    onTestFinished(() => user.dispose())
+    symlinkSync(join(ROOT, 'deploy'), join(user.dir, 'deploy'))
+    const step = (heading: string) =>
+      shellOk(user, commandsUnder('helm-upgrade.md', heading), guideEnvironment(host.kubeconfigPath))
+    const may = (what: string, answer: string) =>
+      eventually(`the answer to "${what}" is ${answer}`, 30_000, async () => {
+        const said = await ask(`auth can-i ${what} --as=system:serviceaccount:${NAMESPACE}:kobe-operator`).catch(String)
+        return said.split('\n').includes(answer)
+      })
+    await ask(`apply -k ${ROOT}/deploy`)
+    await ask(`wait crd --all --for=condition=Established`)
+    await ask(`apply -f ${ROOT}/examples/pool-k3s.yaml`)
+    await step('From an operator outside')
+    expect(await ask('get clusterpools -A')).toContain('ci-k3s')
+    await may('patch customresourcedefinitions', 'no')
+    await may('patch nodes', 'no')
+    await expect(ask(`apply -f ${ROOT}/examples/pool.yaml`)).rejects.toThrow('k3s')
+    await deployChart(host.kubeconfigPath, 'rbac.nodes=true')
+    await may('patch nodes', 'yes')
+  })
+})
