@@ -72,6 +72,7 @@ admin:
       maxTtl: 24h
       maxConcurrentLeases: 100
       maxExtensions: 10
+      quarantine: [view, retry, release]
       clusters:
         - names: ["*"]
           verbs: [view, create, set, rollout, power, destroy]
