@@ -10,6 +10,7 @@ import { parseArgs } from 'node:util'
 import { buildJudges, type JudgeName } from './assets/judges.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
+import { installPreviousKubelet } from './assets/previous-kubelet.ts'
 import { ensureShells } from './assets/shells.ts'
 
 const ROOT = join(import.meta.dirname, '..')
@@ -41,6 +42,7 @@ function main(host: string, names: readonly string[]): number {
   if ('skipped' in tools) console.log(`Tests that need the real kubectl are skipped: ${tools.skipped}`)
   const shells = ensureShells()
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
+  if (names.some((name) => name.startsWith('scale-upgrade'))) installPreviousKubelet()
   if (buildJudges(names.flatMap((name) => JUDGES[name] ?? [])) !== 0) return 1
   const files = names.map((name) => `test/e2e/${name}`)
   const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...only, ...files], {

@@ -82,9 +82,16 @@ run_node() {
   await 30 ip link set eth0 up
   ip address add "$address/24" dev eth0
   ip route add default via "$net.0.2"
-  kubelet --config /run/kubelet.yaml --kubeconfig "$dir/super-admin.conf" --node-ip "$address" &>>kubelet.log &
+  start_kubelet "$address"
+  trap "kill \$kubelet_pid && wait \$kubelet_pid || true; start_kubelet $address" USR2
   kube-proxy --kubeconfig "$dir/super-admin.conf" --detect-local-mode BridgeInterface --pod-bridge-interface pods \
     --conntrack-max-per-core 0 --conntrack-min 0 &>>kube-proxy.log &
+}
+
+# A link `kubelet` in the node's folder selects another build. SIGUSR2 to this first process restarts the kubelet alone.
+start_kubelet() {
+  PATH=$dir/$name:$PATH env kubelet --config /run/kubelet.yaml --kubeconfig "$dir/super-admin.conf" --node-ip "$1" &>>kubelet.log &
+  kubelet_pid=$!
 }
 
 # The only restart command that the cluster admits (restart-policy.yaml). It ends this first process, and with it the node. It lies in

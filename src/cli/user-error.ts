@@ -140,6 +140,8 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
     fix: 'create a self-contained one with `kubectl config view --flatten --minify --raw`',
   },
   selector_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the nodes' },
+  scale_refused: { exitCode: EXIT.refused, fix: '`kobe cluster show <cluster>` lists the groups and nodes' },
+  upgrade_refused: { exitCode: EXIT.refused, fix: 'docs/guides/upgrade-a-cluster.md explains each check' },
   settings_refused: {
     exitCode: EXIT.refused,
     fix: 'choose other settings; `kobe cluster show <cluster>` lists the current ones',

@@ -17,8 +17,8 @@ const here = (file: string): RuleHome => ({ test: `src/core/nodes/${file}.test.t
 const drain: RuleHome = { test: 'src/core/drain/plan-drain.test.ts' }
 const API: RuleHome = { later: 'the CloudStack-compatible API' }
 const PROVIDER: RuleHome = { later: 'the CloudStack provider' }
-const SCALE: RuleHome = { later: 'scale-down' }
-const UPGRADE: RuleHome = { later: 'upgrade' }
+const SCALE: RuleHome = here('scale/scale')
+const UPGRADE: RuleHome = here('upgrade/upgrade')
 
 export const RULES: readonly Rule[] = [
   { number: 'C1', says: 'one request stores settings, starts a rollout or cancels one', home: API },

@@ -58,7 +58,7 @@ async function startReal(): Promise<HostUnderTest> {
   return hostOf(real.url, await readFile(real.kubeconfigPath, 'utf8'), () => real.stop())
 }
 
-function hostOf(url: string, kubeconfig: string, stop: () => Promise<void>): HostUnderTest {
+export function hostOf(url: string, kubeconfig: string, stop: () => Promise<void>): HostUnderTest {
   const opened: { close(): unknown }[] = []
   const law = new WatchLaw()
   const client = (text: string): ClosableKubeClient => {

@@ -65,7 +65,7 @@ export type ClusterVerb = (typeof CLUSTER_VERBS)[number]
 const ClusterGrantSchema = object('Permissions on managed clusters.', {
   names: list('ManagedCluster name patterns.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
   verbs: list(
-    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: restart nodes. `power`: start and stop the cluster. `destroy`: destroy it.',
+    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: restart nodes; with `set`, also scale and upgrade. `power`: start and stop the cluster. `destroy`: destroy it.',
     choice(CLUSTER_VERBS, 'One verb.'),
     { minItems: 1 },
   ),

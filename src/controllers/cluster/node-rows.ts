@@ -4,17 +4,18 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { requestedRestart } from '../../core/nodes/run/restart.ts'
-import { settingsDrift } from '../../core/nodes/settings/out-of-date.ts'
+import { replacementReasons } from '../../core/nodes/settings/out-of-date.ts'
 import type { NodeDeps } from './deps.ts'
 import { observeMembers } from './observe-cluster.ts'
 
 /** In the order of the groups, then by name. */
 export async function nodeRows(deps: NodeDeps, cluster: ManagedCluster): Promise<readonly NodeRow[]> {
   const { members } = (await observeMembers(deps, cluster)).facts
+  const version = cluster.status?.upgrade?.version
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     members
       .filter(({ group }) => group === name)
-      .map((member) => rowOf(member, settingsDrift(member.machine?.settings, settings))),
+      .map((member) => rowOf(member, replacementReasons(member, { settings, version }))),
   )
 }
 

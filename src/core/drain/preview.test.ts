@@ -103,3 +103,14 @@ test.each(['Succeeded', 'Failed', 'Pending'])('no budget blocks a pod that is %s
   expect(preview({ pods, budgets: [budget('one', closed)] })[0]?.findings).toEqual([])
   expect(preview({ pods, budgets: [budget('one', closed), budget('two', closed)] })[0]?.findings).toEqual([])
 })
+
+test('nodes that are removed share the room of those that stay', () => {
+  const both = {
+    nodes: ['n1', 'n2'],
+    allNodes: [node('n1', {}, '8'), node('n2', {}, '8'), node('n3')],
+    pods: [sized('a', '3'), sized('b', '3', { nodeName: 'n2' })],
+  }
+  expect(preview(both).flatMap(({ findings }) => findings)).toEqual([])
+  const removed = preview({ ...both, removesNodes: true })
+  expect(removed.flatMap(({ findings }) => findings)).toMatchObject([{ kind: 'NoRoom', pods: ['default/b'] }])
+})

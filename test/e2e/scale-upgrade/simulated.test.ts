@@ -102,7 +102,7 @@ describe.skipIf(process.env['KOBE_E2E_LONG'] !== '1')('simulated nodes', { timeo
     await settled()
     expect(await versions()).toEqual(['v1.37.1', 'v1.37.1', ...Array(4).fill('v1.36.3')])
     expect(await cordoned()).toEqual([])
-    expect(await cli('cluster show demo')).toMatch(/Upgrading to +v1.37.1/)
+    expect(await cli('cluster show demo')).toMatch(/Upgrade to +v1.37.1/)
     expect(await cli('cluster upgrade demo --to 1.37.10', REFUSED)).toContain('the upgrade to v1.37.1 is unfinished')
 
     await inject(CLOUD_ANNOTATIONS.failUpgrade, null)

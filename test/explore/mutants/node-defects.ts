@@ -1,11 +1,13 @@
 /** Defects to plant in the planners of nodes: at least one per invariant, and one per rule that their worlds can show. */
 import type { PlantedDefect } from './planted-defect.ts'
 import { PROVIDER_DEFECTS } from './provider-defects.ts'
+import { SCALE_UPGRADE_DEFECTS } from './scale-upgrade-defects.ts'
 
 const NODES = 'src/core/nodes'
 
 export const NODE_DEFECTS: readonly PlantedDefect[] = [
   ...PROVIDER_DEFECTS,
+  ...SCALE_UPGRADE_DEFECTS,
   {
     name: 'nodes that are unavailable already do not count against the budget',
     breaks: 'N1',

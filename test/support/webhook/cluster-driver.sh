@@ -31,6 +31,13 @@ case $1 in
   start)
     dead=$CLUSTER_DIR/${2#vm-}/dead
     if [ -e "$dead" ]; then echo on >"$dead"; else cluster start "${2#vm-}"; fi ;;
+  upgrade)
+    dir=$CLUSTER_DIR/${2#vm-} kubelet=$CLUSTER_DIR/kubelets/$KOBE_KUBERNETES_VERSION
+    [ -x "$kubelet" ] || { echo "there is no kubelet $KOBE_KUBERNETES_VERSION" >&2; exit 65; }
+    pid=$(<"$dir/pid")
+    grep -qzxF "$CLUSTER_DIR" "/proc/$pid/cmdline" # still the node's first process
+    ln -sf "$kubelet" "$dir/kubelet"
+    kill -USR2 "$pid" ;;
   validate) [[ ${KOBE_OFFERING-1G} =~ ^[1-9]G$ ]] || echo '{"field":"offering","message":"offerings are 1G to 9G"}' ;;
   *) exit 64 ;;
 esac

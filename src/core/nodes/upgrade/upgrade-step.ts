@@ -90,7 +90,7 @@ function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, versio
   const recorded = machine.kubernetesVersion === undefined ? '' : ` and the provider ${machine.kubernetesVersion}`
   const waits = isClusterStep
     ? 'the cluster-wide step has not finished'
-    : `waiting for ${version}; its kubelet reports ${node.kubeletVersion}${recorded}`
+    : `it is not at ${version} yet; its kubelet reports ${node.kubeletVersion}${recorded}`
   const action = { kind, node: entry.name, machineId: machine.id, version } as const
   return paused(facts) ?? { waits, ...request('Upgrading', machine, action) }
 }

@@ -1,0 +1,18 @@
+/** The kubelet of the minor release before the test cluster's, for upgrade tests. */
+import { join } from 'node:path'
+import { sharedCache } from './cache.ts'
+import { ensureConda } from './conda.ts'
+
+const VERSION = '1.33.4'
+const SHA256 = '9b18045f00f969cfd1691a7744bdd536e531c80b01178b73fadfc3fc181cb8aa'
+
+const dir = (): string => sharedCache(`kubelet-${VERSION}`)
+
+/** Exists once it is installed. */
+export const previousKubeletPath = (): string => join(dir(), 'bin', 'kubelet')
+
+export function installPreviousKubelet(): void {
+  const packages = [`kubernetes-node[version='==${VERSION}',sha256=${SHA256}]`]
+  const result = ensureConda({ title: `kubelet ${VERSION}`, dir: dir(), packages })
+  if (typeof result !== 'string') console.log(`The upgrade of real workers is skipped: ${result.skipped}`)
+}
