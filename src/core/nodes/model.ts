@@ -4,6 +4,7 @@
  */
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import type { BlockCause } from '../drain/model.ts'
 import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
 /** What a machine has. A field that is absent is not known. Fits `MachineSettings` of the provider interface. */
@@ -149,6 +150,7 @@ export interface DrainFacts {
   readonly outcome: 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
   readonly message: string
   readonly requeueAfterMs?: number
+  readonly blockers?: readonly { readonly cause: BlockCause }[]
   /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
   readonly returned?: readonly string[]
 }

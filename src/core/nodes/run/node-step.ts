@@ -14,10 +14,12 @@ import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_REBOOT_TIMEOUT } from '../../../api/v1alpha1/provider-settings.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { BlockCause } from '../../drain/model.ts'
 import { missingData } from '../limits/preflight.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
-import type { MachineFacts, Member, NodeFacts } from '../model.ts'
+import type { DrainFacts, MachineFacts, Member, NodeFacts } from '../model.ts'
 import { nodeFence, releaseNode } from './action.ts'
+import { isCancelled } from './cancellation.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
@@ -114,6 +116,21 @@ export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | und
 const drainThenTakeDown = (facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep =>
   drainStep(facts, on.member) ?? takeDown(facts, entry, on)
 
+/** Budgets close briefly in every healthy drain, so a cancellation gives up only on one that has run for this long. */
+const CANCEL_GRACE_MS = 30_000
+const BLOCKING: ReadonlySet<BlockCause> = new Set([
+  'BudgetExhausted',
+  'SeveralBudgets',
+  'WebhookDenied',
+  'LongJob',
+  'Unmanaged',
+  'EmptyDir',
+  'SuccessorNotReady',
+])
+
+const isBlocked = (drain: DrainFacts | undefined): boolean =>
+  drain?.blockers?.some(({ cause }) => BLOCKING.has(cause)) ?? false
+
 /** Undefined once the node is drained. */
 export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | undefined {
   switch (drain?.outcome) {
@@ -125,6 +142,8 @@ export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | 
       return { step: 'Skipped', change: { skipped: truncate(`drain: ${drain.message}`) } }
     default: {
       const startedAt = momentOf(facts.batch?.drainStartedAt ?? facts.batch?.startedAt, facts.now)
+      if (isCancelled(facts.observed) && facts.now >= startedAt + CANCEL_GRACE_MS && isBlocked(drain))
+        return { step: 'Skipped', change: { skipped: truncate(`drain cancelled: ${drain?.message}`) } }
       const action = {
         kind: 'DrainNode',
         node: name,
