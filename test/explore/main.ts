@@ -20,6 +20,7 @@ import type { Exploration } from './engine/model.ts'
 import { SUBJECTS } from './models.ts'
 import { DEFECTS } from './mutants/defects.ts'
 import { NODE_DEFECTS } from './mutants/node-defects.ts'
+import { ROTATION_DEFECTS } from './mutants/rotation-defects.ts'
 import { runMutants } from './mutants/run-mutants.ts'
 import { exploreIn, inParallel } from './run-worlds.ts'
 import { updateGoldenLogs } from './sequences/update.ts'
@@ -51,7 +52,7 @@ export async function main(args: readonly string[]): Promise<number> {
     return 2
   }
   if (values.mutants) {
-    const defects = [...DEFECTS, ...NODE_DEFECTS].filter(
+    const defects = [...DEFECTS, ...NODE_DEFECTS, ...ROTATION_DEFECTS].filter(
       (defect) => positionals.length === 0 || defect.worlds.some((name) => worlds.includes(name)),
     )
     return runMutants({ defects, lanes: LANES, json: values.json })

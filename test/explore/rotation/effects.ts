@@ -152,6 +152,12 @@ function storeStatus(world: RotationWorld, status: ManagedClusterStatus): Rotati
     )
     return demand(next, !marked, 'N4: the operation ends and leaves a cordon or a taint')
   }
+  if (status.operation.outcome?.phase === 'Succeeded')
+    return demand(
+      next,
+      world.hosts.every(({ etcd }) => etcd !== 'learner'),
+      'L12: it succeeds before the new member votes',
+    )
   const isClaim = status.operation.batch !== undefined && holderOf(world.cluster)?.batch === undefined
   const { cancel, supersededBy } = world.operation.spec
   return demand(

@@ -1,0 +1,49 @@
+import { expect, test } from 'vitest'
+import { recordAnswer } from './memory.ts'
+import type { DrainObserved, DrainPod } from './model.ts'
+import { DEFAULT_DRAIN_POLICY } from './model.ts'
+import { planDrain } from './plan-drain.ts'
+import { evictedClaims, unservedClaims } from './successors.ts'
+
+const database = (name: string, ready = 'True'): DrainPod => ({
+  metadata: {
+    name,
+    namespace: 'db',
+    uid: name,
+    labels: { app: 'db' },
+    ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true }],
+  },
+  spec: { volumes: [{ persistentVolumeClaim: { claimName: name } }] },
+  status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] },
+})
+
+const policy = { ...DEFAULT_DRAIN_POLICY, awaitSuccessors: true }
+const node = { name: 'n1', reachable: true, machineOff: false }
+const empty = {
+  node,
+  policy,
+  pods: [],
+  budgets: [],
+  daemonSets: new Set<string>(),
+  attachedClaims: new Set<string>(),
+  memory: new Map(),
+}
+const drain = (changes: Partial<DrainObserved>, now = 0) =>
+  planDrain({ ...empty, startedAt: 0, operationDeadline: 1_800_000, ...changes }, now)
+
+test('R2: the next stateful pod, and the end of the drain, wait for the successor to be Ready', () => {
+  const memory = recordAnswer(new Map(), 'a', { answer: 'Accepted', message: '' }, { now: 0, policy, jitter: 0 })
+  const evicted = evictedClaims({ pods: [database('a'), database('b')], memory, policy })
+  const starting = { unservedClaims: unservedClaims(evicted, [database('a', 'False')]) }
+  const ready = { unservedClaims: unservedClaims(evicted, [database('a')]) }
+  expect(drain({ ...starting, pods: [database('b')] }).actions).toEqual([])
+  expect(drain({ ...ready, pods: [database('b')] }).actions).toMatchObject([{ kind: 'Evict' }])
+  expect(drain(starting).message).toContain('SuccessorNotReady: db/a')
+  expect(drain(ready).outcome).toBe('Drained')
+  expect(drain({ ...starting, policy: { ...policy, onTimeout: 'Force' } }, policy.timeoutMs).outcome).toBe('Drained')
+})
+
+test('R1: a pod matched as a long job is evicted only at its deadline', () => {
+  const job = { pods: [database('a')], policy: { ...policy, longJobLabels: { app: 'db' }, longJobsUntil: 1_000 } }
+  expect([drain(job, 999).actions, drain(job, 1_000).actions]).toMatchObject([[], [{ kind: 'Evict' }]])
+})

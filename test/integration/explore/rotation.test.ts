@@ -1,0 +1,22 @@
+import { readFileSync } from 'node:fs'
+import { expect, test } from 'vitest'
+import { explore } from '../../explore/engine/explore.ts'
+import { ROTATION_DEFECTS } from '../../explore/mutants/rotation-defects.ts'
+import { rotationModel } from '../../explore/rotation/rotation-model.ts'
+import { ROTATION_WORLDS } from '../../explore/rotation/worlds.ts'
+
+/** The other worlds are for `npm run explore -- rotation`. */
+test.for([
+  ['L13: a hard failure freezes once, and deleting the freeze resumes', 'hasty-0'],
+  ['L10: a rollback cleans up after an image that never boots', 'image-asg'],
+  ['L12: control nodes leave etcd first, and quorum holds', 'ctl-full'],
+  ['a machine that somebody else terminates is survived', 'killed-asg'],
+  ['a replacement that is outdated too freezes', 'ignored'],
+])('%s', async ([, world]) => {
+  const config = ROTATION_WORLDS.find(({ name }) => name === `rotation-${world}`)!
+  expect(await explore(rotationModel(config), { maxStates: 10_000 })).toMatchObject({ violations: [], esr: true })
+})
+
+test('each planted defect still matches its source file exactly once', () => {
+  expect(ROTATION_DEFECTS.filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)).toEqual([])
+})
