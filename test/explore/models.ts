@@ -9,6 +9,7 @@ import { poolModel } from './pools/pool-model.ts'
 import { WORLDS } from './pools/worlds.ts'
 import { rotationModel } from './rotation/rotation-model.ts'
 import { ROTATION_WORLDS } from './rotation/worlds.ts'
+import { SCALE_UPGRADE_WORLDS, scaleUpgradeModel } from './scale-upgrade/scale-upgrade-model.ts'
 
 /** The worlds of each subject, by name. */
 export const SUBJECTS: ReadonlyMap<string, readonly string[]> = new Map([
@@ -16,6 +17,7 @@ export const SUBJECTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['leases', LEASE_WORLDS.map(({ name }) => name)],
   ['nodes', NODE_WORLDS.map(({ name }) => name)],
   ['rotation', ROTATION_WORLDS.map(({ name }) => name)],
+  ['scale-upgrade', SCALE_UPGRADE_WORLDS.map(({ name }) => name)],
 ])
 
 /** Explores the world of that name, of whatever subject. */
@@ -28,5 +30,7 @@ export async function exploreNamed(name: string, bounds: Bounds): Promise<Explor
   if (nodes !== undefined) return await explore(nodesModel(nodes), bounds)
   const rotation = ROTATION_WORLDS.find((world) => world.name === name)
   if (rotation !== undefined) return await explore(rotationModel(rotation), bounds)
+  const scaleUpgrade = SCALE_UPGRADE_WORLDS.find((world) => world.name === name)
+  if (scaleUpgrade !== undefined) return await explore(scaleUpgradeModel(scaleUpgrade), bounds)
   throw new RangeError(`there is no world ${name}`)
 }

@@ -40,9 +40,16 @@ export async function watchOperation(
   } finally {
     await presenter.done(ended)
   }
+  printResult(context, ended)
   if (ended !== undefined) return isCancelWanted && ended.phase === 'Cancelled' ? EXIT.ok : judged(ended)
   output.note(`stopped watching; ${goesOn(operation)}`)
   return interruptCode(signal)
+}
+
+/** The counts do not say which nodes were removed, or left at the old version. */
+function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
+  if (ended?.phase !== 'Succeeded' || format === 'json' || format === 'yaml') return
+  if (ended.type === 'Scale' || ended.type === 'Upgrade') output.line(ended.message)
 }
 
 /** How to watch it again, and how to end it. */

@@ -55,7 +55,7 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['Problem', cluster.conditions?.find(({ type, reason }) => type === 'Ready' && !FINE.has(reason))?.message],
     ['Provider', cluster.provider],
     ['Version', cluster.version],
-    ['Upgrading to', cluster.upgradingTo],
+    ['Upgrade to', cluster.upgradingTo],
     ['Same as', cluster.sameClusterAs?.join(', ')],
     ['Operation', operationText(cluster)],
     ['Last one', last === undefined ? undefined : `${last.name}: ${last.phase}, ${last.endedAt}`],
