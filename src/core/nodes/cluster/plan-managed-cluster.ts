@@ -21,6 +21,7 @@ import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { named, type Problem } from '../limits/preflight.ts'
 import type { ManagedClusterObserved, Member } from '../model.ts'
 import { settledLedger } from '../replace/ledger.ts'
+import { rotationState } from '../rotation/freeze.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isHeld } from '../run/node-step.ts'
 import { hasEnded } from '../run/operation-status.ts'
@@ -150,7 +151,7 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
     operation,
     observedGeneration: cluster.metadata.generation ?? before.observedGeneration,
     state,
-    rotation: operation?.type === 'Rollout' ? 'Rotate' : 'Freeze',
+    rotation: rotationState(cluster, omitUndefined({ ...before, operation })),
     lastError: move?.lastError ?? before.lastError,
     ungrouped: firstFew(ungrouped),
     ...(move?.drops && holder !== undefined ? { lastOperation: goneOperation(holder, now) } : {}),

@@ -14,6 +14,7 @@ import { isPostponed } from '../limits/long-jobs.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
 import type { Member } from '../model.ts'
+import { missedWindow } from '../rotation/gate.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { isLeftover } from '../run/left-out.ts'
@@ -103,7 +104,7 @@ function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined
   if (holder.freeze !== undefined || rivalOperation(observed) !== undefined) return true
   // Giving up before the replacement is Ready would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
-  if (isPostponed(facts, member) || (hold !== undefined && isCancelled(observed))) return true
+  if (isPostponed(facts, member) || missedWindow(facts) || (hold !== undefined && isCancelled(observed))) return true
   return (!batch?.surge || hold !== undefined) && yieldsToDeadNode(facts, member)
 }
 

@@ -3,9 +3,11 @@ import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
+import { holderOf } from '../cluster/held-cluster.ts'
 import { pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
 import type { Member } from '../model.ts'
+import { settledLedger } from '../replace/ledger.ts'
 import { spent } from '../run/plan-next.ts'
 import { outOfDate, type ReplacementTarget, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
@@ -14,13 +16,15 @@ import type { RotationObserved } from './model.ts'
 import type { OperationOptions } from './rotate-request.ts'
 
 export interface Drift {
-  readonly cause: 'version' | 'image' | 'age' | 'settings'
-  readonly members: readonly Member[]
+  readonly cause: 'version' | 'image' | 'age' | 'settings' | 'size'
+  /** Nodes, or groups for a drift of size. */
+  readonly members: readonly { readonly name: string }[]
   readonly remedy: OperationOptions
 }
 
 /** In the order of their remedies. A replacement also applies the settings, so it goes before a restart. */
-export function findDrift({ cluster, members, capabilities }: RotationObserved, now: number): Drift[] {
+export function findDrift(observed: RotationObserved, now: number): Drift[] {
+  const { cluster, members, capabilities } = observed
   const { version, maxNodeAge = '' } = cluster.spec.policy
   const settings = new Map(cluster.spec.nodeGroups.map((group) => [group.name, group.settings]))
   const wanted = ({ group }: Member) => settings.get(group) ?? {}
@@ -46,6 +50,7 @@ export function findDrift({ cluster, members, capabilities }: RotationObserved, 
       members: outdated(() => ({ settings: {}, createdBefore: parseTimestamp(createdBefore) })),
       remedy: replace,
     },
+    { cause: 'size', members: unbalancedGroups(observed), remedy: replace },
     {
       cause: 'settings',
       members: members.filter((member) => outOfDate(member.machine, wanted(member)).length > 0),
@@ -55,14 +60,22 @@ export function findDrift({ cluster, members, capabilities }: RotationObserved, 
   return drifts.filter((drift) => drift.members.length > 0)
 }
 
+/** An interrupted rotation may leave a machine too many or too few, even if all the others are on target. */
+function unbalancedGroups(observed: RotationObserved): { name: string }[] {
+  if (holderOf(observed.cluster) !== undefined) return []
+  const { replacements = [], surges = [] } = settledLedger(observed)
+  return [...new Set([...replacements, ...surges].map(({ group }) => group))].map((name) => ({ name: `group ${name}` }))
+}
+
 export const describeDrift = (drifts: readonly Drift[]): string =>
   drifts.map(({ cause, members }) => `${cause} drift on ${named(members)}`).join('; ')
 
 /** Why the remedy would be refused, change nothing or wait for health. It is not started then. */
-export function obstacle(observed: RotationObserved, { remedy }: Drift, now: number): Problem | undefined {
+export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, now: number): Problem | undefined {
   const facts = dryRun(observed, remedy, now)
   const refused = refusal(facts.observed) ?? settingsRefusal(facts.observed)
-  if (refused !== undefined) return refused
+  // The cluster may be unhealthy just because a machine is missing.
+  if (refused !== undefined || cause === 'size') return refused
   const work = workOf(facts)
   const pick = pickBatch(facts, work)
   if (pick !== undefined) return [...preflight(facts, pick.members), ...spent(pick)][0]

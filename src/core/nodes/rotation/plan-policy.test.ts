@@ -112,6 +112,13 @@ describe('R3: the target is stated once', () => {
     expect(scenario.operations).toEqual([])
   })
 
+  test('a machine that an interrupted rotation left missing is drift', () => {
+    const scenario = new Scenario({})
+    scenario.cluster.status!.replacements = [{ name: 'w4', replaces: 'w3', group: 'worker', settings: {} }]
+    scenario.advance(0)
+    expect(scenario.operations).toMatchObject([{ spec: { strategy: 'Replace' } }])
+  })
+
   test('it starts at the opening of the window that the status announces', () => {
     const scenario = started(V2, NIGHTLY)
     expect(scenario.advance(599.95)).toMatchObject({ reason: 'WindowClosed', nextWindow: '2027-01-04T22:00:00Z' })

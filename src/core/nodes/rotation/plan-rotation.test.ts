@@ -31,6 +31,15 @@ function operationOf(trigger: ConfigMap, uid = 'op-1', now = T0): NodeOperation 
 const V2 = aTrigger('rotate', { image: 'v2' })
 const V1 = aTrigger('rotate', { image: 'v1' }, { resourceVersion: '2' })
 
+test('L3: the state is Freeze by default and under any freeze, and Rotate while a rollout runs', () => {
+  expect(plan({})).toEqual({ actions: [], notes: [], status: { state: 'Running', rotation: 'Freeze' } })
+  expect(plan({ cluster: held }).status.rotation).toBe('Rotate')
+  const freezes = [{ name: 'stop', reason: 'incident' }]
+  expect(plan({ cluster: held, freezes }).status).toMatchObject({ rotation: 'Freeze', freezes })
+  const { cluster } = heldNodes([], { spec: { policy: { freeze: { reason: 'incident' } } } })
+  expect(plan({ cluster }).status.rotation).toBe('Freeze')
+})
+
 describe('L4: triggers are ConfigMaps', () => {
   test('a rotate trigger sets pace, drain time and scope', () => {
     const data = {

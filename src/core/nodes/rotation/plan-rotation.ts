@@ -10,6 +10,7 @@ import { MAX_LISTED_FREEZES } from '../../../api/v1alpha1/rotation-policy.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
+import { rotationState } from './freeze.ts'
 import type { RotationAction, RotationObserved } from './model.ts'
 import { planPolicy } from './plan-policy.ts'
 import { planRequests } from './plan-requests.ts'
@@ -33,7 +34,7 @@ export function planRotation(observed: RotationObserved, now: number): RotationP
   return omitUndefined({
     actions: [...triggers.actions, ...planRequests(observed), ...policy.actions],
     notes: [...triggers.notes, ...policy.notes],
-    status,
+    status: { ...status, rotation: rotationState(cluster, status) },
     requeueAfterMs: requeueAt(now, [policy.wakeAt, isPolling ? now + RECHECK_MS : undefined]),
   })
 }
