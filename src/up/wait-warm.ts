@@ -1,6 +1,7 @@
 /** Waits until the pools report that they are warm. */
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../api/v1alpha1/conditions.ts'
+import { Reason } from '../api/v1alpha1/reasons.ts'
 import type { Informer } from '../kube/informer.ts'
 
 export interface PoolSummary {
@@ -10,7 +11,7 @@ export interface PoolSummary {
   /** Members that should be warm. */
   readonly target: number
   readonly details: string
-  /** Stalled or failing, so waiting for it is pointless. */
+  /** Stalled, failing or filled up by a quarantine, so waiting for it is pointless. */
   readonly blocked: boolean
 }
 
@@ -36,6 +37,9 @@ function detailsOf({ spec, status }: ClusterPool): string {
 function problemOf({ status }: ClusterPool): string | undefined {
   const stalled = findCondition(status?.conditions, ConditionType.Stalled)
   if (stalled?.status === 'True') return `stalled: ${stalled.message}`
+  const capacity = findCondition(status?.conditions, ConditionType.CapacityBlocked)
+  if (capacity?.reason === Reason.Quarantined && status?.creating === 0)
+    return `${capacity.message}: see \`kobe quarantine list\``
   return status?.phase === 'Failing' ? `failing: ${status.lastFailureReason ?? 'see `kobe explain pool`'}` : undefined
 }
 
