@@ -75,11 +75,11 @@ export const CLEANUP_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['cleanup-changed'],
   },
   {
-    name: 'a quarantined member is offered',
+    name: 'a member that is not proven gone returns to the pool',
     breaks: 'I2',
-    file: 'src/core/lease/candidates.ts',
-    find: "bucketOf(instance) === 'ready'",
-    replace: "['ready', 'quarantined'].includes(bucketOf(instance))",
+    file: 'src/core/instance/verified-teardown.ts',
+    find: 'phase: InstancePhase.Quarantined,',
+    replace: 'phase: InstancePhase.Ready, binding: undefined, leaseRef: undefined,',
     worlds: ['cleanup-queue'],
   },
   {
