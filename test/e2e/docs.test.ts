@@ -21,9 +21,15 @@ const DOCUMENTS = [
   'docs/guides/getting-started.md',
   'docs/guides/pools.md',
   ...(isLong
-    ? ['workloads', 'ci-and-programs', 'access', 'simulated-nodes', 'scale-a-cluster', 'upgrade-a-cluster'].map(
-        (name) => `docs/guides/${name}.md`,
-      )
+    ? [
+        'workloads',
+        'ci-and-programs',
+        'access',
+        'verified-destroy',
+        'simulated-nodes',
+        'scale-a-cluster',
+        'upgrade-a-cluster',
+      ].map((name) => `docs/guides/${name}.md`)
     : []),
   ROLLING_GUIDE,
   'docs/guides/runbook-rollout-stopped.md',
