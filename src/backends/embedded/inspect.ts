@@ -26,7 +26,9 @@ export async function inspect(membersDir: string, target: MemberTarget): Promise
     ({ kind, uid }) => kind === 'Directory' && !(uid.startsWith(membersDir) && uid.endsWith(`@${ino}`)),
   )
   if (foreign)
-    throw new Error(`${foreign.name} was created in another state folder than this operator's; check --state-dir`)
+    throw new Error(
+      `${foreign.name} was created in another state folder, or this one was moved or restored from a backup, so a copy may exist. Run the operator on the original folder, or remove all copies and release the quarantine`,
+    )
   const folders = await foldersOf(membersDir, target.uid)
   const home = join(membersDir, target.name)
   const record = folders.get(home)

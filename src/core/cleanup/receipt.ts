@@ -42,7 +42,7 @@ export function renderReceipt(
   now: number,
 ): TeardownReceipt {
   const at = formatTimestamp(now)
-  const proven = subjects.every(({ state }) => state === 'absent')
+  const proven = subjects.length > 0 && subjects.every(({ state }) => state === 'absent')
   return omitUndefined({
     schemaVersion: 1,
     // Not random, so that a restarted operator writes the same receipt.

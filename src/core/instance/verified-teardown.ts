@@ -56,7 +56,9 @@ export function planVerifiedTeardown(observed: InstanceObserved, binding: LeaseB
   if (issued !== undefined && isFinal(issued)) return removeObject(observed, receiptCause(issued))
   if (inspection === undefined) return { actions: [{ kind: 'InspectMember' }] }
   const status = statusOf(instance)
-  const manifest = status.creationManifest && extendManifest(status.creationManifest, inspection.subjects)
+  const manifest = status.creationManifest?.length
+    ? extendManifest(status.creationManifest, inspection.subjects)
+    : undefined
   if (manifest && manifest.length !== status.creationManifest?.length)
     return { status: { ...status, creationManifest: manifest } }
   if (destroy === undefined || !sameStatus(inspection.requests, requestsOf(instance))) return ATTEMPT

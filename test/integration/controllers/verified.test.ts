@@ -67,17 +67,22 @@ test('without its lease, the cleanup is still verified, audited and counted', as
   expect(await registry.metrics()).toContain('kobe_verified_cleanups_total{profile="a",outcome="verified"} 1')
 })
 
-test('a manifest that was removed proves nothing', async () => {
+test.for([
+  { what: 'removed', edits: [null] },
+  { what: 'emptied', edits: [null, []] },
+])('a manifest that was $what proves nothing', async ({ edits }) => {
   await using world = await createOperatorWorld(host)
   const lease = await bind(world)
   await world.operator().crash()
-  const body = { status: { creationManifest: null } }
-  await world.client.patch(
-    CLUSTER_INSTANCES,
-    { namespace: world.namespace, name: MEMBER },
-    { type: 'merge', body },
-    { subresource: 'status' },
-  )
+  for (const creationManifest of edits) {
+    const body = { status: { creationManifest } }
+    await world.client.patch(
+      CLUSTER_INSTANCES,
+      { namespace: world.namespace, name: MEMBER },
+      { type: 'merge', body },
+      { subresource: 'status' },
+    )
+  }
   await world.release(lease)
   await world.start()
   expect((await nextReceipt(world, lease))?.checks.at(-1)).toMatchObject({
