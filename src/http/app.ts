@@ -4,6 +4,7 @@ import Fastify, { type FastifyInstance, type FastifyRequest } from 'fastify'
 import { authenticatorFor } from './auth/methods.ts'
 import { reportPolicyNotes } from './auth/policy-notes.ts'
 import { createSessions } from './auth/sessions.ts'
+import { cloudStackRoutes } from './cloudstack/routes.ts'
 import { type ClusterServices, createClusterServices } from './clusters/cluster-services.ts'
 import { clusterRoutes } from './clusters/routes/cluster.ts'
 import { clustersRoutes } from './clusters/routes/clusters.ts'
@@ -101,6 +102,7 @@ function addLeaseRoutes(app: FastifyInstance, leases: LeaseServices): void {
 
 function addClusterRoutes(app: FastifyInstance, clusters: ClusterServices): void {
   const notes = createOperationNotes(clusters.deps)
+  cloudStackRoutes(app, clusters)
   clustersRoutes(app, clusters)
   clusterRoutes(app, clusters)
   unregisterRoute(app, clusters)

@@ -15,8 +15,8 @@ export interface Rule {
 
 const here = (file: string): RuleHome => ({ test: `src/core/nodes/${file}.test.ts` })
 const drain: RuleHome = { test: 'src/core/drain/plan-drain.test.ts' }
-const API: RuleHome = { later: 'the CloudStack-compatible API' }
-const PROVIDER: RuleHome = { later: 'the CloudStack provider' }
+const API: RuleHome = { test: 'test/integration/nodes/cloudstack-api.test.ts' }
+const PROVIDER: RuleHome = { test: 'test/e2e/cloudstack/guests.test.ts' }
 const SCALE: RuleHome = here('scale/scale')
 const UPGRADE: RuleHome = here('upgrade/upgrade')
 

@@ -42,6 +42,11 @@ const AuthSchema = object(
     token: optional(TokenSchema),
     ssh: optional(SshSchema),
     serviceAccount: optional(ServiceAccountSchema),
+    cloudstack: optional(
+      object('Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.', {
+        secretRef: name('Name of the Secret with `api-key` and `secret-key`.'),
+      }),
+    ),
   },
   { minProperties: 1 },
 )

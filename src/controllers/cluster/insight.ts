@@ -42,9 +42,9 @@ export function createClusterInsight(deps: NodeDeps): ClusterInsight {
   const waitedFor: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
   return {
-    nodes: async (cluster) => {
+    nodes: async (cluster, options) => {
       await filled(deps, waitedFor, cluster)
-      return await nodeRows(deps, cluster)
+      return await nodeRows(deps, cluster, { freshMachines: options?.fresh === true, timeoutMs: PROVIDER_TIMEOUT_MS })
     },
     validateSettings: (cluster, asked) => validateSettings(deps, cluster, asked),
     checkRotation: async (cluster, request) => {

@@ -6,11 +6,15 @@ import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { requestedRestart } from '../../core/nodes/run/restart.ts'
 import { replacementReasons } from '../../core/nodes/settings/out-of-date.ts'
 import type { NodeDeps } from './deps.ts'
-import { observeMembers } from './observe-cluster.ts'
+import { type ObserveOptions, observeMembers } from './observe-cluster.ts'
 
 /** In the order of the groups, then by name. */
-export async function nodeRows(deps: NodeDeps, cluster: ManagedCluster): Promise<readonly NodeRow[]> {
-  const { members } = (await observeMembers(deps, cluster)).facts
+export async function nodeRows(
+  deps: NodeDeps,
+  cluster: ManagedCluster,
+  options: ObserveOptions,
+): Promise<readonly NodeRow[]> {
+  const { members } = (await observeMembers(deps, cluster, options)).facts
   const version = cluster.status?.upgrade?.version
   return cluster.spec.nodeGroups.flatMap(({ name, settings }) =>
     members
@@ -27,6 +31,7 @@ function rowOf(member: Member, differences: readonly string[]): NodeRow {
     type,
     zone,
     machine: machine?.state,
+    machineId: machine?.id,
     ready: node?.ready,
     cordon: node?.cordon,
     marked: node?.mark === undefined ? undefined : true,

@@ -6,7 +6,7 @@
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { type AuthMethod, type Principal, type Proof, principalOf } from '../../core/access/principal.ts'
 import { ApiError } from '../errors.ts'
-import type { CredentialVerifier } from './credential-verifier.ts'
+import type { Credential, CredentialVerifier } from './credential-verifier.ts'
 
 interface PolicyNote {
   readonly reason: 'AuthMethodUnsupported' | 'CredentialMissing'
@@ -20,7 +20,7 @@ interface AuthMethodView {
 
 export interface Authenticator {
   /** Throws `ApiError` `unauthorized`. */
-  authenticate(authorization: string | undefined): Promise<{ principal: Principal; method: AuthMethod }>
+  authenticate(credential: Credential | undefined): Promise<{ principal: Principal; method: AuthMethod }>
   /** The policies whose method is supported, by type and name. */
   methods(): AuthMethodView[]
   /** Unusable policies, with the reason. */
@@ -38,10 +38,10 @@ export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
   const sorted = (): AccessPolicy[] => [...deps.policies()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1))
   const supported = new Set(deps.verifiers.map((verifier) => verifier.method))
   return {
-    async authenticate(authorization) {
-      if (authorization === undefined) return deny(deps, 'no_credential')
+    async authenticate(credential) {
+      if (credential === undefined) return deny(deps, 'no_credential')
       let reason: 'no_matching_policy' | 'no_matching_rule' = 'no_matching_policy'
-      for await (const proof of proofs(deps.verifiers, authorization, sorted())) {
+      for await (const proof of proofs(deps.verifiers, credential, sorted())) {
         const principal = principalOf(proof)
         if (principal !== undefined) {
           deps.onSuccess(principal.policyName, proof.method)
@@ -49,7 +49,7 @@ export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
         }
         reason = 'no_matching_rule'
       }
-      return deny(deps, reason)
+      return deny(deps, reason, credential)
     },
     methods: () =>
       sorted()
@@ -63,13 +63,13 @@ export function createAuthenticator(deps: AuthenticatorDeps): Authenticator {
 /** Lazily yields one proof for each policy that accepts the credential. */
 async function* proofs(
   verifiers: readonly CredentialVerifier[],
-  authorization: string,
+  credential: Credential,
   policies: readonly AccessPolicy[],
 ): AsyncIterable<Proof> {
   for (const verifier of verifiers) {
     let rest = policies.filter(({ spec }) => spec.auth[verifier.method] !== undefined)
     for (;;) {
-      const proof = await verifier.verify(authorization, rest)
+      const proof = await verify(verifier, credential, rest)
       if (proof === undefined) break
       yield proof
       rest = rest.slice(rest.indexOf(proof.policy) + 1)
@@ -77,8 +77,19 @@ async function* proofs(
   }
 }
 
-function deny(deps: AuthenticatorDeps, reason: 'no_credential' | 'no_matching_policy' | 'no_matching_rule'): never {
+const verify = async (verifier: CredentialVerifier, credential: Credential, policies: readonly AccessPolicy[]) =>
+  typeof credential === 'string' ? verifier.verify(credential, policies) : verifier.verifySigned?.(credential, policies)
+
+function deny(
+  deps: AuthenticatorDeps,
+  reason: 'no_credential' | 'no_matching_policy' | 'no_matching_rule',
+  credential?: Credential,
+): never {
   deps.onFailure(reason)
+  if (credential instanceof URLSearchParams)
+    throw new ApiError('unauthorized', {
+      detail: 'unable to verify the request: no AccessPolicy accepts its apikey and signature, or it has expired',
+    })
   const detail =
     reason === 'no_credential'
       ? 'Send `Authorization: Bearer <token>`.'
@@ -88,7 +99,7 @@ function deny(deps: AuthenticatorDeps, reason: 'no_credential' | 'no_matching_po
 
 function methodsOf(policy: AccessPolicy): AuthMethod[] {
   const { auth } = policy.spec
-  const all: readonly AuthMethod[] = ['oidc', 'serviceAccount', 'ssh', 'token']
+  const all: readonly AuthMethod[] = ['cloudstack', 'oidc', 'serviceAccount', 'ssh', 'token']
   return all.filter((method) => auth[method] !== undefined)
 }
 

@@ -2,6 +2,9 @@
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import type { AuthMethod, Proof } from '../../core/access/principal.ts'
 
+/** An `Authorization` header, or the parameters of a signed request. */
+export type Credential = string | URLSearchParams
+
 export interface CredentialVerifier {
   readonly method: AuthMethod
   /**
@@ -9,6 +12,8 @@ export interface CredentialVerifier {
    * sorted by name and holds only policies that use this method.
    */
   verify(authorization: string, policies: readonly AccessPolicy[]): Promise<Proof | undefined>
+  /** Like `verify`, for methods that sign the parameters of a request. */
+  verifySigned?(params: URLSearchParams, policies: readonly AccessPolicy[]): Proof | undefined
   /** Describes what the policy lacks for this method, if anything. */
   missing?(policy: AccessPolicy): string | undefined
 }

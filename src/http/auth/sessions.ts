@@ -1,4 +1,5 @@
 /** The authenticated caller of each request. */
+
 import type { FastifyRequest } from 'fastify'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { AuthMethod, Principal } from '../../core/access/principal.ts'
@@ -6,6 +7,7 @@ import type { HttpDeps } from '../deps.ts'
 import { ApiError } from '../errors.ts'
 import type { RateLimit } from '../server/rate-limit.ts'
 import type { Authenticator } from './authenticator.ts'
+import type { Credential } from './credential-verifier.ts'
 
 export interface Session {
   readonly principal: Principal
@@ -18,6 +20,8 @@ export interface Sessions {
   require(request: FastifyRequest): Promise<void>
   /** `require` plus the principal's rate limit, for expensive requests. Throws `rate_limited`. */
   requireCounted(request: FastifyRequest): Promise<void>
+  /** `requireCounted` for a request whose parameters are signed. */
+  requireSigned(request: FastifyRequest, params: URLSearchParams): Promise<Principal>
   /** For routes that also allow anonymous callers. */
   find(request: FastifyRequest): Promise<Session | undefined>
   /** The caller of a request that went through `require`. */
@@ -30,11 +34,11 @@ export function createSessions(
   notReady: HttpDeps['notReady'],
 ): Sessions {
   const sessions = new WeakMap<FastifyRequest, Session>()
-  const enter = async (request: FastifyRequest): Promise<Session> => {
+  const enter = async (request: FastifyRequest, credential?: Credential): Promise<Session> => {
     // Without the policies every credential would look wrong, and a 401 makes clients give up.
     const missing = notReady?.()
     if (missing !== undefined) throw new ApiError('starting', { detail: missing, retryAfterSeconds: 1 })
-    const session = await authenticator.authenticate(request.headers.authorization)
+    const session = await authenticator.authenticate(credential ?? request.headers.authorization)
     sessions.set(request, session)
     return session
   }
@@ -44,6 +48,11 @@ export function createSessions(
     },
     async requireCounted(request) {
       rate.take(ownerKey((await enter(request)).principal))
+    },
+    async requireSigned(request, params) {
+      const { principal } = await enter(request, params)
+      rate.take(ownerKey(principal))
+      return principal
     },
     async find(request) {
       try {

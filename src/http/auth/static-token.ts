@@ -6,7 +6,7 @@ import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { bearerOf } from './bearer.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 
-type SecretReader = (name: string) => Secret | undefined
+export type SecretReader = (name: string) => Secret | undefined
 
 /** The `{sub}` claim is the policy name. */
 export function createStaticTokenVerifier(readSecret: SecretReader): CredentialVerifier {
@@ -19,7 +19,7 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
       const presented = bearerOf(authorization)
       if (presented === undefined) return undefined
       // Compare against every policy, so that timing reveals nothing.
-      const matching = policies.filter((policy) => equals(presented, tokenOf(policy, readSecret)))
+      const matching = policies.filter((policy) => matchesSecret(presented, tokenOf(policy, readSecret)))
       const [policy] = matching
       if (policy === undefined) return undefined
       return { policy, method: 'token', claims: { sub: policy.metadata.name } }
@@ -27,9 +27,11 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
   }
 }
 
-function tokenOf(policy: AccessPolicy, readSecret: SecretReader): string | undefined {
-  const secretRef = policy.spec.auth.token?.secretRef
-  const encoded = secretRef === undefined ? undefined : readSecret(secretRef)?.data?.[POLICY_TOKEN_KEY]
+const tokenOf = (policy: AccessPolicy, readSecret: SecretReader): string | undefined =>
+  secretText(readSecret, policy.spec.auth.token?.secretRef, POLICY_TOKEN_KEY)
+
+export function secretText(readSecret: SecretReader, secretRef: string | undefined, key: string): string | undefined {
+  const encoded = secretRef === undefined ? undefined : readSecret(secretRef)?.data?.[key]
   // `echo secret | base64` adds a trailing newline.
   return encoded === undefined
     ? undefined
@@ -38,7 +40,8 @@ function tokenOf(policy: AccessPolicy, readSecret: SecretReader): string | undef
         .replace(/\r?\n$/, '')
 }
 
-function equals(presented: string, expected: string | undefined): boolean {
+/** In constant time. An empty secret matches nothing. */
+export function matchesSecret(presented: string, expected: string | undefined): boolean {
   const same = timingSafeEqual(sha256(presented), sha256(expected ?? ''))
   return same && expected !== undefined && expected !== ''
 }

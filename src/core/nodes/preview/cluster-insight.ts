@@ -19,7 +19,7 @@ export interface ClusterInsight {
   /** Whether the rotation could start once a running one is superseded. */
   checkRotation(cluster: ManagedCluster, request: RotateRequest): Promise<RotationCheck>
   /** Every node and machine of the groups, in the order of the groups, then by name. What cannot be read is absent. */
-  nodes(cluster: ManagedCluster): Promise<readonly NodeRow[]>
+  nodes(cluster: ManagedCluster, options?: { readonly fresh: boolean }): Promise<readonly NodeRow[]>
 }
 
 /** Changes by group name or node type; a group's name takes precedence. `null` removes a setting, an absent one is kept. */
@@ -69,6 +69,8 @@ export interface Refusal {
   readonly reason: string
   readonly message: string
   readonly group?: string
+  /** The settings at fault. */
+  readonly fields?: readonly (keyof NodeSettings)[]
   /** The provider did not answer; the same request may succeed later. */
   readonly temporary?: boolean
 }
@@ -81,6 +83,7 @@ export interface NodeRow {
   readonly zone?: string
   /** Absent if the provider does not list the machine or did not answer. */
   readonly machine?: MachineState
+  readonly machineId?: string
   /** Absent if it has no Node or the cluster did not answer. */
   readonly ready?: boolean
   readonly cordon?: Cordon

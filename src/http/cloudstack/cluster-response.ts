@@ -1,0 +1,62 @@
+/** A ManagedCluster as CloudStack's `kubernetescluster`. Undefined fields are left out on the wire. */
+import { quantityOf } from '../../api/quantity.ts'
+import type { ManagedCluster, NodeSettings, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
+import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
+import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
+import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
+import { cloudStackTime } from '../../net/cloudstack-signature.ts'
+
+/** Clients offer scale, upgrade and stop only for this type. */
+export const CLUSTER_TYPE = 'CloudManaged'
+
+export const timeOf = (timestamp: string | undefined): string | undefined =>
+  timestamp && cloudStackTime(Date.parse(timestamp))
+
+export function clusterResponse(cluster: ManagedCluster, rows: readonly NodeRow[]): object {
+  const { metadata, status: { capacity, lastError, version } = {} } = cluster
+  const machines = rows.filter(({ machine }) => machine !== undefined)
+  const holder = holderOf(cluster)
+  return {
+    id: metadata.uid,
+    name: metadata.name,
+    state: stateOf(cluster),
+    clustertype: CLUSTER_TYPE,
+    created: timeOf(metadata.creationTimestamp),
+    kubernetesversionid: version,
+    kubernetesversionname: version,
+    cpunumber: capacity && String(capacity.cpu),
+    memory: capacity && String(Math.round(quantityOf(capacity.memory) / 2 ** 20)),
+    ...Object.assign({}, ...NODE_TYPES.map((type) => typeFields(cluster, type, machines))),
+    lasterror: lastError,
+    virtualmachines: machines.map(({ machineId, name, machine, zone, type }) => ({
+      id: machineId,
+      name,
+      state: machine,
+      zonename: zone,
+      isetcdnode: type === 'etcd',
+    })),
+    ...(holder && { jobid: holder.uid, jobstatus: 0 }),
+  }
+}
+
+function typeFields({ spec, status }: ManagedCluster, type: NodeType, machines: readonly NodeRow[]) {
+  const groups = spec.nodeGroups.filter((group) => group.type === type)
+  /** Undefined if the groups of the type disagree. */
+  const shared = <T>(read: (settings: NodeSettings) => T): T | undefined => {
+    const [value, ...others] = new Set(groups.map(({ settings }) => read(settings)))
+    return others.length === 0 ? value : undefined
+  }
+  // The status lags behind settings that were just stored, so it only counts while the provider does not answer.
+  const live = machines.map((row) => ({ type: row.type, nodes: 1, outOfDate: Math.min(row.outOfDate.length, 1) }))
+  const sum = (field: 'nodes' | 'outOfDate'): number | undefined =>
+    (live.length > 0 ? live : status?.groups)
+      ?.filter((one) => one.type === type)
+      .reduce((total, one) => total + one[field], 0)
+  return {
+    [type === 'worker' ? 'size' : `${type}nodes`]: sum('nodes'),
+    [`${type}nodesoutofdate`]: sum('outOfDate'),
+    [`${type}offeringid`]: shared(({ offering }) => offering),
+    [`${type}noderootdisksize`]: shared(({ rootDiskSizeGB }) => rootDiskSizeGB),
+    [`${type}affinitygroupids`]: shared(({ affinityGroups }) => affinityGroups?.toSorted().join() || undefined),
+  }
+}

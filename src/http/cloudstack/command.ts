@@ -1,0 +1,36 @@
+import type { FastifyRequest } from 'fastify'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import type { ClusterServices } from '../clusters/cluster-services.ts'
+import { visibleClusters } from '../clusters/find-cluster.ts'
+import { invalidParameter } from './errors.ts'
+import type { CommandParameters, ParameterSpec, ParameterSpecs } from './parameters.ts'
+
+/** One authenticated request. */
+export interface Call {
+  readonly services: ClusterServices
+  readonly request: FastifyRequest
+  readonly principal: Principal
+  readonly params: CommandParameters
+}
+
+export interface Command {
+  readonly description: string
+  /** It answers with a `jobid`. */
+  readonly isAsync: boolean
+  readonly params: ParameterSpecs
+  /** The content of the envelope. @throws ApiError */
+  run(call: Call): Promise<object> | object
+}
+
+export const CLUSTER_ID: ParameterSpec = { type: 'uuid', description: 'UID or name of the cluster.', required: true }
+
+/** The cluster that `id` names, read past the cache: the caller's last request may have gone to another replica. */
+export async function clusterOf({ services, principal, params }: Call): Promise<ManagedCluster> {
+  const id = params.text('id')?.toLowerCase()
+  const visible = visibleClusters(services, principal).map(({ metadata }) => metadata)
+  const known = visible.find(({ uid }) => uid === id) ?? visible.find(({ name }) => name === id)
+  const cluster = known && (await services.clusters.read(known.name))
+  if (cluster !== undefined && cluster.metadata.uid === known?.uid) return cluster
+  throw invalidParameter('id', 'no such cluster is visible to you; see listKubernetesClusters')
+}

@@ -1,0 +1,69 @@
+/** The per-type maps of updateKubernetesCluster. */
+import type { ManagedCluster, NodeSettings } from '../../api/v1alpha1/managed-cluster.ts'
+import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
+import type { Refusal, SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
+import { SettingsRefusedError } from '../clusters/refusals.ts'
+import { ApiError } from '../errors.ts'
+import { invalidParameter } from './errors.ts'
+import { type CommandParameters, parseCount, parseList } from './parameters.ts'
+
+interface SettingsMap {
+  readonly name: string
+  readonly field: keyof NodeSettings
+  /** The key of the value in an entry, and its aliases. */
+  readonly keys: readonly string[]
+  parse(value: string): NodeSettings[keyof NodeSettings]
+}
+
+const MAPS: readonly SettingsMap[] = [
+  { name: 'nodeofferings', field: 'offering', keys: ['offering'], parse: (value) => value },
+  {
+    name: 'noderootdisksizes',
+    field: 'rootDiskSizeGB',
+    keys: ['size', 'rootdisksize'],
+    parse: (value) => parseCount('noderootdisksizes', value),
+  },
+  { name: 'nodeaffinitygroups', field: 'affinityGroups', keys: ['affinitygroup'], parse: parseList },
+]
+
+/** By group name: an entry applies to every group of its type. Undefined if no setting is given. */
+export function settingsOf(params: CommandParameters, { spec }: ManagedCluster): SettingsChanges | undefined {
+  const offering = params.text('serviceofferingid')
+  const changes = new Map<string, NodeSettings>(
+    spec.nodeGroups.flatMap(({ name }) => (offering === undefined ? [] : [[name, { offering }]])),
+  )
+  for (const map of MAPS) {
+    for (const [type, value] of valuesByType(params, map)) {
+      const groups = spec.nodeGroups.filter((group) => group.type === type)
+      if (groups.length === 0) throw invalidParameter(map.name, `the cluster has no node group of type ${type}`)
+      for (const { name } of groups) changes.set(name, { ...changes.get(name), [map.field]: map.parse(value) })
+    }
+  }
+  return changes.size === 0 ? undefined : Object.fromEntries(changes)
+}
+
+function valuesByType(params: CommandParameters, { name, keys }: SettingsMap): Map<string, string> {
+  const values = new Map<string, string>()
+  for (const entry of params.entries(name)) {
+    const [value] = keys.flatMap((key) => entry.get(key) ?? [])
+    if (value === undefined || entry.size !== 2) throw invalidParameter(name, `each entry needs node and ${keys[0]}`)
+    const type = NODE_TYPES.find((known) => known === entry.get('node')?.toLowerCase())
+    if (type === undefined) throw invalidParameter(name, `node must be one of ${NODE_TYPES.join(', ')}`)
+    if (values.has(type)) throw invalidParameter(name, `node ${type} is given twice`)
+    values.set(type, value)
+  }
+  return values
+}
+
+/** Names the parameter at fault in a refusal: that of each refused setting, otherwise the given one. */
+export function blame(error: unknown, parameter: string): unknown {
+  if (error instanceof SettingsRefusedError)
+    return new ApiError(error.reason, { detail: error.refusals.map(withParameters).join('; ') })
+  if (!(error instanceof ApiError) || (error.status !== 409 && error.status !== 422)) return error
+  return new ApiError(error.reason, { detail: `${parameter}: ${error.details.detail ?? error.message}` })
+}
+
+function withParameters({ fields = [], message }: Refusal): string {
+  const names = MAPS.filter(({ field }) => fields.includes(field)).map(({ name }) => name)
+  return names.length === 0 ? message : `${names.join(', ')}: ${message}`
+}

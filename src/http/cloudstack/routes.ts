@@ -1,0 +1,59 @@
+/** `/client/api`: CloudStack's cluster API over the managed clusters. `listApis` describes it, not the OpenAPI document. */
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { parameter } from '../auth/cloudstack-keys.ts'
+import type { ClusterServices } from '../clusters/cluster-services.ts'
+import { ApiError } from '../errors.ts'
+import { reportError } from '../server/error-handler.ts'
+import { COMMANDS } from './commands.ts'
+import { errorResponse } from './errors.ts'
+import { CommandParameters } from './parameters.ts'
+import { renderXml } from './xml.ts'
+
+/** The body holds the credential, so it is read from anybody. */
+const MAX_BODY_BYTES = 64 * 1024
+
+export function cloudStackRoutes(app: FastifyInstance, services: ClusterServices): void {
+  app.register((scope, _options, done) => {
+    scope.removeAllContentTypeParsers()
+    scope.addContentTypeParser('application/x-www-form-urlencoded', { parseAs: 'string' }, (_request, body, parsed) =>
+      parsed(null, body),
+    )
+    scope.setErrorHandler((error, request, reply) => {
+      const body = errorResponse(reportError(error, request, reply, services.deps.log))
+      return send(reply.status(body.errorcode), receivedBy(request), body)
+    })
+    scope.route({
+      method: ['GET', 'POST'],
+      url: '/client/api',
+      schema: { hide: true },
+      bodyLimit: MAX_BODY_BYTES,
+      // A GET can change a cluster; a link checker's HEAD must not.
+      exposeHeadRoute: false,
+      async handler(request, reply) {
+        const received = receivedBy(request)
+        return send(reply, received, await execute(services, request, received))
+      },
+    })
+    done()
+  })
+}
+
+function receivedBy({ url, body }: FastifyRequest): URLSearchParams {
+  return new URLSearchParams(`${url.replace(/^[^?]*\??/, '')}&${typeof body === 'string' ? body : ''}`)
+}
+
+async function execute(services: ClusterServices, request: FastifyRequest, received: URLSearchParams): Promise<object> {
+  const principal = await services.sessions.requireSigned(request, received)
+  const command = COMMANDS.get(parameter(received, 'command') ?? '')
+  if (command === undefined)
+    throw new ApiError('unauthorized', { detail: `command: must be one of ${[...COMMANDS.keys()].join(', ')}` })
+  return await command.run({ services, request, principal, params: new CommandParameters(received, command.params) })
+}
+
+function send(reply: FastifyReply, received: URLSearchParams, body: object): FastifyReply {
+  const command = parameter(received, 'command') ?? ''
+  const key = `${COMMANDS.has(command) ? command.toLowerCase() : 'error'}response`
+  reply.header('cache-control', 'no-store')
+  if (parameter(received, 'response')?.toLowerCase() === 'json') return reply.send({ [key]: body })
+  return reply.type('text/xml; charset=utf-8').send(renderXml(key, body))
+}
