@@ -150,6 +150,16 @@ spec:
                       required:
                         - name
                         - namespace
+                    cloudstack:
+                      description: Signed requests to the CloudStack-compatible `/client/api`. `{sub}` is the name of the policy.
+                      type: object
+                      properties:
+                        secretRef:
+                          description: Name of the Secret with `api-key` and `secret-key`.
+                          minLength: 1
+                          type: string
+                      required:
+                        - secretRef
                 identity:
                   description: "Template of the identity of a requester: `{claim}` is replaced. A static token has `{sub}`, the name of the policy; a ServiceAccount has `{sub}`, `{namespace}`, `{name}` and `{uid}`; SSH has `{fingerprint}` and `{comment}`."
                   minLength: 1

@@ -213,8 +213,7 @@ spec:
                           description: Groups launch and name their own machines, like Auto Scaling groups.
                           type: boolean
                     cloudstack:
-                      description: The VMs of a Kubernetes cluster in Apache CloudStack.
-                      x-kubernetes-preserve-unknown-fields: true
+                      description: The VMs of a Kubernetes cluster in Apache CloudStack. Needs `url`, `secretRef` and `clusterId`; missing and unknown fields are reported in the status.
                       type: object
                       properties:
                         url:
@@ -225,7 +224,6 @@ spec:
                           type: string
                         secretRef:
                           description: Secret with `api-key` and `secret-key`.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             name:
@@ -233,8 +231,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                               type: string
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         caSecretRef:
                           description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
                           type: object
@@ -250,8 +247,7 @@ spec:
                               maxLength: 253
                               type: string
                               default: ca.crt
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         clusterId:
                           description: ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.
                           minLength: 1
@@ -272,7 +268,6 @@ spec:
                           default: 15s
                         etcdSecretRef:
                           description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped."
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             name:
@@ -280,8 +275,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                               type: string
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         etcdPort:
                           description: Client port of etcd on the VMs.
                           format: int32
@@ -298,12 +292,10 @@ spec:
                           default: 6443
                         ssh:
                           description: SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             secretRef:
                               description: Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.
-                              x-kubernetes-preserve-unknown-fields: true
                               type: object
                               properties:
                                 name:
@@ -311,8 +303,7 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                                   type: string
-                              required:
-                                - name
+                              x-kubernetes-preserve-unknown-fields: true
                             user:
                               description: Login name.
                               minLength: 1
@@ -344,11 +335,9 @@ spec:
                                 minLength: 1
                                 maxLength: 4096
                                 type: string
-                          required:
-                            - secretRef
-                        newMachines:
-                          description: Enables creating and destroying the VMs of an ExternalManaged cluster.
                           x-kubernetes-preserve-unknown-fields: true
+                        newMachines:
+                          description: Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `templateId` and `userDataSecretRef`.
                           type: object
                           properties:
                             templateId:
@@ -376,7 +365,6 @@ spec:
                               type: string
                             userDataSecretRef:
                               description: Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.
-                              x-kubernetes-preserve-unknown-fields: true
                               type: object
                               properties:
                                 name:
@@ -384,18 +372,14 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                                   type: string
-                              required:
-                                - name
+                              x-kubernetes-preserve-unknown-fields: true
                             expunge:
                               description: Expunge destroyed VMs at once. Turn it off if the account may not.
                               type: boolean
                               default: true
-                          required:
-                            - templateId
-                            - userDataSecretRef
+                          x-kubernetes-preserve-unknown-fields: true
                         configuration:
                           description: Timeouts under CloudStack's names.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             cloud.kubernetes.cluster.update.node.timeout:
@@ -410,10 +394,8 @@ spec:
                               minimum: 1
                               maximum: 2147483647
                               type: integer
-                      required:
-                        - url
-                        - secretRef
-                        - clusterId
+                          x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-preserve-unknown-fields: true
                     awsAutoScaling:
                       description: "Instances of EC2 Auto Scaling groups: docs/guides/aws.md."
                       x-kubernetes-preserve-unknown-fields: true

@@ -13,6 +13,7 @@ import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import { createAwsProvider } from '../providers/aws-autoscaling/aws-provider.ts'
+import { createCloudStackProvider } from '../providers/cloudstack/cloudstack-provider.ts'
 import type { Provider } from '../providers/provider.ts'
 import { createRebootProvider } from '../providers/reboot/reboot-provider.ts'
 import { createSimulatedProvider } from '../providers/simulated/simulated-provider.ts'
@@ -87,7 +88,10 @@ export const PROVIDERS: Readonly<Record<ProviderType, ProviderEntry>> = {
     summary: 'Machines that exist only in a ConfigMap, under simulated nodes.',
     create: createSimulatedProvider,
   },
-  cloudstack: { summary: 'Virtual machines of Apache CloudStack.' },
+  cloudstack: {
+    summary: 'Virtual machines of [Apache CloudStack](../guides/cloudstack.md).',
+    create: createCloudStackProvider,
+  },
   awsAutoScaling: { summary: 'Instances of AWS Auto Scaling groups.', create: createAwsProvider },
   clusterApi: { summary: 'Machines of Cluster API.' },
 }

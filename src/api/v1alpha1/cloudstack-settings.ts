@@ -1,6 +1,7 @@
 /** `spec.provider.cloudstack` of a ManagedCluster. */
-import type { Static, TProperties } from '@sinclair/typebox'
+import { type Static, Type } from '@sinclair/typebox'
 import { count, defaulted, duration, flag, list, name, object, optional } from '../field.ts'
+import { mapChildren, type StructuralSchema, toStructural } from '../structural.ts'
 import { secretKey, url } from './health-check.ts'
 
 /** The keys of a Secret with CloudStack credentials, named as Cluster API's CloudStack provider names them. */
@@ -10,17 +11,13 @@ export const SECRET_KEY = 'secret-key'
 export const NODE_TIMEOUT_SETTING = 'cloud.kubernetes.cluster.update.node.timeout'
 export const DRAIN_TIMEOUT_SETTING = 'cloud.kubernetes.cluster.node.drain.timeout'
 
-/** Stored objects may hold any fields in this block. The API server keeps them, and the provider reports them. */
-const block = <P extends TProperties>(description: string, properties: P) =>
-  object(description, properties, { 'x-kubernetes-preserve-unknown-fields': true })
-
 const secret = (description: string) =>
-  block(description, { name: name('Name of the Secret, in the namespace of the ManagedCluster.', { maxLength: 253 }) })
+  object(description, { name: name('Name of the Secret, in the namespace of the ManagedCluster.', { maxLength: 253 }) })
 const id = (description: string) => name(description, { maxLength: 64, pattern: '^[-A-Za-z0-9]+$' })
 const port = (description: string, value: number) =>
   defaulted(count(description, { minimum: 1, maximum: 65_535 }), value)
 
-const SshSchema = block('SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.', {
+const SshSchema = object('SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.', {
   secretRef: secret('Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.'),
   user: defaulted(name('Login name.', { maxLength: 64 }), 'cloud'),
   port: port("Port on the VM. If the cluster's network has a port forwarding rule for it, the rule is used.", 22),
@@ -40,40 +37,59 @@ const SshSchema = block('SSH access to the VMs, for health probes and upgrades. 
   ),
 })
 
-const NewMachinesSchema = block('Enables creating and destroying the VMs of an ExternalManaged cluster.', {
-  templateId: id('Template for groups without the setting `image`.'),
-  networkIds: optional(list("Default: the cluster's network.", id('Network ID.'), { minItems: 1, maxItems: 16 })),
-  keyPair: optional(name('Name of an SSH key pair in CloudStack.', { maxLength: 255 })),
-  // The key is fixed: the value is sent to `url`, so a free choice would let the author read any Secret.
-  userDataSecretRef: secret(
-    'Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
-  ),
-  expunge: defaulted(flag('Expunge destroyed VMs at once. Turn it off if the account may not.'), true),
-})
-
-export const CloudStackSettingsSchema = block('The VMs of a Kubernetes cluster in Apache CloudStack.', {
-  url: url('The API endpoint, such as `https://cloud.example.com/client/api`.'),
-  secretRef: secret('Secret with `api-key` and `secret-key`.'),
-  caSecretRef: optional(
-    secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
-  ),
-  clusterId: id('ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.'),
-  projectId: optional(id('ID of the project that owns it.')),
-  timeout: defaulted(duration('Timeout for each request.'), '15s'),
-  etcdSecretRef: optional(
-    secret(
-      'Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped.',
+const NewMachinesSchema = object(
+  'Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `templateId` and `userDataSecretRef`.',
+  {
+    templateId: id('Template for groups without the setting `image`.'),
+    networkIds: optional(list("Default: the cluster's network.", id('Network ID.'), { minItems: 1, maxItems: 16 })),
+    keyPair: optional(name('Name of an SSH key pair in CloudStack.', { maxLength: 255 })),
+    // The key is fixed: the value is sent to `url`, so a free choice would let the author read any Secret.
+    userDataSecretRef: secret(
+      'Secret with the `user-data` that joins a VM to the cluster. `{{kobe.type}}`, `{{kobe.group}}` and `{{kobe.version}}` are replaced.',
     ),
-  ),
-  etcdPort: port('Client port of etcd on the VMs.', 2379),
-  apiServerPort: port('Port of the API server on the control VMs.', 6443),
-  ssh: optional(SshSchema),
-  newMachines: optional(NewMachinesSchema),
-  configuration: optional(
-    block("Timeouts under CloudStack's names.", {
-      [NODE_TIMEOUT_SETTING]: optional(count('Seconds; overrides `nodeTimeout`.', { minimum: 1 })),
-      [DRAIN_TIMEOUT_SETTING]: optional(count('Seconds; overrides `drain.timeout`.', { minimum: 1 })),
-    }),
-  ),
-})
+    expunge: defaulted(flag('Expunge destroyed VMs at once. Turn it off if the account may not.'), true),
+  },
+)
+
+export const CloudStackSettingsSchema = object(
+  'The VMs of a Kubernetes cluster in Apache CloudStack. Needs `url`, `secretRef` and `clusterId`; missing and unknown fields are reported in the status.',
+  {
+    url: url('The API endpoint, such as `https://cloud.example.com/client/api`.'),
+    secretRef: secret('Secret with `api-key` and `secret-key`.'),
+    caSecretRef: optional(
+      secretKey('Secret with the CA certificates to trust, in PEM. Default: the system trust store.', 'ca.crt'),
+    ),
+    clusterId: id('ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.'),
+    projectId: optional(id('ID of the project that owns it.')),
+    timeout: defaulted(duration('Timeout for each request.'), '15s'),
+    etcdSecretRef: optional(
+      secret(
+        'Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped.',
+      ),
+    ),
+    etcdPort: port('Client port of etcd on the VMs.', 2379),
+    apiServerPort: port('Port of the API server on the control VMs.', 6443),
+    ssh: optional(SshSchema),
+    newMachines: optional(NewMachinesSchema),
+    configuration: optional(
+      object("Timeouts under CloudStack's names.", {
+        [NODE_TIMEOUT_SETTING]: optional(count('Seconds; overrides `nodeTimeout`.', { minimum: 1 })),
+        [DRAIN_TIMEOUT_SETTING]: optional(count('Seconds; overrides `drain.timeout`.', { minimum: 1 })),
+      }),
+    ),
+  },
+)
 export type CloudStackSettings = Static<typeof CloudStackSettingsSchema>
+
+function lenient(schema: StructuralSchema): StructuralSchema {
+  const { required: _required, ...rest } = mapChildren(schema, lenient)
+  return rest.type === 'object' ? { ...rest, 'x-kubernetes-preserve-unknown-fields': true } : rest
+}
+
+/**
+ * The block as the CRD has it. Stored objects may hold anything here: pruning would lose their fields, and a required field would
+ * make them unwritable, because the API server does not ratchet objects with unknown fields. Use `parseCloudStackSettings`.
+ */
+export const StoredCloudStackSchema = Type.Unsafe<Pick<CloudStackSettings, 'configuration'> & Record<string, unknown>>(
+  lenient(toStructural(CloudStackSettingsSchema)),
+)

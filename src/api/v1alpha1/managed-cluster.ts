@@ -17,7 +17,7 @@ import {
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
 import type { DraftObject } from '../resource.ts'
 import { AwsSettingsSchema } from './aws-settings.ts'
-import { CloudStackSettingsSchema } from './cloudstack-settings.ts'
+import { StoredCloudStackSchema } from './cloudstack-settings.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema } from './node-group.ts'
@@ -81,7 +81,7 @@ const ProviderSchema = withRules(
         scalingGroups: optional(flag('Groups launch and name their own machines, like Auto Scaling groups.')),
       }),
     ),
-    cloudstack: optional(CloudStackSettingsSchema),
+    cloudstack: optional(StoredCloudStackSchema),
     awsAutoScaling: optional(AwsSettingsSchema),
     clusterApi: optional(anyObject('Settings of the Cluster API provider.')),
   }),

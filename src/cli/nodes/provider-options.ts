@@ -15,6 +15,15 @@ export const PROVIDER_OPTIONS = [
   },
   { flags: '--reboot-image <image>', description: 'reboot: image of the pods, with sh and nsenter' },
   { flags: '--reboot-marker <path>', description: 'reboot: a node on which this file exists asks for a restart' },
+  { flags: '--cloudstack-url <url>', description: 'cloudstack: the API endpoint, ending in /client/api' },
+  { flags: '--cloudstack-cluster <id>', description: 'cloudstack: ID of the Kubernetes cluster' },
+  { flags: '--cloudstack-project <id>', description: 'cloudstack: ID of the project that owns it' },
+  { flags: '--cloudstack-secret <name>', description: 'cloudstack: Secret with api-key and secret-key' },
+  {
+    flags: '--cloudstack-etcd-secret <name>',
+    description: 'cloudstack: Secret with ca.crt, tls.crt and tls.key for etcd',
+  },
+  { flags: '--cloudstack-ssh-secret <name>', description: 'cloudstack: Secret with ssh-privatekey and known_hosts' },
   { flags: '--webhook-url <url>', description: 'webhook: where requests are posted' },
   { flags: '--webhook-secret-file <path>', description: 'webhook: the signing secret; `-`: stdin', complete: 'file' },
   { flags: '--webhook-ca-file <path>', description: 'webhook: CA certificates to trust, in PEM', complete: 'file' },
@@ -42,6 +51,7 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
       image: stringOption(input, 'rebootImage'),
       markerFile: stringOption(input, 'rebootMarker'),
     },
+    cloudstack: cloudStackFields(input, provider['cloudstack']),
     webhook: { url: stringOption(input, 'webhookUrl') },
     awsAutoScaling: awsSettings(input),
   }
@@ -79,6 +89,22 @@ function awsSettings(input: CommandInput) {
     groupNames: groups.size === 0 ? undefined : Object.fromEntries(groups),
     credentialsSecretRef: secret === undefined ? undefined : { name: secret },
     endpoint: stringOption(input, 'awsEndpoint'),
+  }
+}
+
+function cloudStackFields(input: CommandInput, described: unknown) {
+  const secretRef = (option: string) => {
+    const name = stringOption(input, option)
+    return name === undefined ? undefined : { name }
+  }
+  const sshSecret = secretRef('cloudstackSshSecret')
+  return {
+    url: stringOption(input, 'cloudstackUrl'),
+    clusterId: stringOption(input, 'cloudstackCluster'),
+    projectId: stringOption(input, 'cloudstackProject'),
+    secretRef: secretRef('cloudstackSecret'),
+    etcdSecretRef: secretRef('cloudstackEtcdSecret'),
+    ssh: sshSecret && Object.assign({}, isRecord(described) && described['ssh'], { secretRef: sshSecret }),
   }
 }
 

@@ -220,6 +220,8 @@ export interface Capabilities {
   /** Machines can be upgraded in place. */
   readonly upgrade?: boolean
   readonly changes: ReadonlySet<keyof Settings>
+  /** Why etcd and control nodes must be left alone. */
+  readonly controlPlaneSkipped?: string
   /** How long a stop, a change and a start usually take, the boot included. Milliseconds; absent: not known. */
   readonly restartMs?: number
 }

@@ -17,6 +17,7 @@ import { refusedByServer } from '../server/refused-by-server.ts'
 import type { CreateClusterBody } from './cluster-schema.ts'
 import type { ClusterServices } from './cluster-services.ts'
 import { refuseKubeconfig } from './kubeconfig-check.ts'
+import { providerSecrets } from './provider-secrets.ts'
 import { invalid, webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
@@ -34,7 +35,7 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
   if (!deps.providerTypes.includes(type))
     throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await checkConnection(services, body)
-  await checkWebhookSecrets(services, cluster, secretName)
+  await checkProviderSecrets(services, cluster, secretName)
   await checkAwsSettings(services, cluster)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
   const secret =
@@ -110,12 +111,10 @@ async function kubeconfigIn(services: Stores, name: string): Promise<string> {
   throw new ApiError('invalid_kubeconfig', { detail: noSuchSecret(name, KUBECONFIG_KEY), field: 'kubeconfigSecret' })
 }
 
-async function checkWebhookSecrets(services: Stores, { spec }: ManagedCluster, ownSecret: string): Promise<void> {
-  for (const field of ['secretRef', 'caSecretRef'] as const) {
-    const ref = spec.provider.webhook?.[field]
-    if (ref === undefined || ref.name === ownSecret) continue
-    if ((await readUserSecret(services, ref.name, ref.key)) === undefined)
-      throw invalid(`provider.webhook.${field}`, noSuchSecret(ref.name, ref.key))
+async function checkProviderSecrets(services: Stores, { spec }: ManagedCluster, ownSecret: string): Promise<void> {
+  for (const { field, name, key } of providerSecrets(spec.provider)) {
+    if (name !== ownSecret && (await readUserSecret(services, name, key)) === undefined)
+      throw invalid(`provider.${field}`, noSuchSecret(name, key))
   }
 }
 

@@ -1,13 +1,7 @@
 /** A signed client for the CloudStack API. Every request is a POST, which keeps keys and signatures out of access logs. */
 import { parseDuration } from '../../api/duration.ts'
-import { strictParser } from '../../api/parse.ts'
-import { toStructural } from '../../api/structural.ts'
-import {
-  API_KEY,
-  type CloudStackSettings,
-  CloudStackSettingsSchema,
-  SECRET_KEY,
-} from '../../api/v1alpha1/cloudstack-settings.ts'
+import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
+import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { once } from '../../base/once.ts'
 import type { KubeClient } from '../../kube/client.ts'
@@ -32,7 +26,6 @@ export type Params = Readonly<Record<string, string | number | boolean | undefin
 /** CloudStack can be set to refuse anything more than 15 minutes ahead; this leaves room for clock skew. */
 const EXPIRES_IN_MS = 600_000
 const MAX_RESPONSE_BYTES = 64 * 2 ** 20
-const parseSettings = strictParser<CloudStackSettings>(toStructural(CloudStackSettingsSchema))
 
 /** Made for each provider call, so that rotated keys apply at once. All methods throw ProviderError. */
 export class CloudStackClient {
@@ -41,15 +34,9 @@ export class CloudStackClient {
   readonly settings: CloudStackSettings
 
   constructor(deps: CloudStackDeps, target: ClusterTarget) {
-    const parsed = parseSettings(target.config['cloudstack'] ?? {})
-    if (!parsed.ok) {
-      const problems = parsed.errors.map(({ field, message }) => `${field} ${message}`)
-      throw new ProviderError('Refused', `provider.cloudstack: ${problems.join('; ')}`)
-    }
-    if (!URL.canParse(parsed.value.url)) throw new ProviderError('Refused', 'provider.cloudstack: url is not a URL')
     this.deps = deps
     this.target = target
-    this.settings = parsed.value
+    this.settings = parseCloudStackSettings(target.config['cloudstack'], (why) => new ProviderError('Refused', why))
   }
 
   /** Parameters that make a list include everything the account may see in the project, or outside of projects. */

@@ -45,6 +45,7 @@ export async function createGuests(cleanup: AsyncDisposableStack) {
   async function startSsh(vm: TestVm, hostKey = sshKey()) {
     const home = join(dir, vm.id)
     mkdirSync(home, { recursive: true })
+    writeFileSync(join(home, 'hostname'), vm.name)
     const options = { cwd: home, env: { HOME: home, PATH: `${dir}:${process.env['PATH']}` } }
     const commands: string[] = []
     const sshd = new ssh2.Server({ hostKeys: [hostKey.pem] }, (connection) => {

@@ -86,9 +86,9 @@ spec:
                         - clusterApi
                       description: Which provider.
                       x-kubernetes-validations:
-                        - rule: self in ["reboot","webhook","simulated","awsAutoScaling"] || (oldSelf.hasValue() && oldSelf.value() == self)
+                        - rule: self in ["reboot","webhook","simulated","cloudstack","awsAutoScaling"] || (oldSelf.hasValue() && oldSelf.value() == self)
                           optionalOldSelf: true
-                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated, awsAutoScaling"
+                          message: "the operator cannot run this provider; it can run: reboot, webhook, simulated, cloudstack, awsAutoScaling"
                     reboot:
                       description: Nodes restart themselves through a privileged Job; no cloud API is needed.
                       type: object
@@ -221,8 +221,7 @@ spec:
                           description: Groups launch and name their own machines, like Auto Scaling groups.
                           type: boolean
                     cloudstack:
-                      description: The VMs of a Kubernetes cluster in Apache CloudStack.
-                      x-kubernetes-preserve-unknown-fields: true
+                      description: The VMs of a Kubernetes cluster in Apache CloudStack. Needs `url`, `secretRef` and `clusterId`; missing and unknown fields are reported in the status.
                       type: object
                       properties:
                         url:
@@ -233,7 +232,6 @@ spec:
                           type: string
                         secretRef:
                           description: Secret with `api-key` and `secret-key`.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             name:
@@ -241,8 +239,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                               type: string
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         caSecretRef:
                           description: "Secret with the CA certificates to trust, in PEM. Default: the system trust store."
                           type: object
@@ -258,8 +255,7 @@ spec:
                               maxLength: 253
                               type: string
                               default: ca.crt
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         clusterId:
                           description: ID of the Kubernetes cluster in CloudStack, CloudManaged or ExternalManaged.
                           minLength: 1
@@ -280,7 +276,6 @@ spec:
                           default: 15s
                         etcdSecretRef:
                           description: "Secret with a client certificate for etcd: `ca.crt`, `tls.crt` and `tls.key`. Without this or `ssh`, etcd and control nodes are skipped."
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             name:
@@ -288,8 +283,7 @@ spec:
                               minLength: 1
                               maxLength: 253
                               type: string
-                          required:
-                            - name
+                          x-kubernetes-preserve-unknown-fields: true
                         etcdPort:
                           description: Client port of etcd on the VMs.
                           format: int32
@@ -306,12 +300,10 @@ spec:
                           default: 6443
                         ssh:
                           description: SSH access to the VMs, for health probes and upgrades. The user needs `sudo` and `curl`.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             secretRef:
                               description: Secret with `ssh-privatekey` and `known_hosts`. A host whose key is not listed is refused.
-                              x-kubernetes-preserve-unknown-fields: true
                               type: object
                               properties:
                                 name:
@@ -319,8 +311,7 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                                   type: string
-                              required:
-                                - name
+                              x-kubernetes-preserve-unknown-fields: true
                             user:
                               description: Login name.
                               minLength: 1
@@ -352,11 +343,9 @@ spec:
                                 minLength: 1
                                 maxLength: 4096
                                 type: string
-                          required:
-                            - secretRef
-                        newMachines:
-                          description: Enables creating and destroying the VMs of an ExternalManaged cluster.
                           x-kubernetes-preserve-unknown-fields: true
+                        newMachines:
+                          description: Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `templateId` and `userDataSecretRef`.
                           type: object
                           properties:
                             templateId:
@@ -384,7 +373,6 @@ spec:
                               type: string
                             userDataSecretRef:
                               description: Secret with the `user-data` that joins a VM to the cluster. `{{ "{{" }}kobe.type}}`, `{{ "{{" }}kobe.group}}` and `{{ "{{" }}kobe.version}}` are replaced.
-                              x-kubernetes-preserve-unknown-fields: true
                               type: object
                               properties:
                                 name:
@@ -392,18 +380,14 @@ spec:
                                   minLength: 1
                                   maxLength: 253
                                   type: string
-                              required:
-                                - name
+                              x-kubernetes-preserve-unknown-fields: true
                             expunge:
                               description: Expunge destroyed VMs at once. Turn it off if the account may not.
                               type: boolean
                               default: true
-                          required:
-                            - templateId
-                            - userDataSecretRef
+                          x-kubernetes-preserve-unknown-fields: true
                         configuration:
                           description: Timeouts under CloudStack's names.
-                          x-kubernetes-preserve-unknown-fields: true
                           type: object
                           properties:
                             cloud.kubernetes.cluster.update.node.timeout:
@@ -418,10 +402,8 @@ spec:
                               minimum: 1
                               maximum: 2147483647
                               type: integer
-                      required:
-                        - url
-                        - secretRef
-                        - clusterId
+                          x-kubernetes-preserve-unknown-fields: true
+                      x-kubernetes-preserve-unknown-fields: true
                     awsAutoScaling:
                       description: "Instances of EC2 Auto Scaling groups: docs/guides/aws.md."
                       x-kubernetes-preserve-unknown-fields: true

@@ -19,7 +19,7 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
   const { operation } = facts.observed
   const cannot = operation.spec.allowApiDowntime ? undefined : cannotLose(member.type, facts.counts)
   if (cannot !== undefined) return { reason: NodeReason.CannotLoseNode, message: cannot }
-  const unsupported = isReplace(facts.observed) ? cannotReplace(facts, member) : undefined
+  const unsupported = providerLimit(facts, member)
   if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
     return { reason: NodeReason.LastWorker, message: 'the only worker, and allowLastWorker is not set' }
@@ -27,6 +27,11 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
     return { reason: NodeReason.DoNotDisrupt, message: 'it is annotated do-not-disrupt' }
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
   return undefined
+}
+
+function providerLimit(facts: RunFacts, member: Member): string | undefined {
+  const skipped = member.type === 'worker' ? undefined : facts.observed.capabilities.controlPlaneSkipped
+  return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : undefined)
 }
 
 function leavesNoWorker({ observed, counts }: RunFacts, member: Member): boolean {

@@ -1,0 +1,13 @@
+import { strictParser } from '../parse.ts'
+import { toStructural } from '../structural.ts'
+import { type CloudStackSettings, CloudStackSettingsSchema } from './cloudstack-settings.ts'
+
+const parse = strictParser<CloudStackSettings>(toStructural(CloudStackSettingsSchema))
+
+/** Checks what the API server does not: required and unknown fields. @throws the error that `refuse` makes */
+export function parseCloudStackSettings(block: unknown, refuse: (message: string) => Error): CloudStackSettings {
+  const parsed = parse(block ?? {})
+  if (parsed.ok && URL.canParse(parsed.value.url)) return parsed.value
+  const problems = parsed.ok ? ['url is not a URL'] : parsed.errors.map(({ field, message }) => `${field} ${message}`)
+  throw refuse(`provider.cloudstack: ${problems.join('; ')}`)
+}
