@@ -7,6 +7,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { NodesObserved, Settings } from '../model.ts'
 import { replaceRefusal } from '../replace/refusal.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -70,7 +71,7 @@ const refuse = (observed: NodesObserved, { reason, message }: Problem): Step =>
 
 function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: number): Step {
   if (now < momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)) return waitForData(why, now)
-  return over('Failed', NodeReason.NoData, `could not start within ${cluster.spec.nodeTimeout}: ${why}`)
+  return over('Failed', NodeReason.NoData, `could not start within ${nodeTimeoutOf(cluster.spec)}: ${why}`)
 }
 
 /** Why the settings or the selector cannot be validated now; undefined if they can. */

@@ -6,6 +6,7 @@ import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
+import { drainTimeoutOf, nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Capabilities } from '../model.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 
@@ -33,7 +34,7 @@ export function paceOf({
   readonly operations: readonly NodeOperation[]
   readonly capabilities: Capabilities
 }): Pace {
-  const { pace, drain } = cluster.spec
+  const { pace } = cluster.spec
   const bakeMs = parseDuration(pace.bakeTime ?? '0s') ?? 0
   const earlier = earlierBatches(operations)
   const median = earlier.toSorted((a, b) => a - b)[Math.floor(earlier.length / 2)]
@@ -43,7 +44,7 @@ export function paceOf({
     return { batchMs: median, bakeMs: 0, drainMs: 0, basis }
   }
   if (capabilities.restartMs !== undefined) {
-    const drainMs = Math.min(USUAL_DRAIN_MS, parseDuration(drain.timeout) ?? USUAL_DRAIN_MS)
+    const drainMs = Math.min(USUAL_DRAIN_MS, parseDuration(drainTimeoutOf(cluster.spec)) ?? USUAL_DRAIN_MS)
     const restart = formatDuration(capabilities.restartMs)
     const basis = `no rollout before: a restart of ${restart}, as the provider expects, and a drain of ${formatDuration(drainMs)}`
     return { batchMs: capabilities.restartMs, bakeMs, drainMs, basis }
@@ -53,7 +54,7 @@ export function paceOf({
     batchMs,
     bakeMs,
     drainMs: 0,
-    basis: `no rollout before: at most nodeTimeout (${cluster.spec.nodeTimeout}) a batch`,
+    basis: `no rollout before: at most nodeTimeout (${nodeTimeoutOf(cluster.spec)}) a batch`,
   }
 }
 

@@ -13,6 +13,7 @@ import { rivalOperation } from '../cluster/rival-operation.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { missedWindow } from '../rotation/gate.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
@@ -132,7 +133,7 @@ function failureOf(
   const what = open === undefined ? supply.waits : `${open.entry.name}: ${open.waits ?? open.step}`
   if (what === undefined) return undefined
   const reason = hold === undefined || hold.reason === NodeReason.Provisioning ? NodeReason.NodeTimeout : hold.reason
-  return { reason, message: `not done within ${facts.spec.nodeTimeout}: ${what}` }
+  return { reason, message: `not done within ${nodeTimeoutOf(facts.spec)}: ${what}` }
 }
 
 /** Undefined if nothing changes. */

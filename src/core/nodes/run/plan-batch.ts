@@ -13,6 +13,7 @@ import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import { takesNodeDown } from './action.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
@@ -36,7 +37,7 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
   if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
   if (change?.failed !== undefined || facts.now < batchDeadline(facts)) return view
-  const message = `not done within ${facts.spec.nodeTimeout}: ${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`
+  const message = `not done within ${nodeTimeoutOf(facts.spec)}: ${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`
   return failed(view, NodeReason.NodeTimeout, message)
 }
 

@@ -15,6 +15,7 @@ import { awaitJobs } from '../limits/long-jobs.ts'
 import type { Work } from '../limits/pick-batch.ts'
 import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { withFailure } from '../replace/auto-freeze.ts'
 import { isCordonedInAdvance } from '../replace/node-labels.ts'
@@ -213,7 +214,7 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   }
   const until = momentOf(since, facts.now) + nodeTimeoutMs(facts)
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
-  const text = `blocked for ${facts.spec.nodeTimeout}: ${message}`.slice(0, 4000)
+  const text = `blocked for ${nodeTimeoutOf(facts.spec)}: ${message}`.slice(0, 4000)
   return giveUp(facts, { reason, message: text })
 }
 

@@ -16,6 +16,7 @@ import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { NodesObserved } from '../model.ts'
 import { planReplace } from '../replace/plan-replace.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -114,7 +115,7 @@ function whileStoring(facts: RunFacts): Step | undefined {
     const refused = settingsRefusal(observed)
     return refused === undefined ? fix(facts, holder) : giveUp('Failed', refused.message, refused.reason)
   }
-  if (now >= until) return giveUp('Failed', `the settings were not stored within ${facts.spec.nodeTimeout}`)
+  if (now >= until) return giveUp('Failed', `the settings were not stored within ${nodeTimeoutOf(facts.spec)}`)
   const message = 'waiting for the requester to store the settings'
   return {
     reason: NodeReason.StoringSettings,

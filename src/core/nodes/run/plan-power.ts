@@ -9,6 +9,7 @@ import { setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { clusterProblem } from '../limits/health.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { MachineState, Member, NodesObserved } from '../model.ts'
 import type { NodeAction } from './action.ts'
 import { isCancelled } from './cancellation.ts'
@@ -88,7 +89,7 @@ export function planPower(facts: RunFacts): Step {
   if (message === undefined) return end(facts, 'Succeeded', NodeReason.Succeeded, course.done(observed.members.length))
   const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
   if (now >= until)
-    return end(facts, 'Failed', NodeReason.NodeTimeout, `not done within ${facts.spec.nodeTimeout}: ${message}`)
+    return end(facts, 'Failed', NodeReason.NodeTimeout, `not done within ${nodeTimeoutOf(facts.spec)}: ${message}`)
   return proceed(facts, open, message, until)
 }
 

@@ -13,6 +13,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { missingData, named, type Problem, preflight } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { MachineFacts, Member } from '../model.ts'
 import { type MachineAction, nodeFence } from '../run/action.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
@@ -99,7 +100,7 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
   if (facts.now >= batchDeadline(facts))
     return failAll(
       NodeReason.NodeTimeout,
-      ({ waits, step }) => `not removed within ${facts.spec.nodeTimeout}: ${blocker?.message ?? waits ?? step}`,
+      ({ waits, step }) => `not removed within ${nodeTimeoutOf(facts.spec)}: ${blocker?.message ?? waits ?? step}`,
     )
   if (blocker !== undefined) return paused(facts, views, blocker)
   const allCordoned = !views.some(isCordoning)
@@ -199,7 +200,7 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
 /** The removal has no deadline. So that a broken provider cannot hold the cluster forever, an overdue one can be cancelled. */
 function waitForRemoval(facts: RunFacts, scale: ScaleTarget, waits: string): NextStep {
   if (!isOverdue(facts, scale)) return { step: 'Terminating', waits }
-  const overdue = `not removed within ${facts.spec.nodeTimeout}: ${waits}`
+  const overdue = `not removed within ${nodeTimeoutOf(facts.spec)}: ${waits}`
   if (isCancelled(facts.observed)) return failStep(NodeReason.NodeTimeout, overdue)
   return { step: 'Terminating', waits: `${overdue}; cancel the operation to stop waiting` }
 }

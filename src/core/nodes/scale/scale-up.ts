@@ -7,6 +7,7 @@ import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import {
   isProviderAction,
@@ -150,7 +151,7 @@ function whyAbort(facts: RunFacts, scale: ScaleTarget, pending: readonly Pending
   if (pending.every(({ hasFailed }) => hasFailed))
     return { reason: NodeReason.ProviderRefused, message: truncate(`could not add ${describe(pending)}`) }
   if (facts.now < momentOf(scale.creatingSince, facts.now) + nodeTimeoutMs(facts)) return undefined
-  const message = truncate(`not Ready within ${facts.spec.nodeTimeout}: ${describe(pending)}`)
+  const message = truncate(`not Ready within ${nodeTimeoutOf(facts.spec)}: ${describe(pending)}`)
   return { reason: NodeReason.NodeTimeout, message }
 }
 
