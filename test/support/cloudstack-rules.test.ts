@@ -1,4 +1,4 @@
-/** `npm test -- rules` lists every rule of the CloudStack source by number, with its test or the later part that owns it. */
+/** `npm test -- rules` lists every rule of the CloudStack source by number, with its test. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -13,15 +13,15 @@ function numbersIn(file: string): Set<string> {
   return new Set(titles.flatMap((title) => title.match(/[CPD]\d+/g) ?? []))
 }
 
-const lines = RULES.map(({ number, says, home }) => {
-  const where = 'test' in home ? `tested in ${home.test}` : `belongs to ${home.later}, later`
-  return { line: `${number} ${says}: ${where}`, number, home }
-})
+const lines = RULES.map(({ number, says, home }) => ({
+  line: `${number} ${says}: tested in ${home.test}`,
+  number,
+  home,
+}))
 
 describe('rules of the CloudStack source', () => {
   it.each(lines)('$line', ({ number, home }) => {
-    if ('test' in home) expect(numbersIn(home.test)).toContain(number)
-    else expect(home.later).not.toBe('')
+    expect(numbersIn(home.test)).toContain(number)
   })
 
   it('are all there, once each', () => {

@@ -1,11 +1,12 @@
 /**
- * The rules of the CloudStack source by number, as they hold here: what each says, and what shows that it holds, or which later part
- * of the product it belongs to. C: rolling node settings. P: states moved by compare-and-set. D: the drain, scale-down, upgrade.
+ * The rules of the CloudStack source by number, as they hold here: what each says, and what shows that it holds.
+ * C: rolling node settings. P: states moved by compare-and-set. D: the drain, scale-down, upgrade.
  */
 
-export type RuleHome =
+export interface RuleHome {
   /** Tests whose names begin with the number. */
-  { readonly test: string } | { readonly later: string }
+  readonly test: string
+}
 
 export interface Rule {
   readonly number: string
