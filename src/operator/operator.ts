@@ -4,6 +4,7 @@
  */
 
 import { randomBytes, randomUUID } from 'node:crypto'
+import { once } from 'node:events'
 import { Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
@@ -21,7 +22,7 @@ import { clientEndpoint, type ServingTls } from '../http/serving-tls.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import { installCustomResources } from '../kube/install-custom-resources.ts'
-import { type LeaderElectionOptions, runLeaderElection } from '../kube/leader-election.ts'
+import { runLeaderElection } from '../kube/leader-election.ts'
 import type { Log } from '../kube/log.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
@@ -31,6 +32,7 @@ import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
 import { createNodeCaches, createNodeDeps, runNodeControllers, startNodeCaches } from './nodes.ts'
+import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
 
@@ -52,7 +54,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly ownNode?: string
   /** HTTP API limits. */
   readonly limits?: Partial<HttpLimits>
-  readonly election?: Pick<LeaderElectionOptions, 'retryPeriodMs' | 'hasExited'>
+  /** The pod that this process runs in, if all replicas are pods of `namespace`. Leadership then moves faster. */
+  readonly podName?: string
   /** Called whenever this replica becomes the leader, before its controllers start. */
   readonly onLeading?: () => Promise<void>
   readonly clock: Clock
@@ -158,9 +161,10 @@ async function lead(
   options: OperatorOptions,
   { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },
   role: { isLeader: boolean },
-  signal: AbortSignal,
+  stop: AbortSignal,
 ): Promise<void> {
   const { client, namespace, identity, clock, log } = options
+  const { signal, ...election } = electionOf(options, stop)
   while (!signal.aborted) {
     log.info({ identity }, 'waiting to lead')
     await runLeaderElection(
@@ -170,7 +174,7 @@ async function lead(
         identity,
         clock,
         log,
-        ...options.election,
+        ...election,
         name: OPERATOR_NAME,
         onStarted: async (leading) => {
           log.info({ identity }, 'started leading')
@@ -188,6 +192,18 @@ async function lead(
       },
       signal,
     )
+  }
+  // A pod that has resigned goes on serving HTTP.
+  if (!stop.aborted) await once(stop, 'abort')
+}
+
+function electionOf({ client, namespace, podName: name, log }: OperatorOptions, stop: AbortSignal) {
+  if (name === undefined) return { signal: stop }
+  return {
+    signal: AbortSignal.any([stop, watchPodDeletion(client, { namespace, name }, log, stop)]),
+    hasExited: (holder: string) => hasReplicaExited(client, namespace, holder),
+    // Pods are replaced routinely, and no lease is bound until the next replica has noticed.
+    retryPeriodMs: 1000,
   }
 }
 

@@ -1,6 +1,8 @@
 /** A replica's identity in the leader election, and what the kubelet knows about the process behind it. */
 import { type ContainerState, PODS } from '../api/core-resources.ts'
 import type { KubeClient } from '../kube/client.ts'
+import { createInformer } from '../kube/informer.ts'
+import type { Log } from '../kube/log.ts'
 
 /** The name of the container in the chart. The exit of a sidecar says nothing about the operator. */
 const CONTAINER = 'operator'
@@ -21,4 +23,23 @@ export async function hasReplicaExited(client: KubeClient, namespace: string, id
     state?.terminated?.reason !== 'ContainerStatusUnknown' &&
     Date.parse(state?.terminated?.finishedAt ?? '') > Number(startedAt)
   return exitedSince(status?.state) || exitedSince(status?.lastState)
+}
+
+/**
+ * Returns a signal that aborts when the pod is being deleted. SIGTERM comes too late to hand over leadership: it follows the
+ * preStop sleep, and by then a force-deleted pod's token is no longer valid.
+ */
+export function watchPodDeletion(
+  client: KubeClient,
+  { namespace, name }: { readonly namespace: string; readonly name: string },
+  log: Log,
+  stop: AbortSignal,
+): AbortSignal {
+  const deleted = new AbortController()
+  const informer = createInformer(client, PODS, { namespace, fieldSelector: `metadata.name=${name}`, log })
+  informer.on(({ type, object }) => {
+    if (type === 'DELETED' || object.metadata.deletionTimestamp !== undefined) deleted.abort()
+  })
+  informer.start(stop).catch((error: unknown) => log.warn({ err: error }, 'cannot watch its own pod'))
+  return deleted.signal
 }

@@ -9,7 +9,7 @@ import { type ClosableKubeClient, createKubeClient } from '../kube/kube-client.t
 import { mergeKubeconfigFiles } from '../kube/kubeconfig-files.ts'
 import type { Log } from '../kube/log.ts'
 import { type RunningOperator, startOperator } from '../operator/operator.ts'
-import { hasReplicaExited, replicaIdentity } from '../operator/replica-identity.ts'
+import { replicaIdentity } from '../operator/replica-identity.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
@@ -37,9 +37,6 @@ interface OperatorCommandOptions extends ListenerOptions {
   readonly nodeName?: string
 }
 
-/** Pods are replaced routinely, and no lease is bound until the next replica has noticed. */
-const POD_RETRY_MS = 1000
-
 export async function runOperatorCommand(options: OperatorCommandOptions, signal: AbortSignal): Promise<void> {
   const { log, flush } = createOperatorLog(options.logLevel)
   const { namespace, stateDir, stateless } = options
@@ -61,10 +58,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         backends: backends.all,
         namespace,
         identity: replicaIdentity(hostname(), process.pid, clock.now()),
-        election: stateless && {
-          retryPeriodMs: POD_RETRY_MS,
-          hasExited: (id: string) => hasReplicaExited(client, namespace, id),
-        },
+        podName: stateless && hostname(),
         listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
         installCrds: options.installCrds,
         ...readServing(processEnv(), stateless ? undefined : stateDir),

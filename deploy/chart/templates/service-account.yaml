@@ -18,6 +18,10 @@ rules:
     resources: [services]
     resourceNames: [kobe]
     verbs: [get]
+  # The leader resigns when its pod is deleted, and is succeeded when its container has exited.
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [list, watch]
   - apiGroups: [kobe.kunobi.ninja]
     resources: [accesspolicies]
     resourceNames: [kobe-admin]

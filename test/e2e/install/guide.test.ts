@@ -62,7 +62,10 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     skip(broken, 'an earlier step failed')
     onTestFailed(async () => {
       broken = true
-      say(await world.host('get', 'pods', '-A', '-o=wide'), await world.host('logs', '-l=app.kubernetes.io/name=kobe'))
+      say(
+        await world.host('get', 'pods', '-A', '-o=wide'),
+        await world.host('logs', '-l=app.kubernetes.io/name=kobe').catch(String),
+      )
     })
   })
 
@@ -130,7 +133,9 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     const longestGap = (times: number[]) => Math.max(...times.map((time, at) => (times[at + 1] ?? Date.now()) - time))
     const gaps = [longestGap(answers), longestGap(renewals)]
     say(`${what}: at most ${gaps[0]} ms between answers (${failures} failed), ${gaps[1]} ms between renewals`)
-    waits[what] = Math.max(...gaps)
+    waits[`${what}: an answer`] = gaps[0]!
+    // A force-deleted leader races the revocation of its token; if it loses, its Lease has to expire.
+    if (!what.includes('force')) waits[`${what}: a leader`] = gaps[1]!
     expect(await held.kubectl(['get', 'configmap/my-work', '-o=name'])).toContain('my-work')
   }
 
@@ -241,10 +246,10 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
       )
     await dns(54)
     const onNode1 = (await replicas()).find(({ spec }) => spec?.nodeName === 'node1')!
-    await staysAvailable('pod deleted', () => world.host('delete', 'pod', onNode1.metadata.name, '--force'))
+    await staysAvailable('pod deleted', () => world.host('delete', 'pod', onNode1.metadata.name))
     await world.until('the leader is on node2', async () => {
       const { spec, metadata } = await leader()
-      if (spec?.nodeName !== 'node2') await world.host('delete', 'pod', metadata.name, '--force')
+      if (spec?.nodeName !== 'node2') await world.host('delete', 'pod', metadata.name)
       return spec?.nodeName === 'node2'
     })
     await staysAvailable('node drained', () => world.host('drain', 'node2'))
@@ -258,14 +263,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe installed with Helm'), { timeout: K3S_T
     const before = await inventory()
     const crd = 'crd/clusterpools.kobe.kunobi.ninja'
     const path = '/spec/versions/0/schema/openAPIV3Schema/properties/spec/properties/snapshot'
-    await world.host(
-      'patch',
-      crd,
-      '--field-manager=helm',
-      '--type=json',
-      '-p',
-      JSON.stringify([{ op: 'remove', path }]),
-    )
+    await world.host('patch', crd, '--type=json', '-p', JSON.stringify([{ op: 'remove', path }]))
     const pods = createInformer(world.client, PODS, { namespace: NAMESPACE, labelSelector: 'pod-template-hash' })
     let mostVersions = 0
     pods.on(() => {

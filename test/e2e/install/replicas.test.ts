@@ -1,6 +1,7 @@
 /** Operator processes with the chart's arguments and rights, on a real API server: certificates and what clients are told. */
+import { hostname } from 'node:os'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { PODS, SECRETS } from '../../../src/api/core-resources.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
@@ -89,6 +90,17 @@ describe.runIf(canInstall)('stateless replicas', () => {
     await expect((await replica()).serving()).rejects.toThrow(`is not valid for ${PUBLIC}`)
     await soon('it says why', async () => running.output().includes(`is not valid for ${PUBLIC}`))
     await call(port, PUBLIC, { ...own, ca_data: renewed['ca.crt'] })
+  })
+
+  test('the leader resigns as soon as its pod is deleted, and goes on serving', async () => {
+    await deployChart(host.kubeconfigPath)
+    const spec = { serviceAccountName: 'kobe-operator', containers: [{ name: 'operator', image: 'kobe' }] }
+    await client.create(PODS, { metadata: { ...ref(hostname()), finalizers: ['example.com/hold'] }, spec })
+    const running = await replica()
+    await soon('it leads', async () => running.output().includes('started leading'))
+    await client.delete(PODS, ref(hostname()))
+    await soon('it has resigned', async () => running.output().includes('stopped leading'))
+    await call(await running.serving(), 'localhost', await target())
   })
 
   test('behind a publicly trusted certificate, clients get no CA', async () => {
