@@ -38,7 +38,7 @@ function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): 
   ]
 }
 
-/** Pools that name no namespace for their k3s members are stored with this one. Existing members are not affected. */
+/** For pools that name no namespace for their k3s members. Defaults apply on read too, so one stored without it rolls once. */
 export function defaultMemberNamespace(definitions: readonly Draft<CustomResourceDefinition>[], name: string): void {
   const k3s = property(property(specOf(definitions, 'ClusterPool'), 'backend'), 'k3s')
   k3s['default'] = {}

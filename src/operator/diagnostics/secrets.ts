@@ -5,7 +5,7 @@ import { gunzip, gzip } from 'node:zlib'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { KubeClient } from '../../kube/client.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
@@ -52,9 +52,5 @@ const packedOf = ({ data }: Secret): Buffer => Buffer.from(data?.[BUNDLE_KEY] ??
 const entryOf = (client: KubeClient, secret: Secret): BundleEntry => ({
   ...metaOf(secret),
   storedBytes: packedOf(secret).length,
-  async remove() {
-    await client.delete(SECRETS, refOf(secret), { uid: secret.metadata.uid }).catch((error: unknown) => {
-      if (!isKubeError(error, 'NotFound')) throw error
-    })
-  },
+  remove: () => deleteExact(client, SECRETS, refOf(secret), secret.metadata.uid),
 })

@@ -146,4 +146,10 @@ describe.runIf(canInstall)('the chart on a real API server', () => {
     await deployChart(host.kubeconfigPath, 'rbac.nodes=true')
     await may('patch nodes', 'yes')
   })
+
+  test('a second release is refused, even without CRDs', async () => {
+    const values = '--set=image.repository=kobe,crds.enabled=false,members.enabled=false'
+    const second = helm(host.kubeconfigPath, 'install', 'second', CHART, '--namespace=default', values)
+    await expect(second).rejects.toThrow('cannot be imported into the current release')
+  })
 })
