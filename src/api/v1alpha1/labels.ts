@@ -34,6 +34,8 @@ export const Label = {
   healthCheck: `${GROUP}/health-check`,
   /** Jobs of health checks, and their pods: UID of the ManagedCluster. */
   managedCluster: `${GROUP}/managed-cluster`,
+  /** Nodes: progress of a rotation. Also the key of the PreferNoSchedule taint on nodes that it has yet to replace. */
+  rotation: `${GROUP}/rotation`,
 } as const
 
 export const Annotation = {

@@ -23,5 +23,3 @@ export const SurgeSchema = object('A scaling group that launches replacements.',
 
 export type Replacement = Static<typeof ReplacementSchema>
 export type Surge = Static<typeof SurgeSchema>
-
-export const ROTATION_LABEL = 'kobe.kunobi.ninja/rotation'

@@ -4,9 +4,8 @@
  */
 
 import { NODES } from '../../api/core-resources.ts'
-import { Annotation, Finalizer, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { Annotation, Finalizer, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { ROTATION_LABEL } from '../../api/v1alpha1/replacement-status.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
@@ -160,7 +159,7 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
       return await patchNode(view, action, released(view, action))
     case 'LabelNode':
       return await patchNode(view, action, {
-        labels: { [ROTATION_LABEL]: action.rotation },
+        labels: { [Label.rotation]: action.rotation },
         spec: { taints: action.taints },
       })
     case 'CreateFreeze':

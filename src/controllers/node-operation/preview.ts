@@ -1,10 +1,14 @@
 /** Previews the drains of a rollout, from cached objects and dry-run evictions. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import type { DrainPolicy } from '../../core/drain/model.ts'
 import { type Finding, type FindingKind, type NodePreview, previewDrain } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
+import { allowsSurge } from '../../core/nodes/replace/strategy.ts'
+import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { isStopped, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import type { Note } from '../../core/plan.ts'
@@ -32,11 +36,12 @@ interface PreviewSubject {
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
   readonly members: readonly Member[]
   readonly removesNodes?: boolean
+  readonly request?: Pick<NodeOperationSpec, 'strategy' | 'maxSurge' | 'drainTimeout'>
 }
 
 export async function previewDrains(
   { clock }: Pick<NodeDeps, 'clock'>,
-  { cluster, session, members, removesNodes = false }: PreviewSubject,
+  { cluster, session, members, removesNodes = false, request = {} }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
@@ -44,8 +49,16 @@ export async function previewDrains(
   const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
   const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
   const notes = nodes.length < drained.length ? [info(part)] : []
-  const previews = previewFromCaches(cluster, session, { nodes, removesNodes, now: clock.now() })
-  const findings = previews.flatMap((preview) => preview.findings)
+  const previews = previewFromCaches({ ...drainPolicyOf(cluster), ...forcedAfter(request) }, session, {
+    nodes,
+    removesNodes,
+    now: clock.now(),
+  })
+  // A replacement that joins first brings the room for the pods.
+  const bringsRoom = request.strategy === 'Replace' && allowsSurge(request)
+  const findings = previews
+    .flatMap((preview) => preview.findings)
+    .filter(({ kind }) => !bringsRoom || kind !== 'NoRoom')
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
   const answers = await tryAll(session.client, pods)
@@ -56,7 +69,7 @@ export async function previewDrains(
 }
 
 function previewFromCaches(
-  cluster: ManagedCluster,
+  policy: DrainPolicy,
   session: ClusterSession,
   {
     nodes,
@@ -72,7 +85,7 @@ function previewFromCaches(
       pods: session.pods.list(),
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
-      policy: drainPolicyOf(cluster),
+      policy,
     },
     now,
   )
@@ -118,7 +131,7 @@ function subjectOf({ observed, session }: OperationView, now: number): PreviewSu
     return { cluster, session, members: leavingMembers(facts, holder.scale), removesNodes: true }
   if (holder.wanted === undefined && holder.type !== 'Upgrade') return undefined
   const { queue } = workOf(facts)
-  return { cluster, session, members: queue.flatMap(({ candidates }) => candidates) }
+  return { cluster, session, request: operation.spec, members: queue.flatMap(({ candidates }) => candidates) }
 }
 
 /** Nearly every pod has an emptyDir: that it goes is no news. */

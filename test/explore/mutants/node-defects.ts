@@ -28,8 +28,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'the only worker goes without being asked for',
     breaks: 'N1',
     file: `${NODES}/run/left-out.ts`,
-    find: 'if (last && !operation.spec.allowLastWorker)',
-    replace: 'if (last && operation.spec.allowLastWorker)',
+    find: '&& !operation.spec.allowLastWorker)',
+    replace: '&& operation.spec.allowLastWorker)',
     worlds: ['nodes-only-worker'],
   },
   {
@@ -164,8 +164,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a freeze does not stop the next batch',
     breaks: 'N7',
     file: `${NODES}/run/plan-next.ts`,
-    find: 'if (freezes.length > 0) return frozen',
-    replace: 'if (freezes.length > 9) return frozen',
+    find: '> 0) return frozen(facts, freezes, notes)',
+    replace: '> 9) return frozen(facts, freezes, notes)',
     worlds: ['nodes-freeze'],
   },
   {
@@ -204,8 +204,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a cancel waits for the whole run',
     breaks: 'C25',
     file: `${NODES}/run/plan-next.ts`,
-    find: 'return resume(facts) ?? cancelled(facts) ?? proceed(facts)',
-    replace: 'return resume(facts) ?? proceed(facts)',
+    find: 'return resume(facts) ?? cancelled(facts) ?? proceed(',
+    replace: 'return resume(facts) ?? proceed(',
     worlds: ['nodes-cancel-again'],
   },
   {

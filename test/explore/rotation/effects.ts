@@ -1,8 +1,8 @@
 /** What the planner's actions do to the world, and what must be true at that moment. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-cluster-status.ts'
-import { ROTATION_LABEL } from '../../../src/api/v1alpha1/replacement-status.ts'
 import { requestScope } from '../../../src/controllers/cluster/provider/machine-requests.ts'
 import { holderOf } from '../../../src/core/nodes/cluster/held-cluster.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
@@ -37,7 +37,7 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
     case 'CordonNode':
       return set({ cordon: 'ours' })
     case 'LabelNode':
-      return set({ labels: { [ROTATION_LABEL]: action.rotation }, taints: action.taints })
+      return set({ labels: { [Label.rotation]: action.rotation }, taints: action.taints })
     case 'ReleaseNode': {
       const isSafe = world.late?.node !== host.name
       return changeHost(demand(world, isSafe, 'N6: uncordoned while its termination is pending'), host.name, {

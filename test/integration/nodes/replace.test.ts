@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/core-resources.ts'
-import { ROTATION_LABEL } from '../../../src/api/v1alpha1/replacement-status.ts'
+import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { refOf } from '../../../src/kube/request-path.ts'
 import { listTriggers } from '../../../src/kube/triggers.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
@@ -11,7 +11,7 @@ import { startNodesWorld } from '../../support/nodes-world.ts'
 let world: NodesWorld
 let operator: NodesOperator
 beforeAll(async () => {
-  world = await startNodesWorld({ size: { ...DEMO_SIZE, workers: 3 } })
+  world = await startNodesWorld({ size: { ...DEMO_SIZE, workers: 2 } })
   await world.script({ [CLOUD_ANNOTATIONS.createTime]: '30ms' })
   operator = await world.startOperator()
   await world.settled()
@@ -27,7 +27,7 @@ async function expectReplaced(name: string, done: number, before: readonly strin
   expect(status).toMatchObject({ phase: 'Succeeded', message: `${done} node(s) replaced` })
   expect(
     (await world.nodes()).filter(
-      ({ spec }) => spec?.unschedulable || spec?.taints?.some(({ key }) => key === ROTATION_LABEL),
+      ({ spec }) => spec?.unschedulable || spec?.taints?.some(({ key }) => key === Label.rotation),
     ),
   ).toEqual([])
   expect(await layout()).toEqual(before)
@@ -45,7 +45,7 @@ test('a zone without capacity freezes the rotation, and deleting the freeze resu
 
   await world.script({ [CLOUD_ANNOTATIONS.noRoom]: null })
   await world.client.delete(CONFIG_MAPS, refOf(freeze!))
-  await expectReplaced('image', 3, before)
+  await expectReplaced('image', 2, before)
   expect((await rows()).flatMap(({ outOfDate }) => outOfDate)).toEqual([])
 })
 

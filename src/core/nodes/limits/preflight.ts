@@ -60,9 +60,14 @@ const CHECKS: readonly Check[] = [
   function everyOtherMachineRuns({ others }) {
     const down = others.filter((member) => !isRunning(member))
     if (down.length === 0) return undefined
+    const unlisted = down.find(({ machine }) => machine === undefined)?.name
+    const hint =
+      unlisted === undefined
+        ? ''
+        : ` (the provider does not list ${unlisted}; if it is gone, run \`kubectl delete node ${unlisted}\`)`
     return {
       reason: NodeReason.PreflightFailed,
-      message: `${down.length} other machine(s) are not running: ${named(down)}`,
+      message: `${down.length} other machine(s) are not running: ${named(down)}${hint}`,
     }
   },
   function everyOtherNodeIsReady({ others }) {

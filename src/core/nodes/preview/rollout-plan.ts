@@ -30,9 +30,19 @@ import { isReplace } from '../replace/strategy.ts'
 import type { LeftOut } from '../run/left-out.ts'
 import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
-import { differs, isRunning, isStopped, isWork, type RunFacts, reasonsToUpdate, runFacts } from '../run/run-facts.ts'
+import {
+  differs,
+  isRunning,
+  isStopped,
+  isWork,
+  type RunFacts,
+  reasonsToUpdate,
+  runFacts,
+  wantedOf,
+} from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
 import { previewScale } from '../scale/preview-scale.ts'
+import { settingsDrift } from '../settings/out-of-date.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../settings/store-settings.ts'
 import type {
   PlannedBatch,
@@ -58,7 +68,13 @@ export interface RolloutObserved extends ManagedClusterObserved, Pick<NodesObser
 export function planRollout(observed: RolloutObserved, request: RolloutRequest, now: number): RolloutPlan {
   const { facts, unknown } = factsOf(observed, request, now)
   const work = canTell(observed) ? workOf(facts) : { queue: [], leftOut: [] }
-  const pace = paceOf(observed)
+  const pace = paceOf({
+    ...observed,
+    // A replacement and a restart take different amounts of time.
+    operations: observed.operations.filter(
+      (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
+    ),
+  })
   const batches =
     request.type === 'Scale'
       ? previewScale(facts, estimateBatch(pace, 'worker'))
@@ -222,6 +238,7 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
     ...freezesOf(facts).map(({ reason }) =>
       note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
     ),
+    ...imageNotes(facts),
     ...back.map(({ name, node }) => {
       const message = `${name} was left behind by an earlier run and is put back in use first`
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))
@@ -237,6 +254,17 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]
+}
+
+function imageNotes(facts: RunFacts): Note[] {
+  const { members, cluster } = facts.observed
+  const count = members.filter(
+    (member) =>
+      settingsDrift(member.machine?.settings, omitUndefined<Settings>({ image: wantedOf(facts, member).image }))
+        .length > 0,
+  ).length
+  const message = `${count} node(s) have an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
+  return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
 }
 
 /** Its machine accepts no request until its current transition ends. */

@@ -14,6 +14,7 @@ import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-statu
 import { holderOf } from '../cluster/held-cluster.ts'
 import type { ClusterFacts, Member, NodesObserved, ScalingGroupFacts } from '../model.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
+import { allowsSurge } from './strategy.ts'
 
 export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
 
@@ -52,7 +53,7 @@ export function baseSize(view: ClusterView, { name, size }: ScalingGroupFacts): 
 
 /** How many machines may be added to the group. */
 export function surgeRoom(observed: NodesObserved, group: string): number {
-  if (Number.parseInt(String(observed.operation.spec.maxSurge), 10) === 0) return 0
+  if (!allowsSurge(observed.operation.spec)) return 0
   const scaling = scalingGroupOf(observed, group)
   return scaling?.maxSize === undefined ? MAX_BATCH : Math.max(0, scaling.maxSize - baseSize(observed, scaling))
 }

@@ -1,6 +1,6 @@
 /** The label, soft taint and optional cordon of nodes outside of the batch. The taint steers evicted pods to nodes that will stay. */
 
-import { ROTATION_LABEL } from '../../../api/v1alpha1/replacement-status.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import type { Member, NodeFacts, RotationLabel } from '../model.ts'
 import type { NodeAction } from '../run/action.ts'
@@ -15,13 +15,13 @@ const WRITES_PER_PASS = 50
 /** Undefined if the node already has this label, and the taint that goes with it. */
 export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeAction | undefined {
   const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
-  if (node.labels?.[ROTATION_LABEL] === rotation && hasRotationTaint(node) === tainted) return undefined
-  const others = (node.taints ?? []).filter(({ key }) => key !== ROTATION_LABEL)
-  const taints = tainted ? [...others, { key: ROTATION_LABEL, value: 'old', effect: 'PreferNoSchedule' }] : others
+  if (node.labels?.[Label.rotation] === rotation && hasRotationTaint(node) === tainted) return undefined
+  const others = (node.taints ?? []).filter(({ key }) => key !== Label.rotation)
+  const taints = tainted ? [...others, { key: Label.rotation, value: 'old', effect: 'PreferNoSchedule' }] : others
   return { kind: 'LabelNode', ...nodeFence(node), rotation, taints }
 }
 
-const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === ROTATION_LABEL)
+const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
 
 /** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
 export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined

@@ -12,7 +12,7 @@ import {
   upToDate,
 } from '../../../../test/support/objects/node-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { ROTATION_LABEL } from '../../../api/v1alpha1/replacement-status.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import { workloadOf } from '../limits/workload.ts'
 import type { DrainFacts, Member, NodesObserved, WorkloadFacts } from '../model.ts'
@@ -23,7 +23,7 @@ import { planNodeOperation } from '../run/plan-node-operation.ts'
 
 const CAN_REPLACE = { ...CAN_RESTART, replace: true, etcdMembership: true }
 const IDLE = { longJobs: [], tier: 0, stateful: false }
-const TAINTED = { labels: { [ROTATION_LABEL]: 'old' }, taints: [{ key: ROTATION_LABEL, effect: 'PreferNoSchedule' }] }
+const TAINTED = { labels: { [Label.rotation]: 'old' }, taints: [{ key: Label.rotation, effect: 'PreferNoSchedule' }] }
 
 const old = (name: string, workload: Partial<WorkloadFacts> = {}, over: MemberOptions = {}): Member => ({
   ...aMember(name, { ...over, node: { ...TAINTED, ...over.node } }),
@@ -74,6 +74,15 @@ describe('what is replaced', () => {
     ['version', { version: '1.31.0' }, 'w2'],
     ['age, never counting from the future', { createdBefore: formatTimestamp(T0 + MINUTE) }, 'w3'],
   ])('by %s', ([, request, expected]) => expect(order(mixed, request)).toBe(expected))
+
+  test('a machine without a known image is not taken for up to date', () => {
+    expect(order([aMember('w1', upToDate)], { settings: { worker: { image: 'b' } } })).toBe('w1')
+  })
+
+  test('the plan of a restart points out outdated images', () => {
+    const { notes } = preview(mixed, { strategy: 'Restart', settings: { worker: { image: 'b' } } })
+    expect(notes[0]?.message).toContain('1 node(s) have an outdated image')
+  })
 
   test('L1: an image that was set on the scaling group beforehand is the target', () => {
     expect(order(mixed, {}, { over: { scalingGroups: [{ name: 'worker', size: 3, settings: { image: 'a' } }] } })).toBe(
@@ -157,7 +166,7 @@ describe('order', () => {
 
 const batch = [{ name: 'w1', machineId: 'm-w1', bootId: 'boot-1' }]
 const inBatch = (rotation: string, drain?: DrainFacts): Member[] => [
-  old('w1', {}, { drain, node: { mark: 'boot-1', cordon: 'ours', labels: { [ROTATION_LABEL]: rotation } } }),
+  old('w1', {}, { drain, node: { mark: 'boot-1', cordon: 'ours', labels: { [Label.rotation]: rotation } } }),
   aMember('w2', upToDate),
 ]
 

@@ -1,5 +1,6 @@
 /** Whether an operation replaces nodes. */
 
+import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { NodesObserved } from '../model.ts'
 
 /** Without a strategy, nodes are replaced only if the provider cannot restart them. */
@@ -11,3 +12,6 @@ export function isReplace({
   if (spec.strategy !== undefined) return spec.strategy === 'Replace'
   return spec.restart === undefined && capabilities.replace && !capabilities.restart && !capabilities.reboot
 }
+
+export const allowsSurge = ({ maxSurge }: Pick<NodeOperationSpec, 'maxSurge'>): boolean =>
+  Number.parseInt(String(maxSurge), 10) !== 0

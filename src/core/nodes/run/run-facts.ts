@@ -2,6 +2,7 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
 import type {
   Batch,
   BatchNode,
@@ -10,7 +11,6 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
-import { ROTATION_LABEL } from '../../../api/v1alpha1/replacement-status.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
 import { isFailedReplacement, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -94,7 +94,7 @@ export function reasonsToUpdate(facts: RunFacts, member: Member): string[] {
 
 /** The Node of a machine that somebody else terminated. Our label shows that the provider listed the machine before. */
 export const isOrphan = ({ machine, node }: Member): boolean =>
-  machine === undefined && node?.ready === false && node.labels?.[ROTATION_LABEL] !== undefined
+  machine === undefined && node?.ready === false && node.labels?.[Label.rotation] !== undefined
 
 export const differs = (facts: RunFacts, member: Member): boolean =>
   facts.holder.type === 'Upgrade'

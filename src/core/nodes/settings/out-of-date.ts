@@ -37,6 +37,9 @@ export const createdAtOf = ({ machine, node }: Member): number | undefined =>
 export function replacementReasons(member: Member, { settings, version, createdBefore }: ReplacementTarget): string[] {
   if (member.machine === undefined) return []
   const reasons = settingsDrift(member.machine.settings, settings)
+  // Otherwise a rotation to a new image would succeed without replacing anything.
+  if (settings.image !== undefined && member.machine.state === 'Running' && member.machine.settings.image === undefined)
+    reasons.push(`the provider reports no image, wanted ${settings.image}`)
   if (version !== undefined && isBehind(member, version))
     reasons.push(`kubelet ${member.node?.kubeletVersion}, wanted ${version}`)
   if (createdBefore !== undefined && (createdAtOf(member) ?? createdBefore) < createdBefore)

@@ -1,0 +1,83 @@
+/** What the pods of a node mean for its replacement, through the real controllers. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { NODES } from '../../../src/api/core-resources.ts'
+import { isControlNode } from '../../../src/api/node-facts.ts'
+import { STATEFUL_SETS } from '../../../src/controllers/cluster/workload-kinds.ts'
+import { DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
+import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'
+import type { NodesOperator, NodesWorld } from '../../support/nodes-world.ts'
+import { startNodesWorld } from '../../support/nodes-world.ts'
+
+describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotation', () => {
+  let world: NodesWorld
+  let operator: NodesOperator
+  beforeAll(async () => {
+    world = await startNodesWorld({ size: { ...DEMO_SIZE, workers: 3 }, timings: { readyDelayMs: 500 } })
+    operator = await world.startOperator()
+    await world.settled()
+    await world.patchCluster({
+      order: ['tier=payments'],
+      drain: { retryInterval: '1s', waitCompleted: { matchLabels: { app: 'train' } } },
+    })
+    await world.want('workers', { image: 'v2' })
+  })
+  afterAll(() => world[Symbol.asyncDispose]())
+
+  const containers = [{ name: 'main', image: 'app:1' }]
+  const runPod = (name: string, nodeName: string, labels: Record<string, string>) =>
+    world.client.raw('POST', '/api/v1/namespaces/default/pods', {
+      metadata: { name, labels },
+      spec: { nodeName, containers },
+    })
+  const reports = (operation: string, text: string) =>
+    world.until(
+      text,
+      async () => JSON.stringify((await world.operation(operation)).status ?? {}).includes(text),
+      120_000,
+    )
+  const nodeNamed = async (name: string) => (await world.nodes()).find(({ metadata }) => metadata.name === name)
+
+  test('R1, R7: tiers and long jobs go later, and drainTimeout removes a pod that blocks', async () => {
+    await runPod('train', 'worker-1', { app: 'train' })
+    await runPod('unmanaged', 'worker-2', { tier: 'payments' })
+    const request = { strategy: 'Replace', drainTimeout: '3s' } as const
+    await world.until('the plan knows the pods', async () => {
+      const { batches } = await operator.insight.plan(await world.cluster(), request)
+      return batches.map(({ nodes }) => nodes[0]?.name).join() === 'worker-3,worker-2,worker-1'
+    })
+    await world.begin('jobs', request)
+    await reports('jobs', 'waiting for long jobs: default/train on worker-1')
+    expect(await nodeNamed('worker-2')).toBeUndefined()
+    expect((await nodeNamed('worker-1'))?.spec).not.toHaveProperty('unschedulable')
+    await world.client.delete(DRAIN_PODS, { name: 'train', namespace: 'default' })
+    expect((await world.ended('jobs')).status?.message).toBe('3 node(s) replaced')
+  }, 240_000)
+
+  test('R2: the machine stays until the successor of its stateful pod is Ready', async () => {
+    const workers = async () =>
+      (await world.nodes()).filter((node) => !isControlNode(node)).map(({ metadata }) => metadata.name)
+    const labels = { app: 'ledger' }
+    const admit = (name: string) =>
+      world.client.patch(NODES, { name }, { type: 'merge', body: { metadata: { labels } } })
+    const [home = '', next = ''] = await workers()
+    await admit(home)
+    const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }]
+    const metadata = { name: 'ledger', namespace: 'default' }
+    await world.client.raw('POST', '/apis/apps/v1/namespaces/default/statefulsets', {
+      metadata,
+      spec: {
+        selector: { matchLabels: labels },
+        template: { metadata: { labels }, spec: { containers, volumes, nodeSelector: labels } },
+      },
+    })
+    await world.until(
+      'it serves',
+      async () => (await world.client.get(STATEFUL_SETS, metadata)).status?.availableReplicas === 1,
+    )
+    await world.want('workers', { image: 'v3' })
+    await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
+    await reports('stateful', 'SuccessorNotReady: default/ledger')
+    await admit(next)
+    expect((await world.ended('stateful')).status?.message).toBe('1 node(s) replaced')
+  }, 240_000)
+})
