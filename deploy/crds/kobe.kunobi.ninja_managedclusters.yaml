@@ -1720,6 +1720,10 @@ spec:
                             minLength: 1
                             maxLength: 512
                             type: string
+                      kubernetesVersion:
+                        description: Kubernetes version of its predecessor.
+                        minLength: 1
+                        type: string
                     required:
                       - name
                       - replaces

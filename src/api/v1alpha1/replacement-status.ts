@@ -12,6 +12,7 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   group: name('Name of the group.'),
   zone: optional(name('Zone of its predecessor.')),
   settings: NodeSettingsSchema,
+  kubernetesVersion: optional(name('Kubernetes version of its predecessor.')),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {

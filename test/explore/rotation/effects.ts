@@ -33,7 +33,7 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
   const set = (change: Partial<NodeFacts>) => changeHost(world, host.name, { node: { ...node, ...change } })
   switch (action.kind) {
     case 'MarkNode':
-      return set({ mark: action.bootId })
+      return demand(set({ mark: action.bootId }), world.freezes.length === 0, 'N7: a node is taken during a freeze')
     case 'CordonNode':
       return set({ cordon: 'ours' })
     case 'LabelNode':

@@ -52,7 +52,7 @@ describe('C16: the rest of the cluster', () => {
     [
       'a machine that is not shown',
       aMember('w2', { machine: null }),
-      'PreflightFailed: 1 other machine(s) are not running: w2',
+      'PreflightFailed: 1 other machine(s) are not running: w2 (the provider does not list w2; if it is gone, delete its Node)',
     ],
     [
       'a node that is not Ready',

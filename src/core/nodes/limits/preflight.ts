@@ -62,9 +62,7 @@ const CHECKS: readonly Check[] = [
     if (down.length === 0) return undefined
     const unlisted = down.find(({ machine }) => machine === undefined)?.name
     const hint =
-      unlisted === undefined
-        ? ''
-        : ` (the provider does not list ${unlisted}; if it is gone, run \`kubectl delete node ${unlisted}\`)`
+      unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; if it is gone, delete its Node)`
     return {
       reason: NodeReason.PreflightFailed,
       message: `${down.length} other machine(s) are not running: ${named(down)}${hint}`,

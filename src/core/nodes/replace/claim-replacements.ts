@@ -158,6 +158,9 @@ function replacementFor({ observed }: RunFacts, { name, group, zone, machine, no
   return omitUndefined({
     name: `${prefix}-${suffix}`,
     replaces: name,
+    // After an upgrade in place, the image alone would bring the old version back.
+    kubernetesVersion:
+      machine?.kubernetesVersion ?? ((observed.capabilities.upgrade && node?.kubeletVersion) || undefined),
     group,
     zone,
     settings: omitUndefined<NodeSettings>({ ...settings, affinityGroups: affinityGroups?.slice() }),

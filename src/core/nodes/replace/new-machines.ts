@@ -118,7 +118,7 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
   if (member === undefined) {
     if (facts.observed.ungrouped.includes(name))
       return { actions: [], waits: `replacement ${name} does not match the selector of group ${group}` }
-    const { version } = facts.observed.operation.spec
+    const { version = replacement.kubernetesVersion } = facts.observed.operation.spec
     const settings = { ...replacement.settings, ...facts.wanted.get(group) }
     const type = facts.groups.get(group)?.type ?? 'worker'
     const machine = omitUndefined<NewMachine>({

@@ -4,6 +4,7 @@
  */
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { Batch, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -20,7 +21,7 @@ import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { remaining, tooManySkipped } from '../run/plan-batch.ts'
-import { end } from '../run/plan-next.ts'
+import { end, freezesOf } from '../run/plan-next.ts'
 import { releaseHeldNodes } from '../run/release.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { batchDeadline, differs, isProviderLost, isServing } from '../run/run-facts.ts'
@@ -105,8 +106,20 @@ function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined
   if (holder.freeze !== undefined || rivalOperation(observed) !== undefined) return true
   // Giving up before the replacement is Ready would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
-  if (isPostponed(facts, member) || missedWindow(facts) || (hold !== undefined && isCancelled(observed))) return true
+  if (
+    isFrozenBeforeDrain(facts, member) ||
+    isPostponed(facts, member) ||
+    missedWindow(facts) ||
+    (hold !== undefined && isCancelled(observed))
+  )
+    return true
   return (!batch?.surge || hold !== undefined) && yieldsToDeadNode(facts, member)
+}
+
+/** Provisioning takes minutes. A freeze during that time keeps the node in service; its replacement stays as a spare. */
+function isFrozenBeforeDrain(facts: RunFacts, { name, node }: Member): boolean {
+  const isDraining = ['draining', 'drained'].includes(node?.labels?.[Label.rotation] ?? '')
+  return freezesOf(facts).length > 0 && !isDraining && facts.entries.get(name)?.terminateRequestedAt === undefined
 }
 
 /** Another node went down meanwhile. It uses up the budget, and only a new batch can replace it. */

@@ -10,9 +10,10 @@ import { awaitJobs } from '../limits/long-jobs.ts'
 import type { BatchSelection } from '../limits/pick-batch.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
+import { isAutomatic } from '../rotation/gate.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isCancelled } from '../run/cancellation.ts'
-import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
+import { end, freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { isSelected } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
@@ -100,5 +101,12 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
   if (holder.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
   const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
   const problems = [...short, ...(holder.batches === undefined ? [] : preflight(facts, []))]
-  return problems.length === 0 ? undefined : wait(facts, problems)
+  return problems.length === 0 ? allLeftOut(facts) : wait(facts, problems)
+}
+
+/** Automatic operations come back for such nodes periodically, and would raise an alert each time. */
+function allLeftOut(facts: RunFacts): Step | undefined {
+  const [first] = workOf(facts).leftOut
+  if (first === undefined || facts.holder.done || isAutomatic(facts.observed.operation)) return undefined
+  return end(facts, { phase: 'Failed', reason: first.reason, message: 'none of the outdated nodes can be replaced' })
 }

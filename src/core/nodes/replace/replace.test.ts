@@ -5,6 +5,7 @@ import type { HeldOptions, MemberOptions } from '../../../../test/support/object
 import {
   aManagedCluster,
   aMember,
+  aNodeOperation,
   CAN_RESTART,
   healthyEtcd,
   heldNodes,
@@ -105,6 +106,25 @@ describe('what is replaced', () => {
     expect(plan.totalNodes).toBe(3)
   })
 
+  test('a rotation that can replace none of its nodes fails', () => {
+    const over = { capabilities: { ...CAN_REPLACE, etcdMembership: false } }
+    expect(stored(pass(control, { over }))?.outcome).toMatchObject({ phase: 'Failed', reason: 'Unsupported' })
+  })
+
+  test("a replacement inherits its predecessor's zone, version and other settings", () => {
+    const observed = rotating([old('w1', {}, { zone: 'b', machine: { kubernetesVersion: 'v1.31.2' } })])
+    const [claim] = planNodeOperation(observed, T0).actions.filter((action) => action.kind === 'SetCluster')
+    const { actions } = planNodeOperation({ ...observed, cluster: { ...observed.cluster, status: claim!.status } }, T0)
+    expect(actions).toMatchObject([
+      { machine: { zone: 'b', kubernetesVersion: 'v1.31.2', settings: { offering: 'v2', rootDiskSizeGB: 20 } } },
+    ])
+  })
+
+  test('the counts are kept while the machines cannot be read', () => {
+    const operation = aNodeOperation({ strategy: 'Replace' }, { status: pass(workers).status })
+    expect(pass([], { over: { operation, machinesKnown: false } }).status.counts?.total).toBe(3)
+  })
+
   test('the only worker is replaced with surge, and left out without', () => {
     expect([order([old('w1')]), order([old('w1')], { maxSurge: 0 })]).toEqual(['w1', ''])
   })
@@ -160,7 +180,9 @@ describe('order', () => {
   test('a node whose drain was skipped gets one more turn', () => {
     const skipped = [{ name: 'w1', message: 'blocked' }]
     expect(stored(pass([old('w1')], { holder: { skipped } }))).not.toHaveProperty('skipped')
-    expect(stored(pass([old('w1')], { holder: { skipped, retriedSkipped: true } }))?.outcome?.phase).toBe('Succeeded')
+    expect(stored(pass([old('w1')], { holder: { done: 1, skipped, retriedSkipped: true } }))?.outcome?.phase).toBe(
+      'Succeeded',
+    )
   })
 })
 

@@ -66,6 +66,10 @@ const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
   })
 
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
+  // Nodes that cannot be read would drop out of the counts.
+  const { machinesKnown, nodesKnown } = facts.observed
+  if (before.counts !== undefined && facts.holder.type === 'Rollout' && !(machinesKnown && nodesKnown))
+    return unheld(before)
   const counts = facts.holder.type === 'Destroy' ? countsOfDestroy(facts, before.counts) : countsOf(facts)
   return omitUndefined({
     state: stateOf(facts.observed.cluster),
