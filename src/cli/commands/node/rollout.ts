@@ -1,10 +1,8 @@
-import type { KobeApi } from '../../../client/api.ts'
-import { type CommandContext, defineCommand } from '../../define-command.ts'
-import type { ExpectedMs } from '../../live/node-pace.ts'
-import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from '../../nodes/begin-operation.ts'
+import { defineCommand } from '../../define-command.ts'
+import { FOLLOW_OPTIONS } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import { printPlanInShort, type RolloutPlan } from '../../nodes/plan-table.ts'
-import { ROLLOUT_OPTIONS, type RolloutRequest, rolloutRequest } from '../../nodes/rollout-options.ts'
+import { previewOrRun } from '../../nodes/preview-or-run.ts'
+import { ROLLOUT_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 
 export const rolloutCommand = defineCommand({
   details: [
@@ -29,34 +27,5 @@ export const rolloutCommand = defineCommand({
   ],
   args: [CLUSTER_ARGUMENT],
   options: [...ROLLOUT_OPTIONS, ...FOLLOW_OPTIONS],
-  async run(context, input) {
-    const following = followingOf(input)
-    const cluster = input.args[0] ?? ''
-    const request = rolloutRequest(input)
-    const plan = await printRolloutPlan(context, await context.api(), { cluster, request })
-    const expectedMs = plan === undefined ? undefined : expectedOf(plan)
-    return await beginAndFollow(context, { cluster, type: 'Rollout', ...request }, { ...following, expectedMs })
-  },
+  run: (context, input) => previewOrRun(context, input, rolloutRequest(input)),
 })
-
-interface PlanQuery {
-  readonly cluster: string
-  readonly request: RolloutRequest
-}
-
-/** A refusal is reported by the rollout itself, since the plan may already be out of date. */
-async function printRolloutPlan(
-  context: CommandContext,
-  api: KobeApi,
-  { cluster, request }: PlanQuery,
-): Promise<RolloutPlan | undefined> {
-  const { output, format, signal } = context
-  if (format === 'yaml') return undefined
-  const plan = await api.call('planRolloutOfSettings', { params: { name: cluster }, body: request }, { signal })
-  if (format === 'json') output.event({ event: 'plan', plan })
-  else if (plan.refused === undefined) printPlanInShort(context, plan)
-  return plan
-}
-
-const expectedOf = ({ batches }: RolloutPlan): ExpectedMs =>
-  Object.fromEntries(batches.map(({ group, estimateMs }) => [group, estimateMs]))
