@@ -35,7 +35,7 @@ export async function observeUpgrade(
   }
 }
 
-export async function findRemovedApiUses(
+async function findRemovedApiUses(
   client: KubeClient,
   target: string,
 ): Promise<Pick<UpgradeFacts, 'removedApiUses' | 'removedApiError'>> {

@@ -19,6 +19,7 @@ test.for([
     { managedFields: [wrote('kubectl-create', BETA, 2025), wrote('kubectl', STABLE, 2026)] },
     undefined,
   ],
+  ['within the same second', { managedFields: [wrote('helm', STABLE, 2026), wrote('helm', BETA, 2026)] }, undefined],
   ['the control plane', { managedFields: [wrote('kube-apiserver', BETA, 2025)] }, undefined],
   ['the last applied manifest', applied(JSON.stringify({ apiVersion: BETA })), 'kubectl apply'],
   ['a broken annotation', applied('{'), undefined],

@@ -52,10 +52,13 @@ const CONTROL_PLANE = /^(kube-apiserver|kube-controller-manager|kube-scheduler|k
 export function writerUsing({ metadata }: KubeObject, apiVersion: string): string | undefined {
   const lastApplied = lastAppliedVersion(metadata.annotations?.['kubectl.kubernetes.io/last-applied-configuration'])
   if (lastApplied === apiVersion) return 'kubectl apply'
+  // Times are whole seconds. Within one second, a write in another version counts as the later one.
+  const order = (entry: Record<string, unknown>): string =>
+    `${entry['time']} ${entry['apiVersion'] === apiVersion ? 0 : 1}`
   const entries = (metadata.managedFields ?? [])
     .filter(isRecord)
     .filter(({ manager }) => !CONTROL_PLANE.test(String(manager)))
-    .toSorted((a, b) => String(a['time']).localeCompare(String(b['time'])))
+    .toSorted((a, b) => order(a).localeCompare(order(b)))
   const current = [...new Map(entries.map((entry) => [clientOf(entry), entry])).values()]
   const writer = current.find((entry) => entry['apiVersion'] === apiVersion)
   return writer && String(writer['manager'])
