@@ -40,7 +40,7 @@ async function launchFailure({ autoScaling }: AwsSession, group: Group, now: num
   )
   if (latest?.StatusCode !== 'Failed' && latest?.StatusCode !== 'Cancelled') return undefined
   if (now - Number(latest.EndTime ?? latest.StartTime) > RECENT_FAILURE_MS) return undefined
-  const reason = oneLine(latest.StatusMessage ?? latest.StatusCode)
+  const reason = oneLine(latest.StatusMessage ?? latest.StatusCode).replace(/\.$/, '')
   // Activities carry no error code, only this text.
   const code = /capacity/i.test(reason) ? 'InsufficientCapacity' : 'Refused'
   return { code, message: `Auto Scaling group ${group.name} cannot launch: ${reason}` }
