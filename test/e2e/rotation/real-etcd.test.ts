@@ -108,7 +108,9 @@ describe.runIf(canRun)('control nodes over real etcd (npm run e2e -- rotation)',
   afterAll(() => cleanup.disposeAsync())
 
   test('a provider that cannot remove members replaces none of them', async () => {
-    expect((await guest.cli('node rotate prod --image v2')).output).toContain('cannot remove etcd members')
+    const { code, output } = await guest.cli('node rotate prod --image v2')
+    expect(output).toContain('cannot remove etcd members')
+    expect(code).not.toBe(0)
     expect(history).toEqual([])
   })
 
