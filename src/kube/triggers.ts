@@ -3,8 +3,6 @@ import { CONFIG_MAPS, type ConfigMap } from '../api/core-resources.ts'
 import type { Draft, KubeObject } from '../api/resource.ts'
 import { Label } from '../api/v1alpha1/labels.ts'
 import type { KubeClient } from './client.ts'
-import { isKubeError } from './errors.ts'
-import { refOf } from './request-path.ts'
 
 /** All triggers in the cluster's namespace. @throws KubeError: unreadable freezes must not pass for none */
 export async function listTriggers(client: KubeClient, { metadata }: KubeObject): Promise<ConfigMap[]> {
@@ -20,13 +18,4 @@ export function applyTrigger(client: KubeClient, trigger: Draft<ConfigMap>): Pro
   const { name = '', namespace = '' } = trigger.metadata
   const body = { apiVersion: 'v1', kind: CONFIG_MAPS.kind, ...trigger }
   return client.patch(CONFIG_MAPS, { name, namespace }, { type: 'apply', body }, { force: true })
-}
-
-/** Idempotent. One that was recreated since it was read stays. */
-export async function deleteTrigger(client: KubeClient, trigger: ConfigMap): Promise<void> {
-  try {
-    await client.delete(CONFIG_MAPS, refOf(trigger), { uid: trigger.metadata.uid })
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-  }
 }

@@ -70,12 +70,16 @@ export function createNodeCaches({ client, namespace, clock, log }: NodeCacheOpt
   }
 }
 
-/** Resolves when all caches have synced, or on abort. */
+/** An older Role may not list triggers, which must not keep the operator from serving pools. */
+export const requiredCaches = ({ clusters, operations }: NodeCaches) => ({ clusters, operations })
+
+/** Starts all caches. Resolves when the required ones have synced, or on abort. */
 export async function startNodeCaches(
   { clusters, operations, triggers }: NodeCaches,
   signal: AbortSignal,
 ): Promise<void> {
-  await Promise.all([clusters.start(signal), operations.start(signal), triggers.start(signal)])
+  const required = Promise.all([clusters.start(signal), operations.start(signal)])
+  await Promise.race([required, triggers.start(signal).then(() => required)])
 }
 
 export function createNodeDeps(options: NodeDepsOptions): NodeDeps {

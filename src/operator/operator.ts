@@ -31,7 +31,7 @@ import { createControllerDeps, runControllers } from './controllers.ts'
 import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
-import { createNodeCaches, createNodeDeps, runNodeControllers, startNodeCaches } from './nodes.ts'
+import { createNodeCaches, createNodeDeps, requiredCaches, runNodeControllers, startNodeCaches } from './nodes.ts'
 import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
@@ -107,7 +107,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
   const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
-  const started = waitForCaches(synced, { ...caches, ...nodeCaches }, options)
+  const started = waitForCaches(synced, { ...caches, ...requiredCaches(nodeCaches) }, options)
   const role = { isLeader: false }
   const leading = started.then(() => lead(options, { pools: deps, nodes }, role, stopping.signal))
   return await onceStarted(started, {
@@ -237,7 +237,7 @@ async function serve(
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
       crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),
       onStatusPruned: (error) => deps.crdGuard.report(error),
-      notReady: () => unsyncedCaches({ ...caches, ...nodes.caches }),
+      notReady: () => unsyncedCaches({ ...caches, ...requiredCaches(nodes.caches) }),
       diagnostics,
       limits: options.limits,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),

@@ -4052,7 +4052,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Selects the nodes that match all given criteria.
+       * Only the nodes that match all given criteria.
        */
       selector?: {
         /**
@@ -4363,7 +4363,7 @@ export interface Operations {
        */
       groups?: string[]
       /**
-       * Selects the nodes that match all given criteria.
+       * Only the nodes that match all given criteria.
        */
       selector?: {
         /**

@@ -26,6 +26,7 @@ import { objectKey } from '../../kube/object-key.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains } from '../node-operation/preview.ts'
+import { readTriggers } from '../rotation/read-triggers.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
 import { nodeRows } from './node-rows.ts'
@@ -120,7 +121,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),
-    freezes: freezesFor(cluster, deps.caches.triggers.list()),
+    freezes: freezesFor(cluster, await readTriggers(deps, cluster)),
     problems: verdict.problems,
     clusterWide: verdict.clusterWide,
   })

@@ -10,10 +10,10 @@ import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { splitKey } from '../../kube/object-key.ts'
-import { listTriggers } from '../../kube/triggers.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
+import { readTriggers } from '../rotation/read-triggers.ts'
 import type { Drains } from './drains.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
 
@@ -94,8 +94,7 @@ export async function observeOperation(
   const mayClaim = cluster.status?.operation === undefined && !hasEnded(operation)
   const upgrade = mayClaim ? await observeUpgrade(seen, operation.spec) : {}
   // Read last and past the cache: a lagging watch must not let another node start.
-  const triggers =
-    freshness === Freshness.Cached ? deps.caches.triggers.list() : await listTriggers(deps.client, cluster)
+  const triggers = await readTriggers(deps, cluster, { fresh: freshness !== Freshness.Cached })
   const freezes = freezesFor(cluster, triggers)
   return {
     ...seen,

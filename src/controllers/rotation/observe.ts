@@ -11,10 +11,10 @@ import { pendingTriggers } from '../../core/nodes/rotation/plan-triggers.ts'
 import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
-import { listTriggers } from '../../kube/triggers.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { checkRotation, operationsOf } from '../cluster/insight.ts'
 import { capabilitiesOf, observeCluster } from '../cluster/observe-cluster.ts'
+import { readTriggers } from './read-triggers.ts'
 
 /** Without a policy nothing here depends on nodes or machines, and a hanging provider must not delay a freeze's status. */
 const UNOBSERVED = {
@@ -28,8 +28,8 @@ const UNOBSERVED = {
   capabilities: { restart: false, replace: false, changes: new Set<never>() },
 }
 
-export const observeCached = (deps: NodeDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
-  observe(deps, cluster, operationsOf(deps, cluster), deps.caches.triggers.list())
+export const observeCached = async (deps: NodeDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
+  observe(deps, cluster, operationsOf(deps, cluster), await readTriggers(deps, cluster))
 
 /** Reads the cluster, its operations and its triggers from the API server. Undefined if the cluster is gone. */
 export async function observeFresh(deps: NodeDeps, cached: ManagedCluster): Promise<RotationObserved | undefined> {
@@ -39,7 +39,7 @@ export async function observeFresh(deps: NodeDeps, cached: ManagedCluster): Prom
   if (cluster === undefined) return undefined
   const [{ items }, triggers] = await Promise.all([
     client.list(NODE_OPERATIONS, { namespace }),
-    listTriggers(client, cluster),
+    readTriggers(deps, cluster, { fresh: true }),
   ])
   return await observe(
     deps,

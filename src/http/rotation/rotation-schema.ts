@@ -15,7 +15,12 @@ export const RotateBody = Type.Object(
         maxItems: 64,
       }),
     ),
-    selector: Type.Optional({ ...SelectorBody, additionalProperties: false }),
+    selector: Type.Optional(
+      Type.Object(SelectorBody.properties, {
+        description: 'Only the nodes that match all given criteria.',
+        additionalProperties: false,
+      }),
+    ),
     maxUnavailable: Type.Optional(MaxUnavailable),
     maxSurge: Type.Optional(
       Type.Unsafe<number | string>({

@@ -1,9 +1,12 @@
 /** `/v1/clusters/{name}/rotate` and `/freeze`. */
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { CONFIG_MAPS } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { freezeName, freezeObjects, freezesFor, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
-import { applyTrigger, deleteTrigger, listTriggers } from '../../kube/triggers.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { refOf } from '../../kube/request-path.ts'
+import { applyTrigger, listTriggers } from '../../kube/triggers.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { ClusterView } from '../clusters/cluster-schema.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
@@ -146,7 +149,8 @@ async function unfreeze({ deps: { client } }: ClusterServices, cluster: ManagedC
     const detail = `spec.policy.freeze is set (${freeze.reason}): remove it from the ManagedCluster first`
     throw new ApiError('cluster_state_refused', { detail, field: 'name' })
   }
-  for (const object of freezeObjects(cluster, await listTriggers(client, cluster))) await deleteTrigger(client, object)
+  for (const object of freezeObjects(cluster, await listTriggers(client, cluster)))
+    await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
 }
 
 /** The status follows a moment later, and only while an operator leads. */

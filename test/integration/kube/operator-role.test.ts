@@ -25,6 +25,26 @@ import { eventually, ROOT } from '../../support/run.ts'
 const RBAC = join(ROOT, 'deploy', 'rbac')
 const OPERATOR = 'kobe-operator'
 
+const REMOVED_API_KINDS = [
+  'admissionregistration.k8s.io/validatingadmissionpolicies',
+  'admissionregistration.k8s.io/validatingadmissionpolicybindings',
+  'admissionregistration.k8s.io/mutatingadmissionpolicies',
+  'admissionregistration.k8s.io/mutatingadmissionpolicybindings',
+  'autoscaling/horizontalpodautoscalers',
+  'certificates.k8s.io/clustertrustbundles',
+  'coordination.k8s.io/leasecandidates',
+  'flowcontrol.apiserver.k8s.io/flowschemas',
+  'flowcontrol.apiserver.k8s.io/prioritylevelconfigurations',
+  'networking.k8s.io/ipaddresses',
+  'networking.k8s.io/servicecidrs',
+  'resource.k8s.io/deviceclasses',
+  'resource.k8s.io/resourceclaims',
+  'resource.k8s.io/resourceclaimtemplates',
+  'resource.k8s.io/resourceslices',
+  'storage.k8s.io/csistoragecapacities',
+  'storage.k8s.io/volumeattributesclasses',
+]
+
 /** What this run has no occasion for, or not each time. */
 const NOT_ALWAYS_ASKED: Readonly<Record<string, string>> = {
   'delete batch/jobs': 'a Job of a health check that has ended, which may come later',
@@ -33,6 +53,10 @@ const NOT_ALWAYS_ASKED: Readonly<Record<string, string>> = {
   'list batch/jobs': 'a verified cleanup of a k3s member',
   'list pods': 'a bootstrap job that has not succeeded',
   'get pods/proxy': 'the API server on a control node of kubeadm',
+  'delete nodes': 'a rotation or a scale-down',
+  ...Object.fromEntries(
+    REMOVED_API_KINDS.map((kind) => [`list ${kind}`, 'the check for removed APIs before an upgrade']),
+  ),
   'delete pods': 'onTimeout Force of a drain',
   'get pods': 'an eviction without a clear answer',
   'list persistentvolumes': 'a volume that has not let go',
@@ -81,6 +105,10 @@ function withToken(kubeconfig: string, token: string): string {
   return stringify({ ...config, users: config.users.map(({ name }: Any) => ({ name, user: { token } })) })
 }
 
+/** The Role as it was before triggers existed. */
+const withoutTriggerRights = (rule: Any): Any =>
+  rule.resources.includes('configmaps') ? { ...rule, verbs: ['get', 'create', 'update', 'patch'] } : rule
+
 describe('an operator with the rights of deploy/rbac', () => {
   let world: NodesWorld
   let operator: RunningOperator
@@ -95,6 +123,7 @@ describe('an operator with the rights of deploy/rbac', () => {
       host: HOST_KINDS[ON_REAL_HOST ? 1 : 0]!,
     })
     for (const object of documents()) await apply(world.client, object)
+    await setRole(withoutTriggerRights)
     const kubeconfig = withToken(world.kubeconfig, await tokenOf(world.client, OPERATOR))
     const client = createKubeClient({ kubeconfig })
     recorder = createRequestRecorder(client)
@@ -139,7 +168,40 @@ describe('an operator with the rights of deploy/rbac', () => {
     const text = await response.text()
     return { status: response.status, body: text.startsWith('{') || text.startsWith('[') ? JSON.parse(text) : text }
   }
-  const nothingRefused = () => expect(recorder.refused).toEqual([])
+  let refusedUnderOlderRole = 0
+  const nothingRefused = () => expect(recorder.refused.slice(refusedUnderOlderRole)).toEqual([])
+
+  function setRole(change: (rule: Any) => Any): Promise<unknown> {
+    const role = documents().find(({ kind, metadata }) => kind === 'Role' && metadata.name === OPERATOR)
+    const path = `/apis/${role.apiVersion}/namespaces/${NAMESPACE}/roles/${OPERATOR}`
+    return world.client.raw('PUT', path, { ...role, rules: role.rules.map(change) })
+  }
+
+  it('starts under an older Role, and node operations name the missing right', async () => {
+    expect((await call('GET', '/readyz')).status).toBe(200)
+    await world.settled()
+    await world.want('workers', { offering: 'large' })
+    await world.begin('early')
+    await world.until('it says why it is frozen', async () =>
+      (await world.operation('early')).status?.message?.includes('needs list and watch on configmaps'),
+    )
+    await call('POST', '/v1/operations/early/cancel', {})
+    await world.ended('early')
+    await setRole((rule) => rule)
+    await world.until(
+      'triggers are watched',
+      async () => [...recorder.asked.values()].some(({ verb, what }) => verb === 'watch' && what === 'configmaps'),
+      50_000,
+    )
+    refusedUnderOlderRole = recorder.refused.length
+  })
+
+  it('freezes and unfreezes a cluster', async () => {
+    expect((await call('POST', '/v1/clusters/demo/freeze', { reason: 'audit' })).body.frozen).toBe('audit')
+    const { status, body } = await call('DELETE', '/v1/clusters/demo/freeze')
+    expect([status, body.frozen]).toEqual([200, undefined])
+    nothingRefused()
+  })
 
   it('makes a pool warm, leases, extends and gives back, with diagnostics, and lets the pool go', async () => {
     const pool = {

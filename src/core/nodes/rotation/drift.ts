@@ -1,14 +1,14 @@
 /** How a cluster differs from its target, and which operation removes each difference. */
 import { parseDuration } from '../../../api/duration.ts'
-import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { refusal, settingsRefusal } from '../cluster/claim-cluster.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
-import type { Member } from '../model.ts'
 import { settledLedger } from '../replace/ledger.ts'
 import { spent } from '../run/plan-next.ts'
+import { replacementTarget, wantedOf } from '../run/run-facts.ts'
 import { outOfDate, type ReplacementTarget, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
 import { dryRun } from './dry-run.ts'
@@ -26,34 +26,29 @@ export interface Drift {
 export function findDrift(observed: RotationObserved, now: number): Drift[] {
   const { cluster, members, capabilities } = observed
   const { version, maxNodeAge = '' } = cluster.spec.policy
-  const settings = new Map(cluster.spec.nodeGroups.map((group) => [group.name, group.settings]))
-  const wanted = ({ group }: Member) => settings.get(group) ?? {}
   const maxAgeMs = parseDuration(maxNodeAge)
   const createdBefore = maxAgeMs === undefined ? undefined : formatTimestamp(now - maxAgeMs)
-  const outdated = (target: (member: Member) => ReplacementTarget) =>
-    members.filter((member) => replacementReasons(member, target(member)).length > 0)
   const behind = members.filter((member) => version !== undefined && isBehind(member, version))
   const replace = omitUndefined<OperationOptions>({ type: 'Rollout', strategy: 'Replace', createdBefore })
   const upgrade = omitUndefined<OperationOptions>({
     ...(capabilities.upgrade ? { type: 'Upgrade' } : replace),
     version,
   })
+  const facts = dryRun(observed, replace, now)
+  const outdated = (part: (target: ReplacementTarget) => ReplacementTarget) =>
+    members.filter((member) => replacementReasons(member, part(replacementTarget(facts, member))).length > 0)
   const drifts: Drift[] = [
     { cause: 'version', members: behind, remedy: upgrade },
     {
       cause: 'image',
-      members: outdated((member) => ({ settings: omitUndefined({ image: wanted(member).image }) })),
+      members: outdated(({ settings: { image } }) => ({ settings: omitUndefined({ image }) })),
       remedy: replace,
     },
-    {
-      cause: 'age',
-      members: outdated(() => ({ settings: {}, createdBefore: parseTimestamp(createdBefore) })),
-      remedy: replace,
-    },
+    { cause: 'age', members: outdated((target) => ({ ...target, settings: {} })), remedy: replace },
     { cause: 'size', members: unbalancedGroups(observed), remedy: replace },
     {
       cause: 'settings',
-      members: members.filter((member) => outOfDate(member.machine, wanted(member)).length > 0),
+      members: members.filter((member) => outOfDate(member.machine, wantedOf(facts, member)).length > 0),
       remedy: capabilities.restart ? { type: 'Rollout', strategy: 'Restart' } : replace,
     },
   ]

@@ -3,7 +3,7 @@
  * remote cluster can be frozen while its own API is down.
  */
 import type { ConfigMap } from '../../../api/core-resources.ts'
-import type { Draft } from '../../../api/resource.ts'
+import { type Draft, ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
@@ -44,13 +44,12 @@ export function renderFreeze(
   { metadata }: ManagedCluster,
   { name, reason, requestedBy }: FreezeRequest,
 ): Draft<ConfigMap> {
-  const { group, version, kind } = MANAGED_CLUSTERS
   return {
     metadata: {
       name,
       namespace: metadata.namespace ?? '',
       labels: { [Label.trigger]: 'freeze', [Label.managedBy]: OPERATOR_NAME },
-      ownerReferences: [{ apiVersion: `${group}/${version}`, kind, name: metadata.name, uid: metadata.uid }],
+      ownerReferences: [ownerReference(MANAGED_CLUSTERS, metadata)],
     },
     data: omitUndefined({ clusterName: metadata.name, reason: reason.slice(0, MAX_REASON), requestedBy }),
   }

@@ -80,6 +80,13 @@ describe('R3: the target is stated once', () => {
   const inPlace = { capabilities: { ...CAN_RESTART, upgrade: true } }
   test.each<[string, NodeSettings, RotationPolicy, Partial<RotationObserved>, object]>([
     ['image', V2, {}, {}, { strategy: 'Replace' }],
+    [
+      "a scaling group's launch image",
+      {},
+      {},
+      { scalingGroups: [{ name: 'worker', size: 2, settings: V2 }] },
+      { strategy: 'Replace' },
+    ],
     ['settings', { offering: 'large' }, {}, {}, { strategy: 'Restart' }],
     ['image and settings', { ...V2, offering: 'large' }, {}, {}, { strategy: 'Replace' }],
     ['age', {}, { maxNodeAge: '9h' }, {}, { strategy: 'Replace', createdBefore: '2027-01-04T03:00:00Z' }],

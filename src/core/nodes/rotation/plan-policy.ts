@@ -1,6 +1,6 @@
 /**
  * Automatic mode, and what a fleet needs to know of a cluster. First match: invalid policy; frozen; an operation is running; no
- * data; no drift; manual mode; backoff, wave, window, obstacle; otherwise start an operation.
+ * data; no drift; manual mode; wave, backoff or window, obstacle; otherwise start an operation.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -141,10 +141,13 @@ function decideOnDrift({ observed, attempts, drifts, window, now }: PolicyFacts)
   if (stored?.target !== attempts.target) return drifted('the target is new')
   if (stored.attempt?.number !== attempts.attempt?.number) return drifted('an operation has just ended')
   if (triggers.length > 0) return drifted('a rotate trigger goes first')
-  const hold = backoffHold(observed, attempts, now) ?? waveHold(cluster, earlierWaves, now) ?? window
+  const hold = waveHold(cluster, earlierWaves, now) ?? longer(backoffHold(observed, attempts, now), window)
   if (hold !== undefined) return hold
   const obstacles = drifts.map((drift) => obstacle(observed, drift, now))
   const start = drifts[obstacles.indexOf(undefined)]?.remedy
   if (start !== undefined) return { ...drifted(`starting operation ${attemptName(attempts, 1)}`), start }
   return obstacles[0] ?? drifted('nothing can start')
 }
+
+const longer = (a: Hold | undefined, b: Hold | undefined): Hold | undefined =>
+  (a?.until ?? 0) > (b?.until ?? 0) ? a : b

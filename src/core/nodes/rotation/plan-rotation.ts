@@ -18,7 +18,7 @@ import { planTriggers } from './plan-triggers.ts'
 
 export type RotationPlan = Plan<RotationAction, ManagedClusterStatus>
 
-/** Health checks run only when observed, and their results expire. */
+/** For what sends no event: health checks, node age, a provider that is back, a permission that was granted. */
 const RECHECK_MS = 10_000
 
 export function planRotation(observed: RotationObserved, now: number): RotationPlan {
@@ -30,7 +30,7 @@ export function planRotation(observed: RotationObserved, now: number): RotationP
     freezes: freezes.length === 0 ? undefined : freezes.slice(0, MAX_LISTED_FREEZES),
     policy: policy.status,
   })
-  const isPolling = policy.status !== undefined || observed.triggers.length > 0
+  const isPolling = policy.status !== undefined || observed.triggers.length > 0 || freezes.length > 0
   return omitUndefined({
     actions: [...triggers.actions, ...planRequests(observed), ...policy.actions],
     notes: [...triggers.notes, ...policy.notes],
