@@ -8,6 +8,7 @@ import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { fnv1a } from '../../../base/fnv1a.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
+import { newMachineName } from '../cluster/machine-name.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import type { BatchSelection, Work } from '../limits/pick-batch.ts'
 import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
@@ -144,19 +145,15 @@ function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {
   return { ...ledger, replacements: [...kept, ...added] }
 }
 
-/** Leaves room for the suffix in a host name of 63 characters. */
-const MAX_PREFIX = 46
-
 /** The name depends on the predecessor only, so a request whose outcome was never learned cannot lead to a second machine. */
 function replacementFor({ observed }: RunFacts, { name, group, zone, machine, node }: Member): Replacement {
   const { metadata } = observed.cluster
-  const prefix = `${metadata.name}-${group}`.replaceAll('.', '-').slice(0, MAX_PREFIX)
   const suffix = [name, node?.uid ?? machine?.id]
     .map((seed) => fnv1a(`${seed} ${metadata.uid}`).toString(36).slice(-5))
     .join('')
   const { affinityGroups, ...settings } = (machine ?? aliveIn(observed, group)[0]?.machine)?.settings ?? {}
   return omitUndefined({
-    name: `${prefix}-${suffix}`,
+    name: newMachineName(observed.cluster, group, suffix),
     replaces: name,
     // After an upgrade in place, the image alone would bring the old version back.
     kubernetesVersion:

@@ -1,6 +1,7 @@
 /** Turns the request of a Scale into the nodes to remove or the machines to create, or refuses it. */
 import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { newMachineName } from '../cluster/machine-name.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { describeLedger } from '../replace/ledger.ts'
@@ -94,11 +95,9 @@ function growth(observed: NodesObserved, group: NodeGroup, target: ScaleTarget):
   const { cluster, operation, capabilities } = observed
   if (group.selector.names !== undefined)
     return `group ${group.name} selects its nodes by name, so new nodes would not belong to it`
-  // Hostnames have at most 63 characters. The UID keeps them apart from those of earlier operations.
-  const prefix = `${cluster.metadata.name}-${group.name}`.replaceAll('.', '-').slice(0, 50)
-  const names = Array.from(
-    { length: target.to - target.from },
-    (_, at) => `${prefix}-${operation.metadata.uid.slice(-8)}-${at + 1}`,
+  // The UID keeps the names apart from those of earlier operations.
+  const names = Array.from({ length: target.to - target.from }, (_, at) =>
+    newMachineName(cluster, group.name, `${operation.metadata.uid.slice(-8)}-${at + 1}`),
   )
   return { ...target, settings: group.settings, nodes: capabilities.scalingGroups ? [] : names }
 }
