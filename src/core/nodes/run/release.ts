@@ -168,8 +168,13 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
 
 /** Scaling sets the size of a group anew, whatever an earlier rotation meant to return to. */
 function ledgerAfter({ observed, holder }: RunFacts, { phase }: Outcome): Ledger {
-  const isResized = holder.type === 'Scale' && phase === 'Succeeded'
-  return isResized ? { replacements: undefined, surges: undefined } : settledLedger(observed)
+  const resized = phase === 'Succeeded' ? holder.scale?.group : undefined
+  const ofOtherGroups = <T extends { group: string }>(entries: T[] = []): T[] | undefined => {
+    const kept = entries.filter(({ group }) => group !== resized)
+    return kept.length === 0 ? undefined : kept
+  }
+  const { replacements, surges } = settledLedger(observed)
+  return { replacements: ofOtherGroups(replacements), surges: ofOtherGroups(surges) }
 }
 
 function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): ReturnType<typeof endState> {

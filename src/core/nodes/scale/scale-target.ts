@@ -4,7 +4,6 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { describeLedger } from '../replace/ledger.ts'
 import { isServing } from '../run/run-facts.ts'
 import { pickForRemoval } from './placement.ts'
 
@@ -29,9 +28,6 @@ export function scaleTarget(observed: NodesObserved): ScaleTarget | undefined {
 
 /** A string is the reason for a refusal. */
 function resolve(observed: NodesObserved): ScaleTarget | string {
-  // The next rotation would restore the size that it has on record.
-  const [unresolved] = describeLedger(observed)
-  if (unresolved !== undefined) return `an interrupted rotation has to be finished first: ${unresolved}`
   const requested = requestedMembers(observed)
   if (typeof requested === 'string') return requested
   const group = groupOf(observed, requested)

@@ -187,3 +187,23 @@ describe('scale-up', () => {
     expect(pass(added, { joined: ['w4'], aborted }).actions).toMatchObject([{ kind: 'TerminateMachine', node: 'w5' }])
   })
 })
+
+test('a Scale settles what a rotation left open in its own group only', () => {
+  const replacements = ['worker', 'control'].map((group) => ({
+    name: `new-${group}`,
+    replaces: `old-${group}`,
+    group,
+    settings: {},
+  }))
+  const scale = { group: 'worker', from: 3, to: 3, nodes: [] }
+  expect(request({ size: 3 }, { cluster: aManagedCluster({}, { state: 'Running', replacements }) })).toMatchObject(
+    stores({ scale }),
+  )
+
+  const held = heldNodes(MEMBERS, { holder: { type: 'Scale', wanted: [], scale } })
+  const cluster = aManagedCluster({}, { ...held.cluster.status, replacements })
+  const operation = aNodeOperation({ type: 'Scale', size: 3 }, { status: { phase: 'Succeeded' } })
+  expect(planNodeOperation({ ...held, cluster, operation }, T0).actions).toMatchObject([
+    { status: { replacements: [{ group: 'control' }] } },
+  ])
+})
