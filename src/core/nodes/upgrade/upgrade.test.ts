@@ -50,6 +50,8 @@ describe('D12: versions compare exactly', () => {
     ['1.28.1', '1.28.10', false],
     ['v1.28.1', '1.28.1', true],
     ['v1.28.1+k3s1', '1.28.1', true],
+    ['v1.31.2-eks-1a2b', '1.31.2', true],
+    ['v1.31.2-gke.100', '1.31.2', true],
     ['1.28.1-rc.1', '1.28.1', false],
     ['warning\nv1.28.1', '1.28.1', false],
     ['1.28', '1.28', false],

@@ -1,4 +1,4 @@
-/** Kubernetes versions. A leading `v` and build metadata (`+k3s1`) are ignored; everything else compares exactly. */
+/** Kubernetes versions. A leading `v`, build metadata (`+k3s1`) and vendor suffixes (`-eks-1a2b`) are ignored; the rest compares exactly. */
 import type { Member } from '../model.ts'
 
 export interface Version {
@@ -10,10 +10,17 @@ export interface Version {
 
 const VERSION = /^v?(0|[1-9]\d{0,5})\.(0|[1-9]\d{0,5})\.(0|[1-9]\d{0,5})(?:-([0-9A-Za-z.-]+))?(?:\+[0-9A-Za-z.-]+)?$/
 
+const PRERELEASE = /^(alpha|beta|rc)\.?\d+/
+
 export function parseVersion(text: string | undefined): Version | undefined {
   const match = VERSION.exec(text ?? '')
   if (match === null) return undefined
-  return { major: Number(match[1]), minor: Number(match[2]), patch: Number(match[3]), prerelease: match[4] }
+  return {
+    major: Number(match[1]),
+    minor: Number(match[2]),
+    patch: Number(match[3]),
+    prerelease: match[4]?.match(PRERELEASE)?.[0],
+  }
 }
 
 /** The form that kubelets report and providers receive. */
