@@ -47,7 +47,7 @@ export async function main(args: readonly string[]): Promise<number> {
   const worlds = SUBJECTS.get(subject)
   if (worlds === undefined || more.length > 0) {
     console.error(
-      `there is nothing to explore called ${positionals.join(' ')}: say pools, leases, nodes, rotation or crash`,
+      `there is nothing to explore called ${positionals.join(' ')}: say ${[...SUBJECTS.keys()].join(', ')} or crash`,
     )
     return 2
   }
