@@ -16,6 +16,7 @@ import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type {
   Capabilities,
   Freeze,
@@ -250,7 +251,7 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
       ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
       : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
     ...planned.filter(isBusy).map(({ name, machine }) => {
-      const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${facts.spec.nodeTimeout} at most`
+      const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
       return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
     }),
   ]

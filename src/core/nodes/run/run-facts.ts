@@ -11,6 +11,7 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
 import { isFailedReplacement, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -142,7 +143,7 @@ export function isWork(facts: RunFacts, member: Member): boolean {
 const NODE_TIMEOUT_MS = 1_800_000
 
 export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
-  parseDuration(spec.nodeTimeout) ?? NODE_TIMEOUT_MS
+  parseDuration(nodeTimeoutOf(spec)) ?? NODE_TIMEOUT_MS
 
 export const momentOf = (text: string | undefined, otherwise: number): number =>
   text === undefined ? otherwise : (parseTimestamp(text) ?? otherwise)
