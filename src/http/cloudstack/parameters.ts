@@ -8,7 +8,8 @@ export interface ParameterSpec {
 }
 export type ParameterSpecs = Readonly<Record<string, ParameterSpec>>
 
-const COMMON = ['command', 'apikey', 'signature', 'signatureversion', 'expires', 'response', '_']
+/** CloudMonkey applies `filter` to its output, but sends it too. */
+const COMMON = ['command', 'apikey', 'signature', 'signatureversion', 'expires', 'response', '_', 'filter']
 const MAP_ENTRY = /^(\w+)\[(\d{1,4})\]\.(\w+)$/
 const MAX_VALUE_LENGTH = 20_000
 

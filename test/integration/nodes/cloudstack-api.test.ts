@@ -67,7 +67,7 @@ const jobEnded = ({ jobid }: { jobid: string }) =>
 
 describe('authentication', () => {
   test.each([
-    [200, signed('listApis')],
+    [200, signed('listApis&filter=name')],
     [200, signed('listApis&signatureVersion=3&expires=2999-01-01T00:00:00Z')],
     [401, signed('listApis&signatureVersion=3&expires=2020-01-01T00:00:00%2B0000')],
     [401, signed('listApis&signatureVersion=3&expires=2999')],
