@@ -38,9 +38,9 @@ const SshSchema = object('SSH access to the VMs, for health probes and upgrades.
 })
 
 const NewMachinesSchema = object(
-  'Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `templateId` and `userDataSecretRef`.',
+  'Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `userDataSecretRef`.',
   {
-    templateId: id('Template for groups without the setting `image`.'),
+    templateId: optional(id('Template to use if the group sets no `image` and there is no VM to copy it from.')),
     networkIds: optional(list("Default: the cluster's network.", id('Network ID.'), { minItems: 1, maxItems: 16 })),
     keyPair: optional(name('Name of an SSH key pair in CloudStack.', { maxLength: 255 })),
     // The key is fixed: the value is sent to `url`, so a free choice would let the author read any Secret.

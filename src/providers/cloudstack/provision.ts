@@ -58,15 +58,21 @@ async function deployParams(
   const peers = members.map(({ machine }) => machine).filter(({ type }) => type === request.type)
   // What the group leaves open is as on the existing VMs.
   const peer = peers.find(({ group }) => group === request.group) ?? peers[0]
-  const { offering, rootDiskSizeGB, affinityGroups = [] } = { ...peer?.settings, ...request.settings }
-  if (offering === undefined) throw new ProviderError('Refused', `group ${request.group} needs the setting offering`)
+  const {
+    offering,
+    image = templateId,
+    rootDiskSizeGB,
+    affinityGroups = [],
+  } = { ...peer?.settings, ...request.settings }
+  if (offering === undefined || image === undefined)
+    throw new ProviderError('Refused', `group ${request.group} needs the settings offering and image`)
   return {
     ...ownerOf(cloud, cluster),
     name: request.name,
     group: instanceGroup(cluster, request),
     zoneid: request.zone === undefined ? cluster.zoneid : await zoneId(cloud, request.zone),
     serviceofferingid: offering,
-    templateid: request.settings.image ?? templateId,
+    templateid: image,
     rootdisksize: rootDiskSizeGB,
     affinitygroupids: [...affinityGroups, ...(peer?.dedicationGroups ?? [])].join() || undefined,
     networkids: networkIds?.join() ?? cluster.networkid,

@@ -345,11 +345,11 @@ spec:
                                 type: string
                           x-kubernetes-preserve-unknown-fields: true
                         newMachines:
-                          description: Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `templateId` and `userDataSecretRef`.
+                          description: Enables creating and destroying the VMs of an ExternalManaged cluster. Needs `userDataSecretRef`.
                           type: object
                           properties:
                             templateId:
-                              description: Template for groups without the setting `image`.
+                              description: Template to use if the group sets no `image` and there is no VM to copy it from.
                               minLength: 1
                               maxLength: 64
                               pattern: ^[-A-Za-z0-9]+$
