@@ -5,7 +5,7 @@ import { API_KEY, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { cloudStackSignature } from '../../net/cloudstack-signature.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
-import { matchesSecret, type SecretReader, secretText } from './static-token.ts'
+import { credentialText, matchesSecret, type SecretReader } from './static-token.ts'
 
 /** Names are case-insensitive. */
 export const parameter = (params: URLSearchParams, name: string): string | undefined =>
@@ -14,7 +14,7 @@ export const parameter = (params: URLSearchParams, name: string): string | undef
 /** The `{sub}` claim is the policy name. */
 export function createCloudStackVerifier(readSecret: SecretReader, clock: Clock): CredentialVerifier {
   const keysOf = ({ spec }: AccessPolicy) =>
-    [API_KEY, SECRET_KEY].map((key) => secretText(readSecret, spec.auth.cloudstack?.secretRef, key))
+    [API_KEY, SECRET_KEY].map((key) => credentialText(readSecret, spec.auth.cloudstack?.secretRef, key))
   return {
     method: 'cloudstack',
     missing: (policy) =>

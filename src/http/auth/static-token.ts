@@ -3,6 +3,7 @@ import { createHash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../api/core-resources.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
+import { secretText } from '../../kube/secret-data.ts'
 import { bearerOf } from './bearer.ts'
 import type { CredentialVerifier } from './credential-verifier.ts'
 
@@ -28,16 +29,16 @@ export function createStaticTokenVerifier(readSecret: SecretReader): CredentialV
 }
 
 const tokenOf = (policy: AccessPolicy, readSecret: SecretReader): string | undefined =>
-  secretText(readSecret, policy.spec.auth.token?.secretRef, POLICY_TOKEN_KEY)
+  credentialText(readSecret, policy.spec.auth.token?.secretRef, POLICY_TOKEN_KEY)
 
-export function secretText(readSecret: SecretReader, secretRef: string | undefined, key: string): string | undefined {
-  const encoded = secretRef === undefined ? undefined : readSecret(secretRef)?.data?.[key]
+export function credentialText(
+  readSecret: SecretReader,
+  secretRef: string | undefined,
+  key: string,
+): string | undefined {
+  const text = secretRef === undefined ? undefined : secretText(readSecret(secretRef), key)
   // `echo secret | base64` adds a trailing newline.
-  return encoded === undefined
-    ? undefined
-    : Buffer.from(encoded, 'base64')
-        .toString('utf8')
-        .replace(/\r?\n$/, '')
+  return text?.replace(/\r?\n$/, '')
 }
 
 /** In constant time. An empty secret matches nothing. */
