@@ -180,8 +180,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'the cluster is taken from whoever holds it',
     breaks: 'N8',
     file: `${NODES}/cluster/claim-cluster.ts`,
-    find: 'if (refused !== undefined) return over(',
-    replace: 'if (refused === null) return over(',
+    find: 'if (refused !== undefined) return refuse(',
+    replace: 'if (refused === null) return refuse(',
     worlds: ['nodes-two-operations'],
   },
   {
