@@ -127,7 +127,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   })
   const found = planRollout(observed, request, deps.clock.now())
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  return await withDrains(planner, { cluster, seen, removesNodes: request.type === 'Scale' }, withProvider)
+  return await withDrains(planner, { cluster, seen, request }, withProvider)
 }
 
 export async function checkRotation(
@@ -160,12 +160,12 @@ export const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster)
 interface PlanSubject {
   readonly cluster: ManagedCluster
   readonly seen: ObservedCluster
-  readonly removesNodes: boolean
+  readonly request: RolloutRequest
 }
 
 async function withDrains(
   { deps, tryAll }: Planner,
-  { cluster, seen, removesNodes }: PlanSubject,
+  { cluster, seen, request }: PlanSubject,
   found: RolloutPlan,
 ): Promise<RolloutPlan> {
   const { session, facts } = seen
@@ -177,7 +177,11 @@ async function withDrains(
       return member === undefined ? [] : [member]
     }),
   )
-  const { findings, notes } = await previewDrains(deps, { cluster, session, members, removesNodes }, tryAll)
+  const { findings, notes } = await previewDrains(
+    deps,
+    { cluster, session, members, request, removesNodes: request.type === 'Scale' },
+    tryAll,
+  )
   return withFindings(found, findings, notes)
 }
 

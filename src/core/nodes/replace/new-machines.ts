@@ -134,7 +134,7 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
   const { state, failure = { code: 'Error', message: 'it gave no reason' } } = member.machine ?? {}
   if (state === 'Error') return { actions: [], failure: providerProblem(`the provider could not ${what}`, failure) }
   const why = unverified(facts, member)
-  return { actions: [], waits: why && `waiting for replacement ${member.name}: ${why}` }
+  return { actions: [], waits: why && `replacement ${member.name}: ${why}` }
 }
 
 function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
@@ -154,7 +154,7 @@ function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts
   if (due === 0 || others.length - pending.length >= needed) return { actions: [] }
   const [first] = pending
   if (first === undefined || others.length < needed) return awaitLaunch(facts, batch, group)
-  return { actions: [], waits: `waiting for ${first.name}: ${unverified(facts, first)}` }
+  return { actions: [], waits: `new node ${first.name}: ${unverified(facts, first)}` }
 }
 
 function awaitLaunch(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {
