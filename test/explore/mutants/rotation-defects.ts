@@ -16,7 +16,7 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
     file: 'src/core/nodes/replace/ledger.ts',
     find: 'own?.voter ?',
     replace: 'own ?',
-    worlds: ['rotation-ctl-slow-0'],
+    worlds: ['rotation-etcd-0'],
   },
   {
     name: 'the drain does not wait for the replacement',

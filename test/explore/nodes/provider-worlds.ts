@@ -44,7 +44,12 @@ export const PROVIDER_WORLDS: readonly NodesConfig[] = [
   { name: 'nodes-refusals', workers: 2, budget: { refusals: 2, crashes: 1 } },
   { name: 'nodes-timeouts', succeeds: true, workers: 2, budget: { timeouts: 2, crashes: 1 } },
   { name: 'nodes-late-stop', ...TWO_AT_ONCE, blockedForEver: ['w2'], budget: { timeouts: 1, slow: 1 } },
-  { name: 'nodes-late-stop-crash', workers: 2, upToDate: ['w2'], budget: { timeouts: 1, slow: 1, crashes: 1 } },
+  {
+    name: 'nodes-late-stop-crash',
+    ...TWO_AT_ONCE,
+    blockedForEver: ['w2'],
+    budget: { timeouts: 1, slow: 1, crashes: 1 },
+  },
   { name: 'nodes-outage', succeeds: true, control: 1, etcd: 3, workers: 2, budget: { outages: 1 } },
   { name: 'nodes-blackout', workers: 2, pods: ['w1'], budget: { blackouts: 1, cancels: 1 } },
   { name: 'nodes-stale-report', succeeds: true, workers: 2, budget: { staleReports: 1 } },

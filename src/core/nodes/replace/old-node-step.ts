@@ -108,7 +108,7 @@ function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | un
   if (machine !== undefined)
     return { step, waits: `its machine is terminating${machine.activity ? `: ${machine.activity}` : ''}` }
   if (node !== undefined) return { step, action: { kind: 'DeleteNode', ...nodeFence(node) } }
-  return { step: facts.batch?.surge ? 'Verifying' : 'Provisioning', done: true }
+  return { step: 'Verifying', done: true }
 }
 
 function removeDeadMember(facts: RunFacts, entry: BatchNode): NextStep | undefined {
