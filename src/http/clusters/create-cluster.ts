@@ -3,7 +3,6 @@
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
-import { AWS_SECRET_KEYS, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -36,7 +35,6 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
     throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await checkConnection(services, body)
   await checkProviderSecrets(services, cluster, secretName)
-  await checkAwsSettings(services, cluster)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
   const secret =
     Object.keys(entries).length === 0 ? undefined : await createCredentialsSecret(services, secretName, entries)
@@ -112,28 +110,9 @@ async function kubeconfigIn(services: Stores, name: string): Promise<string> {
 }
 
 async function checkProviderSecrets(services: Stores, { spec }: ManagedCluster, ownSecret: string): Promise<void> {
-  for (const { field, name, key } of providerSecrets(spec.provider)) {
+  for (const { field, name, key } of providerSecrets(spec)) {
     if (name !== ownSecret && (await readUserSecret(services, name, key)) === undefined)
       throw invalid(`provider.${field}`, noSuchSecret(name, key))
-  }
-}
-
-async function checkAwsSettings(services: Stores, { spec: { provider, nodeGroups } }: ManagedCluster): Promise<void> {
-  if (provider.type !== 'awsAutoScaling') return
-  const problem = awsSettingsProblem(provider.awsAutoScaling)
-  if (problem !== undefined) throw invalid(problem.field, problem.message)
-  const { groupNames = {}, credentialsSecretRef } = provider.awsAutoScaling ?? {}
-  const stray = Object.keys(groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
-  if (stray !== undefined)
-    throw invalid(
-      'provider.awsAutoScaling.groupNames',
-      `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`,
-    )
-  const name = credentialsSecretRef?.name
-  if (name === undefined) return
-  for (const key of [AWS_SECRET_KEYS.accessKeyId, AWS_SECRET_KEYS.secretAccessKey]) {
-    if ((await readUserSecret(services, name, key)) === undefined)
-      throw invalid('provider.awsAutoScaling.credentialsSecretRef', noSuchSecret(name, key))
   }
 }
 

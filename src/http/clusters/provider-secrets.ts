@@ -1,4 +1,5 @@
 /** The Secrets that a provider block refers to. */
+import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
 import type { ManagedClusterSpec } from '../../api/v1alpha1/managed-cluster.ts'
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
@@ -16,7 +17,9 @@ const uses = (field: string, ref: { name: string; key?: string } | undefined, ..
   ref === undefined ? [] : keys.concat(ref.key ?? []).map((key) => ({ field, name: ref.name, key }))
 
 /** @throws ApiError if the block is incomplete */
-export function providerSecrets({ type, webhook, cloudstack }: ManagedClusterSpec['provider']): SecretUse[] {
+export function providerSecrets(spec: ManagedClusterSpec): SecretUse[] {
+  const { type, webhook, cloudstack } = spec.provider
+  if (type === 'awsAutoScaling') return awsSecrets(parseAwsSettings(spec))
   if (type === 'cloudstack')
     return cloudStackSecrets(parseCloudStackSettings(cloudstack, (why) => invalid('provider.cloudstack', why)))
   return [...uses('webhook.secretRef', webhook?.secretRef), ...uses('webhook.caSecretRef', webhook?.caSecretRef)]
@@ -29,3 +32,15 @@ const cloudStackSecrets = (settings: CloudStackSettings): SecretUse[] => [
   ...uses('cloudstack.ssh.secretRef', settings.ssh?.secretRef, 'ssh-privatekey', 'known_hosts'),
   ...uses('cloudstack.newMachines.userDataSecretRef', settings.newMachines?.userDataSecretRef, 'user-data'),
 ]
+
+const awsSecrets = ({ credentialsSecretRef }: AwsSettings): SecretUse[] =>
+  uses('awsAutoScaling.credentialsSecretRef', credentialsSecretRef, AWS_SECRET_KEYS.accessKeyId, AWS_SECRET_KEYS.secretAccessKey)
+
+function parseAwsSettings({ provider, nodeGroups }: ManagedClusterSpec): AwsSettings {
+  const problem = awsSettingsProblem(provider.awsAutoScaling)
+  if (problem !== undefined) throw invalid(problem.field, problem.message)
+  const settings = provider.awsAutoScaling as AwsSettings
+  const stray = Object.keys(settings.groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
+  if (stray === undefined) return settings
+  throw invalid('provider.awsAutoScaling.groupNames', `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`)
+}
