@@ -34,7 +34,12 @@ const cloudStackSecrets = (settings: CloudStackSettings): SecretUse[] => [
 ]
 
 const awsSecrets = ({ credentialsSecretRef }: AwsSettings): SecretUse[] =>
-  uses('awsAutoScaling.credentialsSecretRef', credentialsSecretRef, AWS_SECRET_KEYS.accessKeyId, AWS_SECRET_KEYS.secretAccessKey)
+  uses(
+    'awsAutoScaling.credentialsSecretRef',
+    credentialsSecretRef,
+    AWS_SECRET_KEYS.accessKeyId,
+    AWS_SECRET_KEYS.secretAccessKey,
+  )
 
 function parseAwsSettings({ provider, nodeGroups }: ManagedClusterSpec): AwsSettings {
   const problem = awsSettingsProblem(provider.awsAutoScaling)
@@ -42,5 +47,8 @@ function parseAwsSettings({ provider, nodeGroups }: ManagedClusterSpec): AwsSett
   const settings = provider.awsAutoScaling as AwsSettings
   const stray = Object.keys(settings.groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
   if (stray === undefined) return settings
-  throw invalid('provider.awsAutoScaling.groupNames', `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`)
+  throw invalid(
+    'provider.awsAutoScaling.groupNames',
+    `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`,
+  )
 }
