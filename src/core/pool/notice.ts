@@ -2,9 +2,6 @@
  * The one thing that a person should know first about a pool: why it waits or fails, and what to do. It becomes the `Notice`
  * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
  */
-
-import { parseTimestamp } from '../../api/timestamp.ts'
-import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
@@ -40,26 +37,9 @@ export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
   return undefined
 }
 
-/** The causes that only a person can remove. */
+/** The causes that only a change to the pool or its CRDs removes. */
 export const stalledCause = (facts: PoolFacts): Note | undefined =>
-  outdatedCrd(facts) ?? unsupported(facts) ?? missingBootstrap(facts) ?? impossibleUpgrade(facts)
-
-/** Long enough for manifests that are applied in any order. */
-const BOOTSTRAP_GRACE_MS = 60_000
-
-/** When a missing BootstrapConfig stalls the pool, epoch milliseconds; undefined if none is missing. */
-export function bootstrapStallsAt({ observed: { pool, specHash }, now }: PoolFacts): number | undefined {
-  if (specHash.state !== 'unreadable' || specHash.reason !== Reason.BootstrapUnreadable) return undefined
-  const notice = findCondition(pool.status?.conditions, ConditionType.Notice)
-  const since = notice?.reason === Reason.BootstrapUnreadable ? parseTimestamp(notice.lastTransitionTime) : undefined
-  return (since ?? now) + BOOTSTRAP_GRACE_MS
-}
-
-function missingBootstrap(facts: PoolFacts): Note | undefined {
-  const { specHash } = facts.observed
-  const isDue = facts.now >= (bootstrapStallsAt(facts) ?? Number.POSITIVE_INFINITY)
-  return isDue && specHash.state === 'unreadable' ? warning(specHash.reason, specHash.message) : undefined
-}
+  outdatedCrd(facts) ?? unsupported(facts) ?? impossibleUpgrade(facts)
 
 const warning = (reason: string, message: string): Note => ({ reason, message, level: 'Warning' })
 const info = (reason: string, message: string): Note => ({ reason, message, level: 'Info' })

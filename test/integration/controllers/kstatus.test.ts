@@ -167,15 +167,3 @@ describe('applying a pool server-side', () => {
     expect(again.status).toEqual(settled.status)
   })
 })
-
-it('a pool is Stalled once its BootstrapConfig has been missing for a minute', async () => {
-  await using world = await createOperatorWorld(host)
-  await world.makePool('a', { bootstraps: [{ name: 'absent' }] })
-  const reasonOf = (wanted: string) => world.pool('a')?.status?.conditions?.find(({ type }) => type === wanted)?.reason
-  await world.until('it waits', () => reasonOf('Reconciling') === 'BootstrapUnreadable')
-  await world.quiet()
-  world.clock.skip(61_000)
-  await world.until('it is stalled', () => reasonOf('Stalled') === 'BootstrapUnreadable')
-  await world.patchPool('a', { bootstraps: [] })
-  await world.until('it recovers', () => reasonOf('Stalled') === undefined)
-})
