@@ -9,6 +9,7 @@ import { join, relative } from 'node:path'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
 import { ensureShells } from './assets/shells.ts'
+import { installSuiteTools } from './assets/suite-tools.ts'
 import { whyNoClusterNow } from './cluster/clusters.ts'
 
 interface Step {
@@ -83,6 +84,7 @@ function stepsOf(mode: string | undefined, filters: readonly string[]): readonly
 function main(mode: string | undefined, filters: readonly string[]): number {
   mkdirSync(cache, { recursive: true })
   if (mode === 'test') prepareTools()
+  if (mode === 'long' && !installSuiteTools(filters)) console.log('Tests whose client could not be built are skipped.')
   const countsFile = join(cache, 'test-counts.json')
   const total: Counts =
     mode === 'long' && existsSync(countsFile)

@@ -7,18 +7,12 @@
 import { spawnSync } from 'node:child_process'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { buildJudges, type JudgeName } from './assets/judges.ts'
 import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
-import { installPreviousKubelet } from './assets/previous-kubelet.ts'
 import { ensureShells } from './assets/shells.ts'
+import { installSuiteTools } from './assets/suite-tools.ts'
 
 const ROOT = join(import.meta.dirname, '..')
-const JUDGES: Readonly<Record<string, readonly JudgeName[]>> = {
-  judges: ['controller-runtime', 'fabric8', 'python'],
-  aws: ['moto'],
-  cloudstack: ['cs'],
-}
 const { values, positionals } = parseArgs({
   options: { host: { type: 'string', default: 'embedded' }, test: { type: 'string', short: 't', default: '' } },
   allowPositionals: true,
@@ -42,8 +36,7 @@ function main(host: string, names: readonly string[]): number {
   if ('skipped' in tools) console.log(`Tests that need the real kubectl are skipped: ${tools.skipped}`)
   const shells = ensureShells()
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
-  if (names.some((name) => name.startsWith('scale-upgrade'))) installPreviousKubelet()
-  if (buildJudges(names.flatMap((name) => JUDGES[name] ?? [])) !== 0) return 1
+  if (!installSuiteTools(names)) return 1
   const files = names.map((name) => `test/e2e/${name}`)
   const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...only, ...files], {
     cwd: ROOT,
