@@ -152,11 +152,13 @@ function storeStatus(world: RotationWorld, status: ManagedClusterStatus): Rotati
     )
     return demand(next, !marked, 'N4: the operation ends and leaves a cordon or a taint')
   }
-  if (status.operation.outcome?.phase === 'Succeeded')
+  const { batch, freeze, outcome } = status.operation
+  const completesBatch = batch === undefined && freeze === undefined && holderOf(world.cluster)?.batch !== undefined
+  if (outcome?.phase === 'Succeeded' || (completesBatch && !world.config.disturbances?.includes('kill')))
     return demand(
       next,
       world.hosts.every(({ etcd }) => etcd !== 'learner'),
-      'L12: it succeeds before the new member votes',
+      'L12: it goes on before the new member votes',
     )
   const isClaim = status.operation.batch !== undefined && holderOf(world.cluster)?.batch === undefined
   const { cancel, supersededBy } = world.operation.spec

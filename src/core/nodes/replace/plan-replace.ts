@@ -9,6 +9,7 @@ import { rivalOperation } from '../cluster/rival-operation.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import type { BatchSelection } from '../limits/pick-batch.ts'
 import { workOf } from '../limits/pick-batch.ts'
+import type { Problem } from '../limits/preflight.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
 import { isAutomatic } from '../rotation/gate.ts'
 import type { NodeAction } from '../run/action.ts'
@@ -100,8 +101,17 @@ function beforeSuccess(facts: RunFacts): Step | undefined {
   }
   if (holder.batches === undefined && workOf(facts).leftOut.length === 0) return undefined
   const short = [...facts.groups.keys()].flatMap((name) => belowSize(facts, name, aliveIn(observed, name).length))
-  const problems = [...short, ...(holder.batches === undefined ? [] : preflight(facts, []))]
+  const problems = [...short, ...(holder.batches === undefined ? [] : [...preflight(facts, []), ...learners(facts)])]
   return problems.length === 0 ? allLeftOut(facts) : wait(facts, problems)
+}
+
+/** A scaling group may launch the last replacement after its batch has ended in a freeze. */
+function learners({ observed }: RunFacts): Problem[] {
+  const joining = observed.etcd?.members.filter(({ voter, machineId }) => !voter && machineId !== undefined) ?? []
+  return joining.map(({ name }) => ({
+    reason: NodeReason.QuorumAtRisk,
+    message: `etcd member ${name} does not vote yet`,
+  }))
 }
 
 /** Automatic operations come back for such nodes periodically, and would raise an alert each time. */
