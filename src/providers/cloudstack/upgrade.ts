@@ -8,7 +8,10 @@ import type { CloudStackClient } from './client.ts'
 import type { Vm } from './responses.ts'
 import { remoteShell } from './ssh.ts'
 
-/** The background job inherits the lock. A failure is reported once, so that a resumed upgrade runs the command again. */
+/**
+ * The background job inherits the lock. A failure is reported once, so that a resumed upgrade runs the command again. Its output
+ * stays on the VM, because kubeadm prints tokens.
+ */
 const SCRIPT = `run=$HOME/.kobe-upgrade/$1; shift
 mkdir -p "$HOME/.kobe-upgrade" && exec 9>"$HOME/.kobe-upgrade/lock" || exit
 flock -n 9 || { [ $? = 1 ] && echo kobe:running; exit; }
@@ -16,7 +19,7 @@ if [ ! -s "$run.exit" ]; then
   (trap '' HUP; sudo -n "$@" 9>&-; echo $? >"$run.exit") </dev/null >"$run.log" 2>&1 &
   echo kobe:running
 elif [ "$(cat "$run.exit")" = 0 ]; then echo kobe:done
-else echo "kobe:failed exit code $(cat "$run.exit"): $(tail -c 250 "$run.log")"; rm "$run.exit"
+else echo "kobe:failed exit code $(cat "$run.exit"); see $run.log"; rm "$run.exit"
 fi`
 
 /** Whether the step is done. @throws Refused if the command failed */
@@ -32,7 +35,7 @@ export async function runUpgradeStep(
   const shell = await remoteShell(cloud, [vm])
   const output = await shell(vm, SCRIPT, [`${step}-${version}`, ...command, step, version])
   // Login scripts may print lines of their own.
-  const [, status, detail = ''] = /^kobe:(\w+)(.*)/ms.exec(output) ?? []
+  const [, status, detail = 'no status was reported'] = /^kobe:(\w+)(.*)/m.exec(output) ?? []
   if (status === 'running' || status === 'done') return status === 'done'
-  throw new ProviderError('Refused', `the upgrade command failed on ${vm.name}: ${oneLine(detail || output)}`)
+  throw new ProviderError('Refused', `the upgrade command failed on ${vm.name}: ${oneLine(detail)}`)
 }

@@ -89,7 +89,7 @@ describe('SSH', () => {
     const step = () => open().clusterUpgradeStep(target, vms[0]!.id, 'v1.37.0')
     await expect
       .poll(() => step().catch(String), PATIENT)
-      .toMatch(/failed on prod-control-0: exit code 1: cat: packages/)
+      .toMatch(/failed on prod-control-0: exit code 1; see \S+cluster-v1.37.0.log$/)
     writeFileSync(join(hosts[0]!.home, 'packages'), '')
     await expect.poll(step, PATIENT).toEqual({ done: true })
     expect(await step()).toEqual({ done: true })
