@@ -3,6 +3,7 @@ import { SECRETS } from '../api/core-resources.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
+import { secretText } from '../kube/secret-data.ts'
 import { ProviderError } from './provider.ts'
 
 /** One read for all keys, so that a rotation never mixes old and new values. The getter throws for a missing key without a fallback. */
@@ -16,11 +17,10 @@ export async function readSecretKeys(
     throw new ProviderError('Transient', `Secret ${namespace}/${name} cannot be read: ${cause.message}`, { cause })
   })
   return (key, fallback) => {
-    const value = secret?.data?.[key]
-    if (value === undefined && fallback !== undefined) return fallback
-    if (typeof value !== 'string')
+    const value = secretText(secret, key) ?? fallback
+    if (value === undefined)
       throw new ProviderError('Refused', `there is no Secret ${namespace}/${name} with the key ${key}`)
-    return Buffer.from(value, 'base64').toString('utf8')
+    return value
   }
 }
 
