@@ -123,6 +123,10 @@ const BY_REASON: Readonly<Record<string, ExitAdvice>> = {
     exitCode: EXIT.refused,
     fix: 'watch the running operation with `kobe node status <cluster> --follow`, or stop it with `kobe node cancel <cluster>`',
   },
+  frozen_by_policy: {
+    exitCode: EXIT.refused,
+    fix: 'edit its manifest, or run `kubectl edit managedcluster <cluster>`',
+  },
   cluster_state_refused: {
     exitCode: EXIT.refused,
     fix: 'check its state with `kobe cluster show <cluster>`; if it is stopped, run `kobe cluster start <cluster>`',

@@ -26,6 +26,11 @@ export const CLUSTER_ERRORS = {
     'The state of the cluster does not allow it',
     '`detail` names the current state and the states that allow the request.',
   ),
+  frozen_by_policy: define(
+    409,
+    'The cluster is frozen by its policy',
+    'Remove `spec.policy.freeze` from the ManagedCluster. No freeze object was deleted.',
+  ),
   invalid_kubeconfig: define(
     422,
     'The kubeconfig is refused',

@@ -85,7 +85,7 @@ const UNFREEZE_SCHEMA = {
     'Unfreeze a cluster',
     'Deletes all its freeze objects, so a frozen operation continues. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.',
   ),
-  response: { 200: ClusterView, ...errorResponses('cluster_state_refused', ...ERRORS) },
+  response: { 200: ClusterView, ...errorResponses('frozen_by_policy', ...ERRORS) },
 }
 
 export function rotationRoutes(app: FastifyInstance, services: ClusterServices): void {
@@ -147,7 +147,7 @@ async function unfreeze({ deps: { client } }: ClusterServices, cluster: ManagedC
   const { freeze } = cluster.spec.policy
   if (freeze !== undefined) {
     const detail = `spec.policy.freeze is set (${freeze.reason}): remove it from the ManagedCluster first`
-    throw new ApiError('cluster_state_refused', { detail, field: 'name' })
+    throw new ApiError('frozen_by_policy', { detail, field: 'name' })
   }
   for (const object of freezeObjects(cluster, await listTriggers(client, cluster)))
     await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
