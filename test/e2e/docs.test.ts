@@ -27,6 +27,8 @@ const DOCUMENTS = [
         'access',
         'verified-destroy',
         'simulated-nodes',
+        'rotate-nodes',
+        'automatic-mode',
         'scale-a-cluster',
         'upgrade-a-cluster',
       ].map((name) => `docs/guides/${name}.md`)

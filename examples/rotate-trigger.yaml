@@ -1,0 +1,14 @@
+# Replaces the workers of the demo cluster in zone c with machines that run image v3. See docs/guides/rotate-nodes.md.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: rotate-demo
+  namespace: kobe-system
+  labels:
+    kobe.kunobi.ninja/trigger: rotate
+data:
+  clusterName: demo
+  image: v3
+  groups: workers
+  zones: c
+  maxSurge: "1"
