@@ -44,7 +44,7 @@ const phases = [
   await measure('no pool', () => pause(20_000)),
   await measure('filling the pool', fill),
   await measure('all members idle', () => pause(60_000)),
-  await measure('10 leases a minute', async () => {
+  await measure('10 leases and their replacements', async () => {
     for (let count = 0; count < 10; count++) await Promise.all([leaseAndRelease(), pause(6000)])
     await full()
   }),

@@ -113,8 +113,8 @@ diagnostics:
 # Enough for 100 members. For managed clusters with thousands of nodes, see docs/reference/large-clusters.md.
 resources:
   requests:
-    cpu: 100m
-    memory: 256Mi
+    cpu: 200m
+    memory: 512Mi
     ephemeral-storage: 64Mi
   limits:
     memory: 1Gi
