@@ -1,5 +1,5 @@
 # The Kobe operator and CLI. BASE needs Node.js 24, npm and a shell.
-ARG BASE=docker.io/library/node:24-alpine
+ARG BASE=node:24-alpine
 
 FROM ${BASE} AS build
 WORKDIR /build
