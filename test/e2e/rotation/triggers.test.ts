@@ -118,7 +118,9 @@ test.runIf(process.env['KOBE_E2E_LONG'] === '1')(
       )
       expect(await world.images()).toEqual(allOn(image))
       expect(evicted.sort(), 'each pod is evicted once, and no successor is').toEqual(podsBefore)
-      expect(order).toHaveLength(12)
+      // A freeze between cordon and drain returns that node to service, so it is cordoned twice.
+      expect(new Set(order).size).toBe(12)
+      expect(order.length).toBeLessThanOrEqual(13)
       expect(await world.nodes()).toHaveLength(12)
       expect(await world.cordoned()).toEqual([])
       expect((await world.cluster()).status).toMatchObject({ state: 'Running', rotation: 'Freeze' })
