@@ -1415,8 +1415,11 @@ spec:
                         surge:
                           description: "Replace: the replacements must be Ready before these nodes are cordoned."
                           type: boolean
+                        paused:
+                          description: Its drains wait for the cluster to be healthy. Their timeout starts again afterwards.
+                          type: boolean
                         drainStartedAt:
-                          description: "Replace: when the replacements were Ready; the drain timeout runs from here."
+                          description: "Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here."
                           format: date-time
                           type: string
                         outdated:

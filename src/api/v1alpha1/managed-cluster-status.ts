@@ -43,7 +43,10 @@ const BatchSchema = object('The current batch. Its nodes are claimed together be
   startedAt: timestamp('When it was claimed; its deadline is `nodeTimeout` later.'),
   group: name("The group of the batch's nodes, or the first if there are several."),
   surge: optional(flag('Replace: the replacements must be Ready before these nodes are cordoned.')),
-  drainStartedAt: optional(timestamp('Replace: when the replacements were Ready; the drain timeout runs from here.')),
+  paused: optional(flag('Its drains wait for the cluster to be healthy. Their timeout starts again afterwards.')),
+  drainStartedAt: optional(
+    timestamp('Replace: when the replacements were Ready, or a pause ended; the drain timeout runs from here.'),
+  ),
   outdated: optional(count('Replace: outdated nodes of the group outside of the batch. It must not grow.')),
   nodes: keyedList('The nodes.', BatchNodeSchema, ['name'], { maxItems: MAX_BATCH }),
 })

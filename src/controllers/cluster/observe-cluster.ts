@@ -104,6 +104,7 @@ export async function observeMembers(
     ),
     scalingGroups,
     requestFailures: link?.requests.failures(requestScope(cluster)),
+    acceptedTerminations: link?.requests.acceptedTerminations(),
     nodesKnown: nodes !== undefined,
     nodesError,
     machinesKnown: listed?.value !== undefined,

@@ -10,6 +10,7 @@ import { evictedClaims, unservedClaims } from '../../core/drain/successors.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
+import { momentOf } from '../../core/nodes/run/run-facts.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 import { BY_NODE } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
@@ -98,6 +99,7 @@ export class Drains {
   }
 
   #observed({ cluster, session, members }: DrainContext): (DrainObserved & NodeDrain)[] {
+    const restartedAt = momentOf(holderOf(cluster)?.batch?.drainStartedAt, 0)
     const shared = {
       budgets: session.budgets.list(),
       daemonSets: namesOf(session.daemonSets.list()),
@@ -108,6 +110,7 @@ export class Drains {
       return {
         ...shared,
         ...drain,
+        startedAt: Math.max(drain.startedAt, restartedAt),
         policy: { ...drainPolicyOf(cluster), ...drain.overrides },
         unservedClaims: drain.evicted.length === 0 ? [] : unservedClaims(drain.evicted, session.pods.list()),
         node: { name, reachable: node.ready, machineOff: machine?.state === 'Stopped' },

@@ -244,6 +244,8 @@ export interface ClusterFacts {
   readonly scalingGroups?: readonly ScalingGroupFacts[] | undefined
   /** This operation's failed requests, by `requestKey`. */
   readonly requestFailures?: ReadonlyMap<string, MachineFailure> | undefined
+  /** IDs of the machines whose termination the provider has accepted. Absent where no requests are sent. */
+  readonly acceptedTerminations?: ReadonlySet<string> | undefined
   /** Names of nodes and machines that fit no group. */
   readonly ungrouped: readonly string[]
   /** Those of them that are machines. Absent: none. */

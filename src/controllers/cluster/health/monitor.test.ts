@@ -58,7 +58,7 @@ describe('a check that asks somebody', () => {
     await using server = await startScriptedServer((_, response) => response.writeHead(200).end())
     const world = createHealthWorld()
     world.holder = HOLDER
-    expect(world.look(http(server.url))).toEqual({ name: 'web', passes: 0, message: 'no result yet' })
+    expect(world.look(http(server.url))).toEqual({ name: 'web', passes: 0, pending: true, message: 'no result yet' })
     while (world.told.length === 0) await world.clock.settle()
     expect(world.told).toEqual(['kobe-system/prod'])
     expect(world.look(http(server.url))).toEqual({ name: 'web', passes: 1, message: 'well' })

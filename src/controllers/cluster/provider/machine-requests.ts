@@ -110,6 +110,11 @@ export class MachineRequests {
     return failures
   }
 
+  acceptedTerminations(): ReadonlySet<string> {
+    const accepted = [...this.#byKey.values()].filter(({ finishedAt, error }) => finishedAt !== undefined && !error)
+    return new Set(accepted.flatMap(({ action }) => (action.kind === 'TerminateMachine' ? action.machineId : [])))
+  }
+
   #mayGoDown({ action, finishedAt }: SentRequest, failure: MachineFailure | undefined): boolean {
     if (!takesNodeDown(action)) return false
     if (finishedAt === undefined) return true

@@ -4,6 +4,7 @@
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { hasNode, isRunning, type RunFacts } from '../run/run-facts.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
@@ -76,7 +77,7 @@ const CHECKS: readonly Check[] = [
   },
   function quorumStays({ facts, going }) {
     for (const member of going) {
-      if (!holdsEtcd(facts, member) || isDown(member)) continue
+      if (!holdsEtcd(facts, member) || hasNoVoteToLose(facts, member)) continue
       const risk = quorumRisk(facts, member)
       if (risk !== undefined) return { reason: NodeReason.QuorumAtRisk, message: `${member.name}: ${risk}` }
     }
@@ -103,3 +104,10 @@ const CHECKS: readonly Check[] = [
 /** It is down already: bringing it back takes nothing from anybody. */
 const isDown = ({ machine }: Member): boolean =>
   machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'
+
+/** Removing an etcd member cannot be undone, so etcd has to confirm that a stopped machine is down. */
+function hasNoVoteToLose({ observed }: RunFacts, member: Member): boolean {
+  const { machine } = member
+  if (!isReplace(observed) || machine?.state !== 'Stopped') return isDown(member)
+  return observed.etcd?.members.every(({ machineId, healthy }) => machineId !== machine.id || !healthy) ?? false
+}

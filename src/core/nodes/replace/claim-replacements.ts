@@ -160,6 +160,11 @@ function replacementFor({ observed }: RunFacts, { name, group, zone, machine, no
       machine?.kubernetesVersion ?? ((observed.capabilities.upgrade && node?.kubeletVersion) || undefined),
     group,
     zone,
-    settings: omitUndefined<NodeSettings>({ ...settings, affinityGroups: affinityGroups?.slice() }),
+    settings: omitUndefined<NodeSettings>({
+      ...settings,
+      // Providers report 0 for a size that they do not know, which the status schema rejects.
+      rootDiskSizeGB: settings.rootDiskSizeGB || undefined,
+      affinityGroups: affinityGroups?.slice(),
+    }),
   })
 }

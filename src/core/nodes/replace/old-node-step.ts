@@ -14,7 +14,7 @@ import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdMemberFacts, Member } from '../model.ts'
 import type { MachineAction } from '../run/action.ts'
 import { lastFailure, nodeFence, releaseNode } from '../run/action.ts'
-import { describeFailure, isPermanent } from '../run/machine-step.ts'
+import { describeFailure, isPermanent, mayStillRun } from '../run/machine-step.ts'
 import { drainStep, isHeld, markAndCordon, mayStillGoDown } from '../run/node-step.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import type { MemberWithMachine, NextStep, StepView } from '../run/step-view.ts'
@@ -43,7 +43,7 @@ function nextStep(facts: RunFacts, entry: BatchNode, member: Member | undefined)
   if (isStaying(entry)) return returnToService(entry, on)
   const hasLeftEtcd = hostsEtcd(facts) && facts.observed.etcd !== undefined && etcdMemberOf(facts, entry) === undefined
   // There is no way back into etcd, so nothing may pause this step.
-  if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on)
+  if (hasLeftEtcd && entry.terminateRequestedAt !== undefined) return terminate(facts, on.member, on.machine.id)
   return { ...(evacuate(facts, entry, member) ?? retire(facts, entry, on)), beforeStop: true }
 }
 
@@ -72,14 +72,14 @@ function retire(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextS
   const step = hostsEtcd(facts) ? 'LeavingEtcd' : 'Terminating'
   if (entry.terminateRequestedAt === undefined)
     return { step, change: { terminateRequestedAt: formatTimestamp(facts.now) } }
-  return hostsEtcd(facts) ? leaveEtcd(facts, entry.name, on.machine.id) : terminate(facts, on)
+  return hostsEtcd(facts) ? leaveEtcd(facts, entry.name, on.machine.id) : terminate(facts, on.member, on.machine.id)
 }
 
 const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =>
   askProvider(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
 
-function terminate(facts: RunFacts, { member, machine }: MemberWithMachine): NextStep {
-  const action = { kind: 'TerminateMachine', node: member.name, machineId: machine.id } as const
+function terminate(facts: RunFacts, member: Member, machineId: string): NextStep {
+  const action = { kind: 'TerminateMachine', node: member.name, machineId } as const
   const surge = surgeOf(facts.observed, member.group)
   return askProvider(
     facts,
@@ -95,20 +95,31 @@ function askProvider({ observed }: RunFacts, step: NodeStep, action: MachineActi
   return { step, action, waits: `retrying: ${describeFailure(failure)}` }
 }
 
+const UNLISTED: NextStep = {
+  step: 'Terminating',
+  waits: 'the provider does not list its machine, but the node still responds',
+}
+
 /** Also when somebody else terminated it. */
 function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   const step = 'Terminating'
   const { machine, node } = member ?? {}
   const looksAlive = node?.ready || etcdMemberOf(facts, entry)?.healthy
   // A provider's list may be incomplete.
-  if (machine === undefined && looksAlive && entry.terminateRequestedAt === undefined)
-    return { step, waits: 'the provider does not list its machine, but the node still responds' }
+  if (machine === undefined && looksAlive && entry.terminateRequestedAt === undefined) return UNLISTED
   const leaving = hostsEtcd(facts) ? removeDeadMember(facts, entry) : undefined
   if (leaving !== undefined) return leaving
   if (machine !== undefined)
     return { step, waits: `its machine is terminating${machine.activity ? `: ${machine.activity}` : ''}` }
-  if (node !== undefined) return { step, action: { kind: 'DeleteNode', ...nodeFence(node) } }
-  return { step: 'Verifying', done: true }
+  return deleteNode(facts, entry, member)
+}
+
+function deleteNode(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
+  if (member?.node === undefined) return { step: 'Verifying', done: true }
+  const { machineId } = entry
+  if (machineId === undefined || !mayStillRun(facts, member.node, machineId))
+    return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(member.node) } }
+  return isStaying(entry) ? UNLISTED : terminate(facts, member, machineId)
 }
 
 function removeDeadMember(facts: RunFacts, entry: BatchNode): NextStep | undefined {

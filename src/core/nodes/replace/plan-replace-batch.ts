@@ -49,7 +49,7 @@ export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
     nodes: views.map(nodeOf),
     notes: views.filter(({ done }) => !done).flatMap(noteOf),
   }
-  const updated = updatedBatch(facts, batch, views, supply)
+  const updated = updatedBatch(batch, views, drainClock(facts, batch, supply, hold))
   if (failure !== undefined || updated !== undefined) {
     const holder = failure === undefined ? facts.holder : withFailure(facts, failure)
     return { ...step, actions: [setHolder(facts.observed.cluster, { ...holder, batch: updated ?? batch })] }
@@ -107,6 +107,7 @@ function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined
   // Giving up before the replacement is Ready would leave a half-built machine behind.
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (
+    member.node?.doNotDisrupt ||
     isFrozenBeforeDrain(facts, member) ||
     isPostponed(facts, member) ||
     missedWindow(facts) ||
@@ -149,11 +150,18 @@ function failureOf(
   return { reason, message: `not done within ${nodeTimeoutOf(facts.spec)}: ${what}` }
 }
 
-/** Undefined if nothing changes. */
-function updatedBatch({ now }: RunFacts, batch: Batch, views: readonly StepView[], supply: Supply): Batch | undefined {
+/** A pause does not count as drain time, or a forced drain would delete pods that it never tried to evict. Undefined: no change. */
+function drainClock({ now }: RunFacts, batch: Batch, supply: Supply, hold: Problem | undefined): Batch | undefined {
+  const { paused, ...running } = batch
+  const isProvisioning = batch.surge && batch.drainStartedAt === undefined
+  if (hold !== undefined) return paused || isProvisioning ? undefined : { ...batch, paused: true }
   const isSupplied = supply.waits === undefined && supply.failure === undefined
-  const startsDrain = batch.surge && batch.drainStartedAt === undefined && isSupplied
-  if (startsDrain) return { ...remaining(batch, views), drainStartedAt: formatTimestamp(now) }
+  return paused || (isProvisioning && isSupplied) ? { ...running, drainStartedAt: formatTimestamp(now) } : undefined
+}
+
+/** Undefined if nothing changes. */
+function updatedBatch(batch: Batch, views: readonly StepView[], retimed: Batch | undefined): Batch | undefined {
+  if (retimed !== undefined) return remaining(retimed, views)
   return views.some(({ change }) => change !== undefined) ? remaining(batch, views) : undefined
 }
 

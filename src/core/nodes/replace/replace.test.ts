@@ -260,7 +260,8 @@ describe('health', () => {
   })
 
   test('L8: a check without data pauses a drain, and holds back success after the last node', () => {
-    expect(pass(inBatch('draining'), { spec, batch }).actions).toEqual([])
+    const paused = stored(pass(inBatch('draining'), { spec, batch }))!
+    expect(pass(inBatch('draining'), { spec, holder: paused }).actions).toEqual([])
     expect(pass([aMember('w1', upToDate)], { spec, holder: { batches: 1 } }).status.message).toContain('no data')
   })
 

@@ -3,10 +3,10 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
 import { cannotReplace } from '../replace/cannot-replace.ts'
-import { isAlive, isFailedReplacement, surgeRoom } from '../replace/ledger.ts'
+import { isAlive, surgeRoom } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isRestart, restartUndecided } from './restart.ts'
-import { isSelected, isServing, isStopped, isWork, type RunFacts } from './run-facts.ts'
+import { hasFailedToJoin, isSelected, isServing, isStopped, isWork, type RunFacts } from './run-facts.ts'
 
 export interface LeftOut {
   readonly name: string
@@ -48,9 +48,8 @@ export const isLeftover = (facts: RunFacts, member: Member): boolean =>
   isWork(facts, member) &&
   leavesOut(facts, member) === undefined
 
-const isBeyondRepair = ({ observed }: RunFacts, member: Member): boolean =>
-  isReplace(observed) &&
-  (!isAlive(member) || member.machine?.state === 'Error' || isFailedReplacement(observed, member))
+const isBeyondRepair = (facts: RunFacts, member: Member): boolean =>
+  isReplace(facts.observed) && (!isAlive(member) || member.machine?.state === 'Error' || hasFailedToJoin(facts, member))
 
 /** Nodes of the group for which the provider cannot tell whether they need a restart. */
 export function undecidedRestarts(facts: RunFacts, group: string): LeftOut[] {

@@ -9,7 +9,7 @@ import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
-import type { MachineFacts, MachineFailure, MachineRequestKind } from '../model.ts'
+import type { MachineFacts, MachineFailure, MachineRequestKind, NodeFacts } from '../model.ts'
 import { changesOf, hasSettings } from '../settings/out-of-date.ts'
 import type { MachineAction } from './action.ts'
 import type { RunFacts } from './run-facts.ts'
@@ -98,3 +98,7 @@ function restore({ before = {}, restoreCause }: BatchNode, on: MemberWithMachine
   if (isRestored) return request('Restoring', machine, { kind: 'StartMachine', ...targetOf(on) })
   return request('Restoring', machine, { kind: 'ApplySettings', ...targetOf(on), settings: before })
 }
+
+/** A provider's list can be incomplete, and a running kubelet does not register again once its Node is deleted. */
+export const mayStillRun = ({ observed }: RunFacts, node: NodeFacts, machineId: string): boolean =>
+  node.ready && observed.acceptedTerminations?.has(machineId) === false

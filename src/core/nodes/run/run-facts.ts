@@ -13,10 +13,10 @@ import type {
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodesObserved, Settings } from '../model.ts'
-import { isFailedReplacement, scalingGroupOf } from '../replace/ledger.ts'
+import { isFailedReplacement, replacementRecordOf, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { ReplacementTarget } from '../settings/out-of-date.ts'
-import { outOfDate, replacementReasons } from '../settings/out-of-date.ts'
+import { createdAtOf, outOfDate, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
 import { restartReason } from './restart.ts'
 
@@ -130,11 +130,18 @@ export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<M
   return Object.entries(matchLabels ?? {}).every(([label, value]) => member.node?.labels?.[label] === value)
 }
 
+/** In a scaling group, a new machine may be the autoscaler's. If it is on target, it gets `nodeTimeout` to join. */
+export function hasFailedToJoin(facts: RunFacts, member: Member): boolean {
+  if (!isFailedReplacement(facts.observed, member)) return false
+  if (replacementRecordOf(facts.observed, member) !== undefined || member.machine?.state === 'Error') return true
+  return differs(facts, member) || facts.now >= (createdAtOf(member) ?? 0) + nodeTimeoutMs(facts)
+}
+
 /** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
 export function isWork(facts: RunFacts, member: Member): boolean {
   if (facts.holder.type === 'Upgrade') return differs(facts, member)
   const replaces = isReplace(facts.observed)
-  if (replaces && isFailedReplacement(facts.observed, member)) return true
+  if (replaces && hasFailedToJoin(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
   if (replaces) return isOrphan(member) || differs(facts, member)
   return isStopped(member) || needsRestart(facts, member)

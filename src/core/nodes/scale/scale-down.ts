@@ -14,11 +14,11 @@ import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { missingData, named, type Problem, preflight } from '../limits/preflight.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
-import type { MachineFacts, Member } from '../model.ts'
+import type { MachineFacts, Member, NodeFacts } from '../model.ts'
 import { type MachineAction, nodeFence } from '../run/action.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { isCancelled } from '../run/cancellation.ts'
-import { describeFailure, isPermanent, request } from '../run/machine-step.ts'
+import { describeFailure, isPermanent, mayStillRun, request } from '../run/machine-step.ts'
 import { drainStep, markAndCordon } from '../run/node-step.ts'
 import { cancelled, claim, end, freezesOf, wait } from '../run/plan-next.ts'
 import { batchDeadline, type RunFacts } from '../run/run-facts.ts'
@@ -185,8 +185,7 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return waitForRemoval(facts, scale, unreadable.message)
   const { machine, node } = member ?? {}
-  if (machine === undefined)
-    return node === undefined ? { step, done: true } : { step, action: { kind: 'DeleteNode', ...nodeFence(node) } }
+  if (machine === undefined) return node === undefined ? { step, done: true } : deleteNode(facts, scale, entry, node)
   // A new machine has taken over the name.
   if (machine.id !== entry.machineId) return { step, done: true }
   if (machine.state === 'Terminating') return waitForRemoval(facts, scale, 'its machine is terminating')
@@ -195,6 +194,13 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
     emptying(facts, entry, member) ??
     request(step, machine, terminate(scale, entry.name, machine.id))
   )
+}
+
+function deleteNode(facts: RunFacts, scale: ScaleTarget, { name, machineId }: BatchNode, node: NodeFacts): NextStep {
+  if (machineId === undefined || !mayStillRun(facts, node, machineId))
+    return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(node) } }
+  const waiting = waitForRemoval(facts, scale, 'the provider neither lists its machine nor confirms its termination')
+  return waiting.change === undefined ? { ...waiting, action: terminate(scale, name, machineId) } : waiting
 }
 
 /** The removal has no deadline. So that a broken provider cannot hold the cluster forever, an overdue one can be cancelled. */
