@@ -50,6 +50,7 @@ const CHECKS: readonly Step[] = [
   { name: 'format and lint', command: ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'] },
   { name: 'layers', command: ['depcruise', '--no-progress', 'src'] },
   { name: 'types', command: ['tsc', '-p', '.'] },
+  { name: 'declarations of the package', command: ['tsc', '-p', 'tsconfig.build.json', '--noEmit'] },
   { name: 'unit', command: ['vitest', 'run', '--project', 'unit'], vitest: true },
 ]
 

@@ -162,6 +162,10 @@ interface Route {
   readonly body: object | undefined
 }
 const BODIES: Readonly<Record<string, object>> = {
+  'POST /v1/quarantine/{name}/release': { reason: 'because' },
+  'POST /v1/clusters/{name}/rotate': {},
+  'POST /v1/clusters/{name}/rotate/plan': {},
+  'POST /v1/clusters/{name}/freeze': {},
   'POST /v1/leases': { profile: POOL },
   'PATCH /v1/leases/{id}': { extend_ttl: '1m' },
   'POST /v1/clusters': standingCluster('prod-2'),
@@ -178,6 +182,8 @@ interface Subject {
 /** Whose name or id the path has. */
 function subjectOf(path: string): Subject {
   if (path.startsWith('/v1/pools')) return { existing: POOL, missing: 'nothing', refusal: [403, 'pool_forbidden'] }
+  if (path.startsWith('/v1/quarantine'))
+    return { existing: lease.cluster_name, missing: 'nothing', refusal: [403, 'quarantine_forbidden'] }
   if (path.startsWith('/v1/clusters'))
     return { existing: CLUSTER, missing: 'nothing', refusal: [404, 'cluster_not_found'] }
   if (path.startsWith('/v1/operations'))

@@ -28,6 +28,7 @@ test.for([
   ['R2', 'stateful pods move one at a time', 'src/core/drain/successors.test.ts'],
   ['R3', 'the target is stated once', POLICY],
   ['R4', 'clusters go in waves', POLICY],
+  ['R5', 'disruption budgets always hold', 'test/e2e/rotation/triggers.test.ts'],
   ['R6', 'health checks are plug-ins', 'src/controllers/cluster/health/plug-ins.test.ts'],
   ['R7', 'the order follows service tiers', REPLACE],
 ] as const)('%s %s: tested in %s', ([rule, , file]) => {
