@@ -73,3 +73,12 @@ describe('the log of an operation', () => {
     expect(log.push(operation(0, [], { phase: 'Failed' }), 2)).toEqual(['demo: Rollout demo-x1 is Failed, 0/2 done'])
   })
 })
+
+test.each(['frozen: no capacity', 'waiting: check web fails', 'waiting for long jobs: train'])(
+  'logs once why nothing moves: %s',
+  (message) => {
+    const log = createChangeLog()
+    log.push(operation(0, []), 0)
+    expect([1, 2].map((now) => log.push(operation(0, [], { message }), now))).toEqual([[`demo: ${message}`], []])
+  },
+)

@@ -34,6 +34,12 @@ export function createChangeLog(): ChangeLog {
   }
 }
 
+/** While nothing moves, no node line says why. */
+function beginsHold(message: string, previous = ''): boolean {
+  const hold = /^(paused|frozen|waiting:|waiting for long jobs)/.exec(message)?.[0]
+  return hold !== undefined && !previous.startsWith(hold)
+}
+
 function phaseLines(before: OperationView | undefined, after: OperationView, now: number): string[] {
   const { cluster, type, name, phase, message = '', cancelRequested } = after
   const lines: string[] = []
@@ -42,8 +48,7 @@ function phaseLines(before: OperationView | undefined, after: OperationView, now
   if (before?.phase !== phase)
     lines.push([`${cluster}: ${type} ${name} is ${phase}`, progress].filter(Boolean).join(', '))
   else if (before.progress?.done !== after.progress?.done && progress !== '') lines.push(`${cluster}: ${progress}`)
-  if (message.startsWith('paused') && before?.message?.startsWith('paused') !== true)
-    lines.push(`${cluster}: ${message}`)
+  if (beginsHold(message, before?.message)) lines.push(`${cluster}: ${message}`)
   if (cancelRequested && before?.cancelRequested === false)
     lines.push(`${cluster}: cancel requested: it ends after the nodes in flight`)
   return lines

@@ -28,7 +28,8 @@ export const freezeObjects = (cluster: ManagedCluster, triggers: readonly Config
 export const freezesFor = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): Freeze[] =>
   freezeObjects(cluster, triggers).map(({ metadata: { name }, data }) => ({
     name,
-    reason: (data?.['reason']?.trim() || `ConfigMap ${name} exists`).slice(0, MAX_REASON),
+    // Other people's terminals print it.
+    reason: (data?.['reason']?.replace(/\p{Cc}+/gu, ' ').trim() || `ConfigMap ${name} exists`).slice(0, MAX_REASON),
   }))
 
 export interface FreezeRequest extends Freeze {
