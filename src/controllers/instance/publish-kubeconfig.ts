@@ -10,6 +10,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Informer } from '../../kube/informer.ts'
+import { secretText } from '../../kube/secret-data.ts'
 
 export async function publishKubeconfig(
   client: KubeClient,
@@ -55,6 +56,5 @@ function renderSecret(instance: ClusterInstance, kubeconfig: string): Draft<Secr
 }
 
 export function publishedKubeconfig(secrets: Informer<Secret>, { namespace, name }: ObjectRef): string | undefined {
-  const data = secrets.get(namespace, kubeconfigSecretName(name))?.data?.[KUBECONFIG_KEY]
-  return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
+  return secretText(secrets.get(namespace, kubeconfigSecretName(name)), KUBECONFIG_KEY)
 }

@@ -1,6 +1,6 @@
 /** The outbox is a ConfigMap of its own, so that retries never conflict with a rollout's writes to the cluster's status. */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
-import { apiVersionOf } from '../../api/resource.ts'
+import { ownerReference } from '../../api/resource.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { ClusterRef } from '../../core/notifications/payloads.ts'
 import type { Outbox } from '../../core/notifications/plan-outbox.ts'
@@ -39,11 +39,6 @@ export async function storeOutbox(
     await client.replace(CONFIG_MAPS, { ...before, data })
     return
   }
-  const owner = {
-    apiVersion: apiVersionOf(MANAGED_CLUSTERS),
-    kind: MANAGED_CLUSTERS.kind,
-    name: cluster.name,
-    uid: cluster.uid,
-  }
+  const owner = ownerReference(MANAGED_CLUSTERS, cluster)
   await client.create(CONFIG_MAPS, { metadata: { ...outboxRef(cluster), ownerReferences: [owner] }, data })
 }

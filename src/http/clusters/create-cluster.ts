@@ -9,6 +9,7 @@ import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { refOf } from '../../kube/request-path.ts'
+import { encodeSecretData } from '../../kube/secret-data.ts'
 import { ApiError } from '../errors.ts'
 import { DNS_LABEL } from '../leases/lease-request.ts'
 import { readObject } from '../server/read-object.ts'
@@ -134,7 +135,7 @@ async function createCredentialsSecret(
   return await deps.client.create(SECRETS, {
     metadata: { name, namespace: deps.namespace, labels: { [Label.managedBy]: OPERATOR_NAME } },
     type: 'Opaque',
-    data: Object.fromEntries(Object.entries(entries).map(([key, text]) => [key, Buffer.from(text).toString('base64')])),
+    data: encodeSecretData(entries),
   })
 }
 

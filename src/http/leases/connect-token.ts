@@ -8,6 +8,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { secretText } from '../../kube/secret-data.ts'
 import type { HttpDeps } from '../deps.ts'
 
 export interface ConnectTokens {
@@ -92,7 +93,5 @@ function createTokenIndex() {
 }
 
 function tokenIn(secret: Secret | undefined): string | undefined {
-  const encoded = secret?.data?.[CONNECT_TOKEN_KEY]
-  const token = encoded === undefined ? '' : Buffer.from(encoded, 'base64').toString('utf8')
-  return token === '' ? undefined : token
+  return secretText(secret, CONNECT_TOKEN_KEY)
 }
