@@ -80,7 +80,7 @@ describe('diagnostics of a ClusterPool', () => {
     })
 
   it.each([
-    ['storage', { storage: 's3://bucket/prefix' }, 'downloaded with kobe diagnostics. Leave storage out'],
+    ['storage', { storage: 's3://bucket/prefix' }, 'kobe diagnostics downloads them. Leave storage out'],
     ['includeSecrets', { includeSecrets: true }, 'Set it to false'],
   ])('that ask for %s, which nothing does, are refused with a way out', async (field, asked, wayOut) => {
     const { status, json } = await write({ enabled: true, ...asked }, 'refused')
