@@ -20,7 +20,7 @@ const AWS_ENV = {
 const command = judgeCommand('moto')
 export const hasMoto = command !== undefined && process.env['KOBE_E2E_LONG'] === '1'
 
-const policy = JSON.parse(readFileSync(join(ROOT, 'examples/aws-iam-policy.json'), 'utf8'))
+const policy = JSON.parse(readFileSync(join(ROOT, 'examples/aws/iam-policy.json'), 'utf8'))
 const ALLOWED: string[] = policy.Statement.flatMap(({ Action }: { Action: string[] }) => Action)
 
 export const actionOf = ({ headers, body }: ScriptedRequest): string =>
