@@ -11,8 +11,11 @@ import { ensureKubectl } from './assets/kubectl.ts'
 import { assetsDir } from './assets/kubernetes.ts'
 import { ensureShells } from './assets/shells.ts'
 import { installSuiteTools } from './assets/suite-tools.ts'
+import { whyNoClusterNow } from './cluster/clusters.ts'
 
 const ROOT = join(import.meta.dirname, '..')
+/** Without a cluster these would pass by skipping what they are run for. */
+const NEEDS_CLUSTER = ['cluster', 'install', 'install/guide', 'real-nodes']
 const { values, positionals } = parseArgs({
   options: { host: { type: 'string', default: 'embedded' }, test: { type: 'string', short: 't', default: '' } },
   allowPositionals: true,
@@ -37,6 +40,7 @@ function main(host: string, names: readonly string[]): number {
   const shells = ensureShells()
   if ('skipped' in shells) console.log(`Tests of completion in zsh and fish are skipped: ${shells.skipped}`)
   if (!installSuiteTools(names)) return 1
+  if (!hasClusterFor(names)) return 2
   const files = names.map((name) => `test/e2e/${name}`)
   const result = spawnSync('vitest', ['run', '--project', 'e2e', '--reporter=verbose', ...only, ...files], {
     cwd: ROOT,
@@ -45,4 +49,12 @@ function main(host: string, names: readonly string[]): number {
     env: { ...process.env, KOBE_TEST_HOST: host, ...(names.length === 0 ? {} : { KOBE_E2E_LONG: '1' }) },
   })
   return result.status ?? 1
+}
+
+function hasClusterFor(names: readonly string[]): boolean {
+  const suite = names.find((name) => NEEDS_CLUSTER.includes(name))
+  const why = whyNoClusterNow()
+  if (suite === undefined || why === undefined) return true
+  console.error(`The suite ${suite} needs a real cluster, which cannot run here: ${why}`)
+  return false
 }

@@ -6,7 +6,7 @@ import { hasRealPair } from '../../support/real-pair.ts'
 import { hasKubectl, ROOT } from '../../support/run.ts'
 import { isNamedRun } from '../first-hour/shell.ts'
 
-/** These suites run by name (`npm run e2e -- install`), after `npm run assets`. */
+/** These suites run by name (`npm run e2e -- install`). */
 export const canInstall = isNamedRun && hasRealPair && hasKubectl
 
 /** The commands under a heading of a guide. */
