@@ -1,4 +1,5 @@
 /** Wiring of the ManagedCluster and NodeOperation controllers. */
+
 import { Registry } from 'prom-client'
 import { CONFIG_MAPS, SECRETS } from '../api/core-resources.ts'
 import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
@@ -28,6 +29,7 @@ import { createFallbackClient, type FallbackOptions } from '../kube/fallback-cli
 import { createInformer } from '../kube/informer.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import type { Log } from '../kube/log.ts'
+import { secretText } from '../kube/secret-data.ts'
 import { proxyFor } from '../net/proxy.ts'
 import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
@@ -150,10 +152,8 @@ async function connect(
   const keep = (): void => undefined
   if (inCluster === true) return createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing)
   const ref = { name: kubeconfigSecretRef?.name ?? '', namespace: metadata.namespace ?? '' }
-  const { data } = await host.get(SECRETS, ref)
-  const text = data?.[KUBECONFIG_KEY]
-  if (text === undefined) throw new KubeconfigError(`Secret ${ref.name} has no key ${KUBECONFIG_KEY}`)
-  const kubeconfig = Buffer.from(text, 'base64').toString('utf8')
+  const kubeconfig = secretText(await host.get(SECRETS, ref), KUBECONFIG_KEY)
+  if (kubeconfig === undefined) throw new KubeconfigError(`Secret ${ref.name} has no key ${KUBECONFIG_KEY}`)
   const userAgent = `kobe/${KOBE_VERSION}`
   const clients = [undefined, ...endpoints].map((server) =>
     createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),

@@ -24,6 +24,7 @@ import type { Clock } from '../kube/clock.ts'
 import { installCustomResources } from '../kube/install-custom-resources.ts'
 import { runLeaderElection } from '../kube/leader-election.ts'
 import type { Log } from '../kube/log.ts'
+import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { RENDERERS } from './catalog.ts'
@@ -229,10 +230,8 @@ async function serve(
       providerTypes: [...nodes.providers.keys()],
       version: KOBE_VERSION,
       endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),
-      guestKubeconfig: async (instance) => {
-        const data = caches.secrets.get(namespace, kubeconfigSecretName(instance))?.data?.[KUBECONFIG_KEY]
-        return data === undefined ? undefined : Buffer.from(data, 'base64').toString('utf8')
-      },
+      guestKubeconfig: async (instance) =>
+        secretText(caches.secrets.get(namespace, kubeconfigSecretName(instance)), KUBECONFIG_KEY),
       supportsVerifiedDestroy: ({ spec }) =>
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
       crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),

@@ -1,4 +1,5 @@
 /** What `kobe up` puts into a fresh host: the namespace, a local admin token with its policy, and a first pool. */
+
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/core-resources.ts'
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
@@ -9,6 +10,7 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedPatch } from '../kube/fenced-patch.ts'
+import { encodeSecretData, secretText } from '../kube/secret-data.ts'
 
 const ADMIN = 'local-admin'
 const ADMIN_SECRET = 'kobe-local-admin'
@@ -35,7 +37,7 @@ export async function ensureLocalAdmin(client: KubeClient, namespace: string): P
   await createIfMissing(client, SECRETS, {
     metadata: { name: ADMIN_SECRET, namespace },
     type: 'Opaque',
-    data: { token: Buffer.from(fresh).toString('base64') },
+    data: encodeSecretData({ token: fresh }),
   })
   await createIfMissing(client, ACCESS_POLICIES, {
     metadata: { name: ADMIN, namespace },
@@ -47,7 +49,7 @@ export async function ensureLocalAdmin(client: KubeClient, namespace: string): P
   })
   await grantNewPermissions(client, namespace)
   const secret = await client.get(SECRETS, { name: ADMIN_SECRET, namespace })
-  return Buffer.from(secret.data?.['token'] ?? '', 'base64').toString('utf8')
+  return secretText(secret, 'token') ?? ''
 }
 
 /** Adds permissions to a policy stored before they existed. Leaves explicit ones unchanged. */

@@ -1,7 +1,9 @@
 /** The operator creates a member's certificate authorities, so nothing in the pod has to hand out a kubeconfig. */
+
 import { randomBytes } from 'node:crypto'
 import type { Secret } from '../../api/core-resources.ts'
 import { createPki, renderKubeconfig } from '../../control-plane/index.ts'
+import { secretText } from '../../kube/secret-data.ts'
 
 export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('hex')
 
@@ -21,10 +23,10 @@ export async function newAuthorities(): Promise<Record<string, string>> {
   }
 }
 
-export function secretValue({ metadata, data }: Secret, key: string): string {
-  const value = data?.[key]
-  if (value === undefined) throw new Error(`Secret ${metadata.name} has no key ${key}`)
-  return Buffer.from(value, 'base64').toString('utf8')
+export function secretValue(secret: Secret, key: string): string {
+  const value = secretText(secret, key)
+  if (value === undefined) throw new Error(`Secret ${secret.metadata.name} has no key ${key}`)
+  return value
 }
 
 interface Endpoint {

@@ -2,7 +2,7 @@
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
@@ -41,10 +41,6 @@ const endedOf = (operations: readonly NodeOperation[]): readonly NodeOperation[]
 
 async function remove({ client }: Pick<NodeDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
   for (const operation of operations) {
-    try {
-      await client.delete(NODE_OPERATIONS, refOf(operation), { uid: operation.metadata.uid })
-    } catch (error) {
-      if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-    }
+    await deleteExact(client, NODE_OPERATIONS, refOf(operation), operation.metadata.uid)
   }
 }

@@ -10,7 +10,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Informer } from '../../kube/informer.ts'
-import { secretText } from '../../kube/secret-data.ts'
+import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
 export async function publishKubeconfig(
   client: KubeClient,
@@ -51,7 +51,7 @@ function renderSecret(instance: ClusterInstance, kubeconfig: string): Draft<Secr
       ],
     }),
     type: 'Opaque',
-    data: { [KUBECONFIG_KEY]: Buffer.from(kubeconfig).toString('base64') },
+    data: encodeSecretData({ [KUBECONFIG_KEY]: kubeconfig }),
   }
 }
 
