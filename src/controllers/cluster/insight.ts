@@ -3,7 +3,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { missingData } from '../../core/nodes/limits/preflight.ts'
-import type { Member, ProviderProblems, Settings } from '../../core/nodes/model.ts'
+import type { Member } from '../../core/nodes/model.ts'
 import type {
   ClusterInsight,
   Refusal,
@@ -17,6 +17,7 @@ import type {
 } from '../../core/nodes/preview/cluster-insight.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
 import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { imageChanges } from '../../core/nodes/rotation/rotate-request.ts'

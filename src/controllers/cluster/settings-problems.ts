@@ -1,6 +1,6 @@
 /** Problems that a cluster's provider finds in its group settings. */
 import type { NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
-import type { ProviderProblems } from '../../core/nodes/model.ts'
+import type { ProviderProblems } from '../../core/nodes/provider-facts.ts'
 import type { ClusterTarget, Provider } from '../../providers/provider.ts'
 
 /** By group name. Groups without settings are skipped. @throws ProviderError */

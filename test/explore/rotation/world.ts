@@ -5,14 +5,8 @@ import type { ManagedCluster, ManagedClusterInput } from '../../../src/api/v1alp
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/node-group.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../src/base/omit-undefined.ts'
-import type {
-  DrainFacts,
-  MachineFailure,
-  MachineState,
-  Member,
-  NodeFacts,
-  NodesObserved,
-} from '../../../src/core/nodes/model.ts'
+import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { MachineFailure, MachineState } from '../../../src/core/nodes/provider-facts.ts'
 import type { MachineAction } from '../../../src/core/nodes/run/action.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import { aManagedCluster, aNodeOperation, CAN_RESTART } from '../../support/objects/node-builders.ts'

@@ -1,7 +1,8 @@
 /** A cluster that is scaled or upgraded, as an immutable value, and what the planners observe of it. */
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { DrainFacts, MachineFailure, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { MachineFailure } from '../../../src/core/nodes/provider-facts.ts'
 import { CAN_RESTART, observedNodes } from '../../support/objects/node-builders.ts'
 
 export const OLD = 'v1.33.4'

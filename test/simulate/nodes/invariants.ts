@@ -2,7 +2,7 @@
 import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import { resolveAmount } from '../../../src/core/nodes/limits/budget.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
-import type { Settings } from '../../../src/core/nodes/model.ts'
+import type { Settings } from '../../../src/core/nodes/provider-facts.ts'
 import {
   answers,
   blame,

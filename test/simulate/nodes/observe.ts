@@ -7,16 +7,15 @@ import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../../src/base/omit-undefined.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
 import type {
-  Capabilities,
   ClusterFacts,
   DrainFacts,
   EtcdFacts,
-  MachineFacts,
   ManagedClusterObserved,
   Member,
   NodeFacts,
   NodesObserved,
 } from '../../../src/core/nodes/model.ts'
+import type { Capabilities, MachineFacts } from '../../../src/core/nodes/provider-facts.ts'
 import { answers, etcdAnswers, etcdMembers, type NodesWorld, type SimMember, serves } from './world.ts'
 
 /** The objects of the API as the operator's caches show them; each may be older than the others. */

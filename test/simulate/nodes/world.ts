@@ -5,13 +5,13 @@
  */
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
+import type { Freeze } from '../../../src/core/nodes/model.ts'
 import type {
-  Freeze,
   MachineFailure,
   MachineRequestKind,
   MachineState,
   Settings,
-} from '../../../src/core/nodes/model.ts'
+} from '../../../src/core/nodes/provider-facts.ts'
 
 export interface SimMachine {
   readonly state: MachineState

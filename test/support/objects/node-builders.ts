@@ -12,14 +12,8 @@ import type {
   OperationHolder,
 } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../../src/api/v1alpha1/node-operation.ts'
-import type {
-  Capabilities,
-  EtcdFacts,
-  MachineFacts,
-  Member,
-  NodeFacts,
-  NodesObserved,
-} from '../../../src/core/nodes/model.ts'
+import type { EtcdFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { Capabilities, MachineFacts } from '../../../src/core/nodes/provider-facts.ts'
 import { T0 } from './builders.ts'
 
 type Over<T> = Partial<{ -readonly [K in keyof T]: T[K] | undefined }>

@@ -6,7 +6,7 @@
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { MachineFacts, MachineFailure } from '../../../core/nodes/model.ts'
+import type { MachineFacts, MachineFailure } from '../../../core/nodes/provider-facts.ts'
 import type { ProviderAction } from '../../../core/nodes/run/action.ts'
 import { requestKey, takesNodeDown } from '../../../core/nodes/run/action.ts'
 import { PROVIDER_PATIENCE_MS } from '../../../core/nodes/run/run-facts.ts'

@@ -1,7 +1,8 @@
 /** All traffic to the provider of one cluster. Both controllers and the HTTP API share it, so they share its caches and backoff. */
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { EtcdFacts, MachineFacts } from '../../../core/nodes/model.ts'
+import type { EtcdFacts } from '../../../core/nodes/model.ts'
+import type { MachineFacts } from '../../../core/nodes/provider-facts.ts'
 import { requeueAt } from '../../../core/requeue.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'

@@ -5,7 +5,8 @@ import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { REPLACE_FIELDS } from '../../../api/v1alpha1/replace-fields.ts'
 import type { FindingKind } from '../../drain/preview.ts'
 import type { Note } from '../../plan.ts'
-import type { Cordon, MachineState } from '../model.ts'
+import type { Cordon } from '../model.ts'
+import type { MachineState } from '../provider-facts.ts'
 
 export interface ClusterInsight {
   /** What a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */

@@ -7,7 +7,7 @@ import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { drainTimeoutOf, nodeTimeoutOf } from '../limits/timeouts.ts'
-import type { Capabilities } from '../model.ts'
+import type { Capabilities } from '../provider-facts.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 
 export interface Pace {

@@ -17,15 +17,8 @@ import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
-import type {
-  Capabilities,
-  Freeze,
-  ManagedClusterObserved,
-  Member,
-  NodesObserved,
-  ProviderProblems,
-  Settings,
-} from '../model.ts'
+import type { Freeze, ManagedClusterObserved, Member, NodesObserved } from '../model.ts'
+import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
 import { describeLedger, notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { LeftOut } from '../run/left-out.ts'

@@ -4,8 +4,9 @@ import type { Draft } from '../../../api/resource.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import type { Note } from '../../plan.ts'
-import type { Capabilities, FleetPeer, Freeze, ManagedClusterObserved } from '../model.ts'
+import type { FleetPeer, Freeze, ManagedClusterObserved } from '../model.ts'
 import type { RotationCheck } from '../preview/cluster-insight.ts'
+import type { Capabilities } from '../provider-facts.ts'
 
 export interface RotationObserved extends ManagedClusterObserved {
   readonly capabilities: Capabilities

@@ -9,7 +9,8 @@
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
-import type { ClusterFacts, Freeze, MachineFailure, NodeFacts, RotationLabel, Settings, Taint } from '../model.ts'
+import type { ClusterFacts, Freeze, NodeFacts, RotationLabel, Taint } from '../model.ts'
+import type { MachineFailure, Settings } from '../provider-facts.ts'
 
 interface OfNode {
   readonly node: string

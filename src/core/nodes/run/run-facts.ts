@@ -12,7 +12,8 @@ import type {
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
-import type { Member, NodesObserved, Settings } from '../model.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import type { Settings } from '../provider-facts.ts'
 import { isFailedReplacement, replacementRecordOf, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { ReplacementTarget } from '../settings/out-of-date.ts'

@@ -2,7 +2,8 @@
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import type { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { MachineFacts, Member } from '../model.ts'
+import type { Member } from '../model.ts'
+import type { MachineFacts } from '../provider-facts.ts'
 import type { NodeAction } from './action.ts'
 
 export interface NextStep {

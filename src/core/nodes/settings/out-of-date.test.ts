@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { aMember } from '../../../../test/support/objects/node-builders.ts'
-import type { Settings } from '../model.ts'
+import type { Settings } from '../provider-facts.ts'
 import { changesOf, outOfDate, restorable } from './out-of-date.ts'
 
 const machine = (settings: Settings) => aMember('w1', { machine: { settings } }).machine!

@@ -2,7 +2,8 @@
 
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { MachineFacts, Member, Settings } from '../model.ts'
+import type { Member } from '../model.ts'
+import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { isBehind } from '../upgrade/version.ts'
 
 /**

@@ -8,8 +8,9 @@ import {
 } from '../../../../test/support/objects/node-builders.ts'
 import type { NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
-import type { Member, ProviderProblem } from '../model.ts'
+import type { Member } from '../model.ts'
 import type { SettingsChanges } from '../preview/cluster-insight.ts'
+import type { ProviderProblem } from '../provider-facts.ts'
 import { groupsToStore, refuseStoring, settingsProblems } from './store-settings.ts'
 
 interface RequestOptions {
