@@ -109,6 +109,8 @@ export interface HealthFacts {
   readonly passes: number
   /** It has not produced its first result yet. */
   readonly pending?: boolean
+  /** This replica does not lead, so it cannot run the check. */
+  readonly leaderOnly?: boolean
   readonly message: string
 }
 

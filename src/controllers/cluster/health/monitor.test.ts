@@ -6,6 +6,13 @@ import { startScriptedServer } from '../../../../test/support/scripted-server.ts
 const NODES = { name: 'nodes', type: 'nodesReady' as const }
 
 describe('a check of what is gathered', () => {
+  it.each([true, false])('is evaluated on a follower too (ready: %s)', async (ready) => {
+    const world = createHealthWorld()
+    await world.monitor.stop()
+    world.members = [aMember('w1', { node: { ready } })]
+    expect(world.look(NODES).passes).toBe(Number(ready))
+  })
+
   it('counts passes that lie five seconds apart, and begins anew after a failure', async () => {
     const world = createHealthWorld()
     const passes: number[] = []
@@ -110,7 +117,7 @@ describe('a check that asks somebody', () => {
     world.look(http(server.url))
     while (server.requests.length === 0) await world.clock.settle()
     await world.monitor.stop()
-    expect(world.look(http(server.url))).toMatchObject({ passes: 0, message: 'only the leader runs health checks' })
+    expect(world.look(http(server.url))).toMatchObject({ passes: 0, message: 'only the leader runs it' })
     await world.clock.advance(60_000)
     expect(world.checked).toEqual([])
     expect(server.requests).toHaveLength(1)

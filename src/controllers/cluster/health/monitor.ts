@@ -105,7 +105,7 @@ class Monitor implements HealthMonitor {
 
   results(sight: CheckInput): readonly HealthFacts[] {
     const { cluster } = sight
-    if (!this.#isStarted) return cluster.spec.healthChecks.map(({ name }) => ({ name, ...NOT_HERE }))
+    if (!this.#isStarted) return cluster.spec.healthChecks.map((check) => onFollower(check, sight))
     const key = objectKey(cluster)
     const before = this.#clusters.get(key)
     const checks = cluster.spec.healthChecks
@@ -202,8 +202,14 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
   return new Monitor(options)
 }
 
-/** For replicas that are not the leader. */
-const NOT_HERE = { passes: 0, message: 'only the leader runs health checks' }
+/** For previews. A follower keeps no results and sends no requests. */
+function onFollower(check: NodeHealthCheck, sight: CheckInput): HealthFacts {
+  const { name, type } = check
+  const look = SYNC_CHECKS[type]
+  if (look === undefined) return { name, passes: 0, leaderOnly: true, message: 'only the leader runs it' }
+  const failure = look(check, sight)
+  return { name, passes: failure === undefined ? 1 : 0, message: failure ?? 'well' }
+}
 
 const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({
   name,

@@ -47,6 +47,7 @@ import type {
   RolloutRequest,
 } from './cluster-insight.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
+import { assumedHealthNotes, foreseenHealth } from './foreseen-health.ts'
 import { type PredictedBatch, predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
@@ -121,17 +122,6 @@ function factsOf(
     back.has(member.name) && member.node !== undefined ? { ...member, node: releasedNode(member.node) } : member,
   )
   return { facts: runFacts({ ...asked, members }, holder, now), unknown }
-}
-
-/** A check that passes now will have passed as often as it has to; Jobs are only made while a run changes nodes. */
-export function foreseenHealth({
-  cluster,
-  health,
-}: Pick<RolloutObserved, 'cluster' | 'health'>): NodesObserved['health'] {
-  const jobs = new Set(cluster.spec.healthChecks.filter(({ type }) => type === 'job').map(({ name }) => name))
-  const known = health.map((one) => (one.passes > 0 ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one))
-  const foreseen = [...jobs].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))
-  return [...known.filter(({ name }) => !jobs.has(name)), ...foreseen]
 }
 
 function operationFor(
@@ -233,6 +223,7 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
       note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
     ),
     ...imageNotes(facts),
+    ...assumedHealthNotes(facts.observed.health),
     ...back.map(({ name, node }) => {
       const message = `${name} was left behind by an earlier run and is put back in use first`
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))

@@ -4,7 +4,7 @@ import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
 import { wantedNow } from '../cluster/claim-cluster.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
-import { foreseenHealth } from '../preview/rollout-plan.ts'
+import { foreseenHealth } from '../preview/foreseen-health.ts'
 import { type RunFacts, runFacts } from '../run/run-facts.ts'
 import type { OperationOptions } from './rotate-request.ts'
 

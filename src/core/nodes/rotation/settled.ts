@@ -4,7 +4,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { clusterProblem } from '../limits/health.ts'
 import type { Problem } from '../limits/preflight.ts'
-import { foreseenHealth } from '../preview/rollout-plan.ts'
+import { foreseenHealth } from '../preview/foreseen-health.ts'
 import type { Drift } from './drift.ts'
 import type { RotationObserved } from './model.ts'
 
