@@ -29,6 +29,7 @@ import { createFallbackClient, type FallbackOptions } from '../kube/fallback-cli
 import { createInformer } from '../kube/informer.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
 import type { Log } from '../kube/log.ts'
+import { objectKey } from '../kube/object-key.ts'
 import { secretText } from '../kube/secret-data.ts'
 import { proxyFor } from '../net/proxy.ts'
 import type { Provider } from '../providers/provider.ts'
@@ -121,6 +122,18 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
   })
 }
 
+/** Runs on followers too, because their HTTP API connects to clusters. */
+export function forgetDeletedClusters({ caches, sessions, providerLinks, log }: NodeDeps): void {
+  caches.clusters.on(({ type, object }) => {
+    if (type !== 'DELETED') return
+    const key = objectKey(object)
+    providerLinks.forget(key)
+    sessions
+      .forget(key)
+      .catch((err: unknown) => log.error({ cluster: key, err }, 'cannot disconnect from a deleted cluster'))
+  })
+}
+
 const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [
   createClusterController,
   createRotationController,
@@ -131,6 +144,8 @@ const CONTROLLERS: readonly ((deps: NodeDeps) => Controller)[] = [
 
 /** Runs until the signal aborts, then waits for reconciles in progress and closes all connections. */
 export async function runNodeControllers(deps: NodeDeps, signal: AbortSignal): Promise<void> {
+  // A link dates the takeover, and one that served HTTP requests before it would cut short the wait for the last leader's calls.
+  deps.providerLinks.close()
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)
   signal.addEventListener('abort', deps.providerLinks.close, { once: true })

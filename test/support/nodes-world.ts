@@ -17,6 +17,7 @@ import type { Log } from '../../src/kube/log.ts'
 import {
   createNodeCaches,
   createNodeDeps,
+  forgetDeletedClusters,
   type NodeDepsOptions,
   runNodeControllers,
   startNodeCaches,
@@ -170,18 +171,29 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
   return nodesWorld
 }
 
-export async function startNodesOperator(client: KubeClient, log: Log, facts: OperatorFacts): Promise<NodesOperator> {
+export async function startNodesOperator(
+  client: KubeClient,
+  log: Log,
+  facts: OperatorFacts,
+  { leads = true } = {},
+): Promise<NodesOperator & { lead(): void }> {
   const stopping = new AbortController()
   const caches = createNodeCaches({ client, namespace: NAMESPACE, clock: systemClock, log })
   const recorder = createEventRecorder({ client, component: 'kobe', instance: 'test', clock: systemClock, log })
   const deps = createNodeDeps({ client, caches, recorder, metrics: () => noMetrics, clock: systemClock, log, ...facts })
   await startNodeCaches(caches, stopping.signal)
-  const done = runNodeControllers(deps, stopping.signal)
+  forgetDeletedClusters(deps)
+  let done: Promise<void> | undefined
+  const lead = (): void => {
+    done = runNodeControllers(deps, stopping.signal)
+  }
+  if (leads) lead()
   return {
+    lead,
     insight: createClusterInsight(deps),
     async stop() {
       stopping.abort()
-      await done
+      await (done ?? deps.sessions.close())
       recorder.close()
       await Promise.all([caches.clusters.stopped(), caches.operations.stopped()])
     },

@@ -114,12 +114,12 @@ function createApi({ nodes, podsPerNode, blocked }: SyntheticOptions) {
       return publish('pods', 'DELETED', pod(lastNumber(path)))
     },
   }
-  return { client, patchNode }
+  return { client, patchNode, podWatches: () => events.listenerCount('pods') }
 }
 
 export async function startSyntheticCluster(options: SyntheticOptions) {
   const { clock, wrapProvider = (provider) => provider } = options
-  const { client, patchNode } = createApi(options)
+  const { client, patchNode, podWatches } = createApi(options)
   const size = { control: 0, etcd: 0, workers: options.nodes }
   const cloud = createFakeCloud(Object.fromEntries(demoMachines(size)))
   const fake = createFakeProvider({ clock, cloud, type: 'simulated' })
@@ -145,7 +145,10 @@ export async function startSyntheticCluster(options: SyntheticOptions) {
     client,
     cloud,
     counts,
+    podWatches,
     insight: operator.insight,
+    stopLeader: operator.stop,
+    startFollower: () => startNodesOperator(client, silentLog, { providers, clock }, { leads: false }),
     cluster: () => client.get(MANAGED_CLUSTERS, refOf(cluster)),
     /** Rolls the first `count` nodes in one batch. */
     async roll(count: number): Promise<void> {

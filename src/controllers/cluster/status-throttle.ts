@@ -1,7 +1,7 @@
 /** How often a status is shown while nothing but its counts and steps changes: each write goes to everybody who watches. */
 import type { Clock } from '../../kube/clock.ts'
 
-interface StatusThrottle {
+export interface StatusThrottle {
   /** Milliseconds until the status may be shown again, 0 or less when it may be now. */
   waitMs(key: string): number
   shown(key: string): void

@@ -14,7 +14,7 @@ import { removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
 import { BY_CLUSTER } from '../cluster/caches.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
-import { createStatusThrottle } from '../cluster/status-throttle.ts'
+import { createStatusThrottle, type StatusThrottle } from '../cluster/status-throttle.ts'
 import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
 import { enqueueOnChange } from '../engine/sources.ts'
 import { withSources } from '../engine/with-sources.ts'
@@ -46,7 +46,7 @@ export function createOperationController(deps: NodeDeps): Controller {
     reconcile: deps.crdGuard.suspend(reconcile),
   })
 
-  async function reconcile(key: string): Promise<ReconcileResult> {
+  async function reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult> {
     const { operation, cluster } = cachedSubject(deps, key)
     if (operation === undefined) {
       notes.forget(key)
@@ -56,16 +56,17 @@ export function createOperationController(deps: NodeDeps): Controller {
     }
     if (cluster === undefined) return await withoutCluster(deps, operation)
     if (!isOpen(operation) && holderOf(cluster)?.uid !== operation.metadata.uid) return {}
-    return await pass(key, { operation, cluster })
+    return await pass(key, { operation, cluster }, signal)
   }
 
-  async function pass(key: string, subject: OperationSubject): Promise<ReconcileResult> {
+  async function pass(key: string, subject: OperationSubject, signal: AbortSignal): Promise<ReconcileResult> {
     const { operation } = subject
     const drains = drainsByOperation.get(key) ?? new Drains(deps)
     drainsByOperation.set(key, drains)
     const view = await observeOperation(deps, drains, subject)
     const preview = await previews.notesFor(view)
-    const execution = await executeOperation({ deps, drains }, view, planNodeOperation(view.observed, deps.clock.now()))
+    const planned = planNodeOperation(view.observed, deps.clock.now())
+    const execution = await executeOperation({ deps, drains, signal }, view, planned)
     if (execution === undefined) return { requeueAfterMs: AT_ONCE_MS }
     const { plan, nextInMs } = execution
     const newNotes = notes.publish(operation, [...plan.notes, ...preview])
@@ -75,26 +76,28 @@ export function createOperationController(deps: NodeDeps): Controller {
       drainsByOperation.delete(key)
       previews.forget(operation.metadata.uid)
     }
-    const showIn = await show(key, operation, plan)
+    const showIn = await show(deps, pace, operation, plan)
     return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, showIn) }
   }
 
-  /** Returns when the status has to be shown, if not now. */
-  async function show(
-    key: string,
-    operation: NodeOperation,
-    { status }: NodeOperationPlan,
-  ): Promise<number | undefined> {
-    const latest = deps.own.operations.latest(operation)
-    const wait = pace.waitMs(key)
-    if (status.phase === latest.status?.phase && wait > 0) return wait
-    const before = latest.metadata.resourceVersion
-    await writeOperationStatus(deps, latest, status)
-    if (deps.own.operations.latest(operation).metadata.resourceVersion !== before) pace.shown(key)
-    return undefined
-  }
-
   return withSources(controller, () => sources(deps, controller))
+}
+
+/** Returns when the status has to be shown, if not now. */
+async function show(
+  deps: NodeDeps,
+  pace: StatusThrottle,
+  operation: NodeOperation,
+  { status }: NodeOperationPlan,
+): Promise<number | undefined> {
+  const key = objectKey(operation)
+  const latest = deps.own.operations.latest(operation)
+  const wait = pace.waitMs(key)
+  if (status.phase === latest.status?.phase && wait > 0) return wait
+  const before = latest.metadata.resourceVersion
+  await writeOperationStatus(deps, latest, status)
+  if (deps.own.operations.latest(operation).metadata.resourceVersion !== before) pace.shown(key)
+  return undefined
 }
 
 /** It cannot take a cluster that is not there; one that has ended holds nothing any more. */

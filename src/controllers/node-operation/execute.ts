@@ -35,6 +35,8 @@ import { freshSubject, type OperationSubject, type OperationView, observeOperati
 interface Executor {
   readonly deps: NodeDeps
   readonly drains: Drains
+  /** Aborts when this replica stops leading. */
+  readonly signal: AbortSignal
 }
 
 export interface Execution {
@@ -109,6 +111,8 @@ async function guarded(
   const confirmed = plan.actions.filter(
     (action) => planned.has(nameOf(action)) && freshnessFor(action, fresh.cluster) <= reread.freshness,
   )
+  // The reads may have outlasted the leadership, and provider calls carry no fence.
+  executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
   return { plan, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
 }
