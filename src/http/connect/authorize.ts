@@ -68,8 +68,9 @@ export function createAuthorize(deps: AuthorizeDeps): Authorize {
     if (lease === undefined) throw wrongToken('lease_not_found')
     // An ended lease may have lost its Secret already; then its token is as wrong as any.
     if (!equals(token, await deps.tokens.find(lease))) return await asServiceAccount(deps, lease, token)
-    refuseUnusable(lease, deps.clock.now())
-    return await asAdministrator(deps, lease)
+    const current = await deps.store.recheck(lease)
+    refuseUnusable(current, deps.clock.now())
+    return await asAdministrator(deps, current)
   }
 }
 

@@ -51,8 +51,8 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
     async release(lease) {
       await change(deps, lease, (now) => (isOver(now) ? undefined : releasedStatus(now, clock.now())))
     },
-    extend: (lease, extensionMs) =>
-      change(deps, lease, (now) => {
+    extend: async (lease, extensionMs) =>
+      change(deps, await deps.store.recheck(lease), (now) => {
         const decision = decideExtension({ lease: now, extensionMs, findPolicy, now: clock.now() })
         if (decision instanceof ApiError) throw decision
         return decision
@@ -87,18 +87,11 @@ async function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change
     if (status === undefined) return current
     const written = await tryWrite(deps, current, status)
     if (written !== undefined) return written
-    current = await readAgain(deps, name)
+    current = await deps.store.refresh(name)
   }
   throw new ApiError('conflict_retryable', {
     detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
   })
-}
-
-/** The result is newer than the cache, so it is recorded like an own write. */
-async function readAgain({ store }: LeaseWritesDeps, name: string): Promise<ClusterLease | undefined> {
-  const lease = await store.read(name)
-  if (lease !== undefined) store.wrote(lease)
-  return lease
 }
 
 /** Undefined on a write conflict. */

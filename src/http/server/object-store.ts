@@ -17,6 +17,8 @@ export interface ObjectStore<T extends KubeObject> {
   find(name: string): Promise<Readonly<T> | undefined>
   /** Reads from the API server. */
   read(name: string): Promise<T | undefined>
+  /** `read`, and keeps the result until the cache has caught up. */
+  refresh(name: string): Promise<T | undefined>
   list(): Readonly<T>[]
   /** Records an own write. */
   wrote(object: T): void
@@ -90,18 +92,17 @@ export function createObjectStore<T extends KubeObject>(
     if (!isOlder(object, peek(name))) remember(name, object)
     signals.announce(name)
   }
+  const refresh = async (name: string): Promise<T | undefined> => {
+    const object = await read(name)
+    if (object !== undefined) wrote(object)
+    return object
+  }
   return {
     peek,
     read,
     wrote,
-    async find(name) {
-      const known = peek(name)
-      if (known !== undefined) return known
-      const object = await read(name)
-      // Newer than the cache, so record it like an own write for any wait that follows.
-      if (object !== undefined) wrote(object)
-      return object
-    },
+    refresh,
+    find: async (name) => peek(name) ?? (await refresh(name)),
     list() {
       const cached = cache.list().filter(({ metadata }) => metadata.namespace === namespace)
       const names = new Set([...cached.map(({ metadata }) => metadata.name), ...ownWrites.keys()])
