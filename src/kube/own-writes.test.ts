@@ -30,6 +30,13 @@ describe('own writes', () => {
     expect(own.latest(object('7', 'new')).metadata.resourceVersion).toBe('8')
   })
 
+  it('are dropped if the answer comes after the deletion', () => {
+    const own = createOwnWrites()
+    own.forget(object('9').metadata)
+    own.record(object('8'))
+    expect([...own.recorded()]).toEqual([])
+  })
+
   it('go with the object', () => {
     const own = createOwnWrites()
     own.record(object('9'))

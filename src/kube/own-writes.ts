@@ -25,6 +25,8 @@ export function createOwnWrites<T extends KubeObject>(): OwnWrites<T> {
   return {
     record: (object) => {
       const { uid, resourceVersion } = object.metadata
+      // No further event would remove it.
+      if (gone.has(uid)) return
       const held = written.get(uid)
       // Responses can arrive out of order.
       if (!isNewer(held?.metadata.resourceVersion, resourceVersion)) written.set(uid, object)

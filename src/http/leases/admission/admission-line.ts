@@ -73,11 +73,11 @@ export function createAdmissionLine(): AdmissionLine {
       const isOver = (id: string): boolean => settledBefore.has(id)
       return { record, leases: items, open: openEntries(record, items, { now, isOver }), listedAt: resourceVersion }
     },
-    wrote(record, { record: before, listedAt }) {
+    wrote(record, { listedAt }) {
       mine = { record, listedAt }
-      // Entries that left the record are never looked up again.
+      // Entries that left the record are never looked up again, whichever replica removed them.
       const kept = new Set(record.entries.map(({ id }) => id))
-      for (const { id } of before.entries) if (!kept.has(id)) settled.delete(id)
+      for (const id of settled.keys()) if (!kept.has(id)) settled.delete(id)
     },
     lost() {
       mine = undefined
