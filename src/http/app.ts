@@ -74,7 +74,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   app.addHook('preClose', async () => {
     closing.abort()
     stopReporting()
-    app.connectProxy.close()
+    await app.connectProxy.close()
     leases.close()
     clusters.close()
   })

@@ -50,7 +50,7 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     ...proxy,
     close() {
       unsubscribe()
-      proxy.close()
+      return proxy.close()
     },
   }
 }

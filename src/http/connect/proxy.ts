@@ -25,7 +25,7 @@ export interface ConnectProxy {
   handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
   handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>
   /** Closes all open requests and tunnels. */
-  close(): void
+  close(): Promise<void>
 }
 
 interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
@@ -81,10 +81,10 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       await run(deps, visit, tunnelHandler(deps, visit, { client, head, tunnels }))
       tunnels.delete(visit)
     },
-    close() {
+    async close() {
       deps.sessions.closeAll()
-      deps.use.close()
       deps.guests.closeAll()
+      await deps.use.close()
     },
   }
 }

@@ -18,7 +18,8 @@ import type { LeaseWrites } from './lease-writes.ts'
 export interface LeaseUse {
   /** Marks the start of a request, and returns a function that marks its end. Never blocks or throws. */
   begin(leaseName: string): () => void
-  close(): void
+  /** Stores what is noted, so that replacing a replica shortens no idle timeout. */
+  close(): Promise<void>
 }
 
 interface LeaseUseDeps {
@@ -30,6 +31,7 @@ interface LeaseUseDeps {
   readonly random?: Random
 }
 
+const FLUSH_MS = 2_000
 const RETRY_MS = 1_000
 const LONGEST_RETRY_MS = 10_000
 
@@ -46,9 +48,13 @@ export function createLeaseUse(deps: LeaseUseDeps): LeaseUse {
       used.set(name, lease)
       return lease.begin()
     },
-    close() {
+    async close() {
       unsubscribe()
+      const flushed = Promise.all([...used.values()].map((lease) => lease.flush()))
       for (const name of [...used.keys()]) forget(name)
+      const done = new AbortController()
+      await Promise.race([flushed, deps.clock.after(FLUSH_MS, done.signal)])
+      done.abort()
     },
   }
 }
@@ -97,6 +103,16 @@ class UsedLease {
     else if (before.idleTimeout !== this.#seen.idleTimeout) this.#pause('us')
   }
 
+  async flush(): Promise<void> {
+    const { store, writes, log } = this.#deps
+    const lease = store.peek(this.#name)
+    const at = this.#lastUnstoredUse()
+    if (lease?.spec.idleTimeout === undefined || at === undefined) return
+    await writes
+      .use(lease, at)
+      .catch((err: unknown) => log.warn({ lease: this.#name, err }, 'the last use of a lease cannot be stored'))
+  }
+
   close(): void {
     this.#closed = true
     this.#stopTimer()
@@ -136,10 +152,14 @@ class UsedLease {
     return timer
   }
 
+  #lastUnstoredUse(): number | undefined {
+    return this.#open > 0 ? this.#deps.clock.now() : this.#unstored
+  }
+
   #store(): void {
-    const { clock, store, writes } = this.#deps
+    const { store, writes } = this.#deps
     const lease = store.peek(this.#name)
-    const at = this.#open > 0 ? clock.now() : this.#unstored
+    const at = this.#lastUnstoredUse()
     if (lease === undefined || at === undefined) {
       this.#forget()
       return

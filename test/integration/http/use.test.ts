@@ -71,14 +71,22 @@ describe('use of a cluster whose lease has an idle timeout of 20 s', () => {
     expect(await writesIn(20, lease)).toEqual(['15: 11'])
   })
 
-  it('is an open watch without a byte; on two replicas it costs one write in 5 s, and when one dies the other goes on', async () => {
+  it('is an open watch without a byte; on two replicas it costs one write in 5 s, and when one stops the other goes on', async () => {
     const lease = await leased('20s')
     const other = await fixture.replica()
     await watch(lease)
     await watch(lease, other)
     expect(await writesIn(21, lease)).toEqual(['5: 5', '10: 10', '15: 15', '20: 20'])
     await fixture.running.close()
-    expect(await writesIn(12, lease)).toEqual(['26.25: 26', '31.25: 31'])
+    expect(await writesIn(12, lease)).toEqual(['27.25: 27', '32.25: 32'])
+  })
+
+  it('is stored when the replica stops', async () => {
+    const lease = await leased('20s')
+    expect(await writesIn(4, lease, () => get(lease))).toEqual([])
+    await fixture.running.close()
+    const { status } = await fixture.world.kube.get(CLUSTER_LEASES, refOf(lease))
+    expect(parseTimestamp(status?.lastHeartbeat)).toBe(start + 3 * SECOND)
   })
 
   it('is a tunnel, for as long as it is open', async () => {
