@@ -8,9 +8,11 @@ kind: Service
 metadata:
   name: kobe
   {{- include "kobe.metadata" . | nindent 2 }}
-  {{- with $service.annotations }}
-  annotations: {{- toYaml . | nindent 4 }}
-  {{- end }}
+  annotations:
+    kobe.kunobi.ninja/public-url: {{ quote .Values.publicUrl }}
+    {{- with $service.annotations }}
+    {{- toYaml . | nindent 4 }}
+    {{- end }}
 spec:
   type: {{ $service.type }}
   {{- with $service.loadBalancerClass }}

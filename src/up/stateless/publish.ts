@@ -18,7 +18,7 @@ import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 import { hostOf } from '../../net/proxy.ts'
 import { isUsable } from '../serving-certificate.ts'
 import type { Exposure, StatelessContext } from './exposure.ts'
-import { ADMIN, CLIENT_CONFIG_MAP, INGRESS_SECRET, PORT_FORWARD_URL, SERVICE } from './names.ts'
+import { ADMIN, CLIENT_CONFIG_MAP, INGRESS_SECRET, PORT_FORWARD_URL, PUBLIC_URL_ANNOTATION, SERVICE } from './names.ts'
 
 export async function publishAdmin(context: StatelessContext, exposure: Exposure): Promise<void> {
   const { client, namespace, publicUrl = '', tlsSecret = '', tlsOffload } = context
@@ -54,6 +54,8 @@ async function applyAdminPolicy(client: KubeClient, secret: Secret, rules: unkno
 export async function publishIngressCertificate(context: StatelessContext, { tls, service }: Exposure): Promise<void> {
   const { client, namespace, clock, publicUrl, tlsSecret, tlsOffload } = context
   if (publicUrl === undefined || tlsSecret !== undefined || tlsOffload) return
+  // During an upgrade, a leader with the old address must not put its certificate back.
+  if ((service.metadata.annotations?.[PUBLIC_URL_ANNOTATION] ?? publicUrl) !== publicUrl) return
   const ref = { namespace, name: INGRESS_SECRET }
   const secret = await getIfPresent(client, SECRETS, ref)
   const { ca, cert, key } = tls.internal

@@ -53,15 +53,16 @@ describe.runIf(canInstall)('stateless replicas', () => {
   })
 
   test('an Ingress gets a certificate from that CA, which a leader with old settings leaves published', async () => {
+    await deployChart(host.kubeconfigPath, 'publicUrl=https://old.example.com', 'ingress.enabled=true')
     await (await replica()).serving()
     const before = await target()
     await deployChart(host.kubeconfigPath, `publicUrl=https://${PUBLIC}`, 'ingress.enabled=true')
     await call(await (await replica()).serving(), PUBLIC, before)
-    const [cert, key] = [await value('kobe-ingress-tls', 'tls.crt'), await value('kobe-ingress-tls', 'tls.key')]
-    expect(isUsable({ ca: before.ca_data!, cert, key }, [PUBLIC], Date.now())).toBe(true)
     const policy = `/apis/kobe.kunobi.ninja/v1alpha1/namespaces/${NAMESPACE}/accesspolicies/kobe-admin`
     await client.raw('DELETE', policy)
     await soon('the old leader has published again', () => client.raw('GET', policy))
+    const [cert, key] = [await value('kobe-ingress-tls', 'tls.crt'), await value('kobe-ingress-tls', 'tls.key')]
+    expect(isUsable({ ca: before.ca_data!, cert, key }, [PUBLIC], Date.now())).toBe(true)
     expect(await target()).toEqual({ ...before, endpoint: `https://${PUBLIC}` })
   })
 
