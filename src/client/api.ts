@@ -110,9 +110,16 @@ function errorOfResponse(response: ApiResponse, target: ApiTarget): KobeError {
     status,
     why: body.detail ?? (body.error === undefined ? `${target.endpoint} does not look like a Kobe server` : undefined),
     reason: body.reason,
-    fix: status === 401 ? tokenFix(target) : undefined,
+    fromGateway: body.error === undefined && [502, 503, 504].includes(status),
+    fix: fixFor(status, body, target),
     retryAfterSeconds: Number.isFinite(retryAfter) && retryAfter > 0 ? retryAfter : undefined,
   })
+}
+
+function fixFor(status: number, body: ErrorBody, target: ApiTarget): string | undefined {
+  if (status === 401) return tokenFix(target)
+  if (status < 500 || body.error !== undefined) return undefined
+  return 'if an ingress or load balancer is in front of Kobe, its log says why it cannot reach the operator'
 }
 
 function tokenFix({ token, source }: ApiTarget): string {

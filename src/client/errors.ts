@@ -25,6 +25,7 @@ export interface ClientErrorDetails {
   readonly status?: number
   readonly reason?: string | undefined
   readonly retryAfterSeconds?: number | undefined
+  readonly fromGateway?: boolean
   readonly cause?: unknown
 }
 
@@ -41,10 +42,13 @@ export class KobeError extends Error {
   readonly reason: string | undefined
   /** The server's Retry-After value. */
   readonly retryAfterSeconds: number | undefined
+  /** An ingress or load balancer answered 502, 503 or 504 in Kobe's place. */
+  readonly fromGateway: boolean
 
   constructor(code: ClientErrorCode, message: string, details: ClientErrorDetails = {}) {
     super(message, details.cause === undefined ? undefined : { cause: details.cause })
     this.code = code
+    this.fromGateway = details.fromGateway ?? false
     this.why = details.why
     this.fix = details.fix
     this.status = details.status

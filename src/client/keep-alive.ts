@@ -2,8 +2,10 @@
  * Keeps a lease alive: sends several heartbeats per idle timeout, so that two can be lost, and extends the lease before it
  * expires.
  */
+
 import type { KobeApi } from './api.ts'
 import { KobeError } from './errors.ts'
+import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
 
 export interface KeepAliveOptions {
   readonly id: string
@@ -112,7 +114,9 @@ class LeaseKeeper implements KeepAlive {
     const { id, extendBy = '', onExtended, onTrouble } = this.options
     try {
       const input = { params: { id }, body: { extend_ttl: extendBy } }
-      this.expiresAt = (await this.api.call('extendLease', input, { signal: this.abort.signal })).expires_at
+      // No heartbeat is sent meanwhile.
+      const limits = { signal: this.abort.signal, timeoutMs: ATTEMPT_TIMEOUT_MS }
+      this.expiresAt = (await this.api.call('extendLease', input, limits)).expires_at
       onExtended?.(this.expiresAt)
     } catch (error) {
       // The policy allows no more extensions, so retrying is pointless. The lease runs until it expires.

@@ -125,6 +125,22 @@ describe('a leased cluster', () => {
 })
 
 describe('asking', () => {
+  test.each([502, 503, 504])(
+    'outlasts a %i from an ingress at every step, with one idempotency key',
+    async (status) => {
+      for (const [line, answer] of Object.entries(answers)) {
+        answers[line] = (request, response) =>
+          sent(line).length === 1 ? response.writeHead(status).end('no upstream') : answer(request, response)
+      }
+      const retried: unknown[] = []
+      await (await lease({ onRetry: (error) => retried.push(error.status) })).release()
+      expect(retried).toEqual([status])
+      const [first, second] = sent('POST /v1/leases')
+      expect(second?.body).toBe(first?.body)
+      expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(2)
+    },
+  )
+
   test('is repeated with the same key where the server asks for that', async () => {
     let refusals = 1
     answers['POST /v1/leases'] = (_, response) => {

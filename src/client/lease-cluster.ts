@@ -1,4 +1,5 @@
 /** A scoped lease: request, wait, keep alive, release. */
+
 import { randomUUID } from 'node:crypto'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../api/duration.ts'
@@ -9,6 +10,7 @@ import { KobeError } from './errors.ts'
 import { type KeepAlive, keepAlive } from './keep-alive.ts'
 import { writeTemporary } from './kubeconfig-file.ts'
 import { type LeaseBody, requestLease } from './lease-request.ts'
+import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
 import { resolveTarget } from './target.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
@@ -42,6 +44,8 @@ export interface LeaseClusterOptions {
   readonly token?: string | undefined
   /** PEM of the CA behind an https endpoint. Default: the system's. */
   readonly ca?: string | undefined
+  /** The request for the lease failed, and is repeated after `pauseMs`. */
+  readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
   /** Called on each poll while waiting, with queue position, reason and estimate. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
   /** A heartbeat failed and will be retried, or an extension was rejected. */
@@ -120,9 +124,9 @@ export function leaseBody(options: LeaseClusterOptions): LeaseBody & { readonly 
 }
 
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {
-  const { signal, waitTimeoutMs: timeoutMs, onWaiting } = options
+  const { signal, waitTimeoutMs: timeoutMs, onWaiting, onRetry } = options
   const body = leaseBody({ ...options, idleTimeout })
-  const { id } = await requestLease(api, body, { signal, budgetMs: timeoutMs })
+  const { id } = await requestLease(api, body, { signal, budgetMs: timeoutMs, onRetry })
   try {
     return await waitForLease(api, id, { signal, timeoutMs, onWaiting })
   } catch (error) {
@@ -208,7 +212,7 @@ export async function releaseLease(api: KobeApi, id: string, signal?: AbortSigna
 
 async function releaseOnce(api: KobeApi, id: string, signal: AbortSignal | undefined): Promise<boolean> {
   try {
-    await api.call('releaseLease', { params: { id } }, { signal, timeoutMs: 15_000 })
+    await api.call('releaseLease', { params: { id } }, { signal, timeoutMs: ATTEMPT_TIMEOUT_MS })
     return true
   } catch (error) {
     if (error instanceof KobeError && error.status === 404) return false

@@ -1,5 +1,7 @@
 /** Creates a lease, with retries. The idempotency key prevents duplicates. */
+
 import type { Answer, Input, KobeApi } from './api.ts'
+import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
 import { type RetryOptions, retryRequest } from './retry-request.ts'
 
 export type LeaseBody = Input<'createLease'>['body']
@@ -10,5 +12,5 @@ export function requestLease(
   body: LeaseBody & { readonly idempotencyKey: string },
   options: RetryOptions = {},
 ): Promise<Answer<'createLease'>> {
-  return retryRequest((signal) => api.call('createLease', { body }, { signal }), options)
+  return retryRequest((signal) => api.call('createLease', { body }, { signal, timeoutMs: ATTEMPT_TIMEOUT_MS }), options)
 }

@@ -1,6 +1,8 @@
 /** Retries an idempotent request when the server is busy or the connection breaks. */
+
 import { setTimeout as pause } from 'node:timers/promises'
 import { KobeError } from './errors.ts'
+import { isReplicaLost } from './outage.ts'
 
 export interface RetryOptions {
   readonly signal?: AbortSignal | undefined
@@ -12,6 +14,8 @@ export interface RetryOptions {
 
 const BUDGET_MS = 120_000
 const LONGEST_PAUSE_MS = 10_000
+/** Outlasts a killed replica, without hanging on a server that is not there. */
+const QUICK_RETRIES = 4
 const RETRYABLE_REASONS = new Set(['admission_busy', 'server_busy', 'starting', 'kubernetes_unavailable'])
 
 /** The request must carry an idempotency key. Throws on a permanent error, or when the budget runs out. */
@@ -36,9 +40,8 @@ export async function retryRequest<T>(
 /** The retry delay in milliseconds, with jitter; undefined if the error is permanent. */
 function retryDelayMs(error: unknown, attempt: number): number | undefined {
   if (!(error instanceof KobeError)) return undefined
-  // The request may have arrived before the connection broke. One retry finds out, without hanging on a server that is down.
-  const retryable = error.code === 'unreachable' ? attempt === 0 : RETRYABLE_REASONS.has(error.reason ?? '')
-  if (!retryable) return undefined
+  const retryable = error.code === 'unreachable' ? attempt < QUICK_RETRIES : RETRYABLE_REASONS.has(error.reason ?? '')
+  if (!retryable && !isReplicaLost(error)) return undefined
   const advised = Math.min((error.retryAfterSeconds ?? 0.5) * 1000, LONGEST_PAUSE_MS)
   return advised * (1 + Math.random() / 2)
 }

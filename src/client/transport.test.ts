@@ -51,6 +51,7 @@ test('something else that listens there is told from Kobe', async () => {
     code: 'refused',
     status: 502,
     why: expect.stringContaining('does not look like a Kobe server'),
+    fix: expect.stringContaining('ingress or load balancer'),
   })
   await other.close()
 })

@@ -39,6 +39,8 @@ export interface ApiResponse {
 
 /** Longer than the longest long poll (60 s). */
 const ANSWER_TIMEOUT_MS = 90_000
+/** A Service keeps a connection on the pod it picked, even a lost one. Only a new connection can reach another. */
+const CONNECT_TIMEOUT_MS = 10_000
 /** Far larger than any response Kobe sends. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024
 
@@ -66,14 +68,17 @@ async function transfer(
   const payload = request.body === undefined ? undefined : Buffer.from(JSON.stringify(request.body))
   const { method, signal, timeoutMs = ANSWER_TIMEOUT_MS } = request
   const headers = { ...headersOf(target, payload), ...request.headers }
+  const connectMs = Math.min(timeoutMs, CONNECT_TIMEOUT_MS)
   try {
-    const outgoing = await openRequest(url, { method, headers, signal, timeout: timeoutMs }, target.ca)
+    const outgoing = await openRequest(url, { method, headers, signal, timeout: connectMs }, target.ca)
     return await new Promise<ApiResponse>((resolve, reject) => {
       outgoing.on('response', (incoming) => {
         read(incoming).then(resolve, reject)
       })
-      outgoing.on('timeout', () => {
-        outgoing.destroy(new Error(`no response within ${timeoutMs / 1000} s`))
+      // Replaces the first timeout once the socket is connected.
+      outgoing.setTimeout(timeoutMs, () => {
+        const ms = outgoing.socket?.connecting ? connectMs : timeoutMs
+        outgoing.destroy(Object.assign(new Error(`no response within ${ms / 1000} s`), { code: 'ETIMEDOUT' }))
       })
       outgoing.on('error', reject)
       outgoing.end(payload)
@@ -141,6 +146,7 @@ const NOT_TRUSTED = new Set([
   'CERT_SIGNATURE_FAILURE',
 ])
 const START_IT = 'start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT'
+const CHECK_NETWORK = 'check the network path to the endpoint, and that the operator runs'
 const FIX_BY_CODE: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED:
     'renew the certificate of the server, or of the CA given with --ca; `kobe up` renews its own when it is restarted',
@@ -149,6 +155,8 @@ const FIX_BY_CODE: Readonly<Record<string, string>> = {
     'use a host name that the certificate covers, or start the server with this --public-url',
   EPROTO: 'wrong protocol for this port: check http:// or https:// in the endpoint',
   HPE_INVALID_CONSTANT: 'wrong protocol for this port: check http:// or https:// in the endpoint',
+  ETIMEDOUT: CHECK_NETWORK,
+  EHOSTUNREACH: CHECK_NETWORK,
   ENOTFOUND: 'check the host name in the endpoint',
 }
 
@@ -162,7 +170,7 @@ function explain(error: unknown): { readonly message: string; readonly fix: stri
 }
 
 /** If several addresses were tried, uses the first error. */
-function codeOf(error: unknown): string {
+export function codeOf(error: unknown): string {
   if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0])
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''
 }

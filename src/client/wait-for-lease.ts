@@ -4,6 +4,7 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { shortDuration } from '../base/short-duration.ts'
 import type { KobeApi, LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
+import { ATTEMPT_TIMEOUT_MS, MAX_OUTAGE_MS } from './outage.ts'
 import { stallBlocksLease, stalledPoolError } from './stalled-pool.ts'
 
 /** A bound lease with its kubeconfig. */
@@ -20,12 +21,10 @@ export interface WaitOptions {
 }
 
 const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
-/** Long enough for a server restart. */
-export const MAX_OUTAGE_MS = 60_000
 const MIN_POLL_INTERVAL_MS = 1_000
 const STALL_CHECK_INTERVAL_MS = 10_000
 
-/** Throws `KobeError`: `timeout`, `ended`, `stalled`, `refused` (404: no such lease) or `unreachable` for longer than a minute. */
+/** Throws `KobeError`: `timeout`, `ended`, `stalled`, `refused` (404: no such lease) or `unreachable` for longer than `MAX_OUTAGE_MS`. */
 export async function waitForLease(api: KobeApi, id: string, options: WaitOptions = {}): Promise<UsableLease> {
   const deadline = performance.now() + (options.timeoutMs ?? Number.POSITIVE_INFINITY)
   const poll = createPoll(api, id, options)
@@ -60,8 +59,9 @@ function createPoll(api: KobeApi, id: string, { signal, longPollSeconds = 2 }: W
   let respondedAt = performance.now()
   return async (remainingMs: number): Promise<LeaseDetail | undefined> => {
     const seconds = Math.max(1, Math.min(longPollSeconds, Math.ceil(remainingMs / 1000)))
+    const limits = { signal, timeoutMs: seconds * 1000 + ATTEMPT_TIMEOUT_MS }
     try {
-      const lease = await api.call('getLease', { params: { id }, query: { wait: `${seconds}s` } }, { signal })
+      const lease = await api.call('getLease', { params: { id }, query: { wait: `${seconds}s` } }, limits)
       respondedAt = performance.now()
       return lease
     } catch (error) {
@@ -79,7 +79,8 @@ function createStallCheck(api: KobeApi, signal: AbortSignal | undefined) {
     if (lease?.phase !== 'Pending' || (lease.reason === lastReason && performance.now() < dueAt)) return
     lastReason = lease.reason
     dueAt = performance.now() + STALL_CHECK_INTERVAL_MS
-    const pool = await api.call('getPool', { params: { name: lease.profile } }, { signal }).catch((error: unknown) => {
+    const limits = { signal, timeoutMs: ATTEMPT_TIMEOUT_MS }
+    const pool = await api.call('getPool', { params: { name: lease.profile } }, limits).catch((error: unknown) => {
       // The next poll of the lease reports a missing pool, revoked access or an unreachable server.
       if (error instanceof KobeError) return undefined
       throw error
@@ -94,7 +95,8 @@ function isUsable(lease: LeaseDetail): lease is UsableLease {
 
 /** Errors that say nothing about the lease itself. */
 export function isRetryable(error: unknown): boolean {
-  return error instanceof KobeError && (error.code === 'unreachable' || error.status === 503 || error.status === 429)
+  if (!(error instanceof KobeError)) return false
+  return error.code === 'unreachable' || error.fromGateway || error.status === 503 || error.status === 429
 }
 
 /** One line: queue position, reason, estimate and deadline. */

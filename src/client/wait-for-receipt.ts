@@ -2,7 +2,8 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import type { Answer, KobeApi } from './api.ts'
 import { KobeError } from './errors.ts'
-import { isRetryable, MAX_OUTAGE_MS } from './wait-for-lease.ts'
+import { ATTEMPT_TIMEOUT_MS, MAX_OUTAGE_MS } from './outage.ts'
+import { isRetryable } from './wait-for-lease.ts'
 
 export type CleanupResult = Answer<'getReceipt'>
 
@@ -23,7 +24,7 @@ export async function waitForReceipt(api: KobeApi, id: string, options: ReceiptO
   let respondedAt = performance.now()
   for (;;) {
     const result = await api
-      .call('getReceipt', { params: { id }, query: { wait: '2s' } }, { signal })
+      .call('getReceipt', { params: { id }, query: { wait: '2s' } }, { signal, timeoutMs: 2_000 + ATTEMPT_TIMEOUT_MS })
       .catch((error: unknown) => {
         if (!isRetryable(error) || performance.now() - respondedAt > MAX_OUTAGE_MS) throw error
         return undefined

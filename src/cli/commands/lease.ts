@@ -10,6 +10,7 @@ import { durationOption } from '../duration-option.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
 import { createLeaseFiles } from '../lease-files.ts'
 import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import { reportRetry } from '../report-retry.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
@@ -149,7 +150,7 @@ async function findOrRequestLease(
   const lease = await requestLease(api, leaseBody({ ...flags.request, idleTimeout, pool }), {
     signal: context.signal,
     budgetMs: flags.waitTimeoutMs,
-    onRetry: (error, ms) => context.output.progress(`${error.message}; retrying in ${(ms / 1000).toFixed(1)} s`),
+    onRetry: reportRetry(context.output),
   })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
     context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)

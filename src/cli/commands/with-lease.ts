@@ -7,6 +7,7 @@ import { durationOption } from '../duration-option.ts'
 import { asUserError } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
+import { reportRetry } from '../report-retry.ts'
 import { runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -92,6 +93,7 @@ async function runWithLease(
   const cluster = await leaseWith(api, {
     ...options,
     signal,
+    onRetry: reportRetry(output),
     onWaiting: reportWaiting(context, options.waitTimeoutMs),
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
     onEnded: (error) => output.note(`kobe: the cluster is gone: ${error.message}`),

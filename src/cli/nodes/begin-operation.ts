@@ -1,4 +1,5 @@
 /** Asks for an operation, then follows it or says how. */
+
 import { randomUUID } from 'node:crypto'
 import type { CallOptions, Input } from '../../client/api.ts'
 import { retryRequest } from '../../client/retry-request.ts'
@@ -6,6 +7,7 @@ import type { CommandContext, CommandInput, OptionDefinition } from '../define-c
 import { durationOption } from '../duration-option.ts'
 import type { ExpectedMs } from '../live/node-pace.ts'
 import { goesOn, watchOperation } from '../live/watch-operation.ts'
+import { reportRetry } from '../report-retry.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
 import { aboutCluster } from './about-cluster.ts'
 import type { OperationAnswer } from './find-operation.ts'
@@ -70,7 +72,7 @@ async function begin(
   try {
     return await retryRequest((within) => create(idempotencyKey, { signal: within }), {
       signal,
-      onRetry: (error, ms) => output.progress(`${error.message}; asking again in ${(ms / 1000).toFixed(1)} s`),
+      onRetry: reportRetry(output),
     })
   } catch (error) {
     if (signal.aborted)
