@@ -64,3 +64,8 @@ securityContext: {{- toYaml .Values.podSecurityContext | nindent 2 }}
 {{- define "kobe.clientNamespaces" -}}
 {{ without .Values.clientNamespaces .Release.Namespace | uniq | join "," }}
 {{- end }}
+
+{{/* Not empty if Traefik may serve the Ingress. */}}
+{{- define "kobe.withTraefik" -}}
+{{ if and .Values.ingress.enabled (.Capabilities.APIVersions.Has "traefik.io/v1alpha1/ServersTransport") }}true{{ end }}
+{{- end }}

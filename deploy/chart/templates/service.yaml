@@ -3,16 +3,16 @@
 {{- if and (eq $service.type "NodePort") (not $nodePort) }}
 {{- $nodePort = (urlParse .Values.publicUrl).host | regexFind ":[0-9]+$" | trimPrefix ":" }}
 {{- end }}
+{{- $annotations := dict "kobe.kunobi.ninja/public-url" .Values.publicUrl }}
+{{- if include "kobe.withTraefik" . }}
+{{- $_ := set $annotations "traefik.ingress.kubernetes.io/service.serverstransport" (print .Release.Namespace "-kobe@kubernetescrd") }}
+{{- end }}
 apiVersion: v1
 kind: Service
 metadata:
   name: kobe
   {{- include "kobe.metadata" . | nindent 2 }}
-  annotations:
-    kobe.kunobi.ninja/public-url: {{ quote .Values.publicUrl }}
-    {{- with $service.annotations }}
-    {{- toYaml . | nindent 4 }}
-    {{- end }}
+  annotations: {{- mergeOverwrite $annotations $service.annotations | toYaml | nindent 4 }}
 spec:
   type: {{ $service.type }}
   {{- with $service.loadBalancerClass }}
