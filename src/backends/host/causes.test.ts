@@ -77,3 +77,21 @@ describe('the cause in Events', () => {
     expect(sandboxCause(pod({}), [event('Normal', 'Pulling'), unmounted])).toBeUndefined()
   })
 })
+
+describe('an unready pod whose containers are ready', () => {
+  const unready = (details = {}) => ({
+    metadata: { name: 'p', uid: 'u' },
+    spec: { nodeName: 'node7' },
+    status: {
+      conditions: [
+        { type: 'ContainersReady', status: 'True' as const },
+        { type: 'Ready', status: 'False' as const, ...details },
+      ],
+    },
+  })
+
+  it('has lost its node, unless it waits for a readiness gate', () => {
+    expect(podCause(unready())?.message).toContain('host node node7 of pod p is not ready')
+    expect(podCause(unready({ reason: 'ReadinessGatesNotReady' }))).toBeUndefined()
+  })
+})

@@ -35,7 +35,17 @@ export function podCause(pod: Pod): MemberProblem | undefined {
     return retrying(Reason.HostRefused, `the host ended pod ${metadata.name} (${status.reason}): ${status.message}`)
   }
   const container = status.containerStatuses?.find(({ ready }) => !ready)
-  return container && (waitingCause(pod, container) ?? exitCause(pod, container))
+  return container === undefined ? nodeCause(pod) : (waitingCause(pod, container) ?? exitCause(pod, container))
+}
+
+/** The node controller marks the pods of a lost node unready, and leaves the rest of their status as it was. */
+function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
+  const condition = (name: string) => status?.conditions?.find(({ type }) => type === name)
+  const ready = condition('Ready')
+  if (ready?.status !== 'False' || ready.reason === 'ReadinessGatesNotReady') return undefined
+  if (condition('ContainersReady')?.status !== 'True') return undefined
+  const fix = 'Bring it back, or delete the Node if its machine is gone'
+  return retrying(Reason.MemberUnreachable, `host node ${spec?.nodeName} of pod ${metadata.name} is not ready. ${fix}`)
 }
 
 function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {

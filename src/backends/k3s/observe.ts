@@ -21,7 +21,7 @@ const ROUTING_GRACE_MS = 10_000
 export async function findLoss(member: K3sMember): Promise<MemberProblem | undefined> {
   const { host, target } = member
   const pod = recorded(member, PODS.kind).find(({ name }) => name === `${target.name}-server-0`)
-  if (pod !== undefined && isEphemeral(target) && (await host.find(PODS, pod.name))?.metadata.uid !== pod.uid) {
+  if (pod !== undefined && isEphemeral(target) && (await isDeleted(member, pod))) {
     const message = `server pod ${pod.name} was deleted or evicted, and the cluster's data with it. Set spec.cluster.persistence to survive this`
     return failed(Reason.DataLost, message)
   }
@@ -32,6 +32,12 @@ export async function findLoss(member: K3sMember): Promise<MemberProblem | undef
     return failed(Reason.UnhealthyMember, message)
   }
   return undefined
+}
+
+/** On a lost node, a deleted pod stays until somebody removes the Node. */
+async function isDeleted({ host }: K3sMember, { name, uid }: ManifestEntry): Promise<boolean> {
+  const pod = await host.find(PODS, name)
+  return pod?.metadata.uid !== uid || pod?.metadata.deletionTimestamp !== undefined
 }
 
 export async function observe(member: K3sMember): Promise<MemberState> {

@@ -2,7 +2,7 @@
 import { randomUUID } from 'node:crypto'
 import postgres from 'postgres'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NAMESPACES, SECRETS, SERVICES } from '../../../src/api/core-resources.ts'
+import { NAMESPACES, PODS, SECRETS, SERVICES } from '../../../src/api/core-resources.ts'
 import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
 import { MEMBER_KINDS, STATEFUL_SETS, VOLUME_CLAIMS, VOLUMES } from '../../../src/backends/host/kinds.ts'
@@ -100,6 +100,19 @@ describe('the k3s backend', () => {
       reason: 'UnhealthyMember',
     })
     expect(await objectsOf(target)).toEqual([])
+  })
+
+  it('counts a server pod that is stuck in deletion as lost', async () => {
+    const target = member()
+    const ref = { namespace, name: `${target.name}-server-0` }
+    const { metadata } = await client.create(PODS, {
+      metadata: { ...ref, finalizers: ['example.com/hold'] },
+      spec: { containers: [{ name: 'k3s', image: 'k3s' }] },
+    })
+    const running = { ...target, creationManifest: [{ kind: 'Pod', name: ref.name, uid: metadata.uid }] }
+    expect(await backend.ensure(running)).toMatchObject({ state: 'Provisioning' })
+    await client.delete(PODS, ref)
+    expect(await backend.ensure(running)).toMatchObject({ state: 'Failed', reason: 'DataLost' })
   })
 
   it("neither starts on a predecessor's claim nor deletes it", async () => {
