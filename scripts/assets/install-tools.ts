@@ -1,10 +1,11 @@
-/** Programs that build the image and stand in for S3. Each is fetched on first use. */
+/** Programs that build the image, stand in for S3 and serve the Ingress. Each is fetched on first use. */
 import { join } from 'node:path'
 import { sharedCache } from './cache.ts'
 import { ensureConda } from './conda.ts'
 
 const TOOLS = {
   minio: { packages: ['minio-server==2025.01.20.14.49.07'] },
+  traefik: { packages: ['traefik==3.7.1'] },
   buildah: { packages: ['buildah==1.43.0', 'netavark==1.17.2'], withDependencies: true },
 } as const
 

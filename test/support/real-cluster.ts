@@ -67,3 +67,7 @@ function lastLines(dir: string): string {
   const ends = files.map((file) => [file, readFileSync(file, 'utf8').trim().split('\n').slice(-3).join('\n')] as const)
   return ends.map(([file, end]) => `== ${relative(dir, file)}\n${end}`).join('\n')
 }
+
+/** The address at which pods reach this machine: it runs their API server. */
+export const machineAddress = (cluster: RealCluster): Promise<string> =>
+  cluster.kubectl(['get', 'endpointslice/kubernetes', '-o=jsonpath={.endpoints[0].addresses[0]}'])

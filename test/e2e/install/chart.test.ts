@@ -11,7 +11,7 @@ import { createTestKobe } from '../../support/kobe.ts'
 import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { eventually, kubectl, ROOT } from '../../support/run.ts'
 import { shellOk } from '../first-hour/shell.ts'
-import { canInstall, commandsUnder, guideEnvironment } from './support.ts'
+import { canInstall, commandsUnder, guideEnvironment, openCrd } from './support.ts'
 
 const read = (file: string) => parse(readFileSync(join(CHART, file), 'utf8'))
 const DEFAULTS = read('values.yaml')
@@ -34,26 +34,6 @@ test('the files in ci/ set every documented value', () => {
 test('the chart has the version of Kobe, and its admin the rights of the local one', () => {
   expect(read('Chart.yaml')).toMatchObject({ version: KOBE_VERSION, appVersion: KOBE_VERSION })
   expect(DEFAULTS.admin.rules).toEqual([ADMIN_RULE])
-})
-
-/** Stands in for the CRD of another project, and accepts any spec. */
-const openCrd = (group: string, kind: string) => ({
-  apiVersion: 'apiextensions.k8s.io/v1',
-  kind: 'CustomResourceDefinition',
-  metadata: { name: `${kind.toLowerCase()}s.${group}` },
-  spec: {
-    group,
-    scope: 'Namespaced',
-    names: { kind, plural: `${kind.toLowerCase()}s` },
-    versions: [
-      {
-        name: 'v1',
-        served: true,
-        storage: true,
-        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
-      },
-    ],
-  },
 })
 
 describe.runIf(canInstall)('the chart on a real API server', () => {

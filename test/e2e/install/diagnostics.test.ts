@@ -1,24 +1,20 @@
 /** The shared storages of diagnostics: Secrets on a real API server, and S3 on MinIO. */
+
 import { randomBytes } from 'node:crypto'
-import { mkdtempSync, rmSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import type { S3 } from '@aws-sdk/client-s3'
 import { beforeAll, describe, expect, test, vi } from 'vitest'
-import { ensureTool } from '../../../scripts/assets/install-tools.ts'
 import { SECRETS } from '../../../src/api/core-resources.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/kube-client.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { openDiagnostics } from '../../../src/operator/diagnostics/open-diagnostics.ts'
 import { readServing } from '../../../src/up/serving-config.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
-import { freePorts, startRealPair } from '../../support/real-pair.ts'
-import { eventually, start } from '../../support/run.ts'
+import { startRealPair } from '../../support/real-pair.ts'
+import { BUCKET as Bucket, S3_ENVIRONMENT, startMinio } from './neighbors.ts'
 import { canInstall } from './support.ts'
 
-const [namespace, Bucket] = ['default', 'diagnostics']
-const [USER, PASSWORD] = ['test-user', 'test-password']
+const namespace = 'default'
 
 describe.runIf(canInstall)('diagnostics that replicas share', () => {
   let client: ClosableKubeClient
@@ -36,32 +32,13 @@ describe.runIf(canInstall)('diagnostics that replicas share', () => {
   })
 
   beforeAll(async () => {
-    const program = ensureTool('minio')
-    if (typeof program !== 'string') throw new Error(program.skipped)
-    const dir = mkdtempSync(join(tmpdir(), 'kobe-minio-'))
-    const address = `127.0.0.1:${(await freePorts())[0]}`
-    const env = {
-      HOME: dir,
-      MINIO_ROOT_USER: USER,
-      MINIO_ROOT_PASSWORD: PASSWORD,
-      MINIO_UPDATE: 'off',
-      MINIO_BROWSER: 'off',
-    }
-    const minio = start(program, ['server', '--address', address, join(dir, 'data')], { env })
-    endpoint = `http://${address}`
-    await eventually('MinIO listens', 90_000, async () => minio.output().includes(endpoint))
-    return async () => {
-      minio.child.kill('SIGKILL')
-      await minio.exited
-      rmSync(dir, { recursive: true })
-    }
+    const minio = await startMinio('127.0.0.1')
+    ;({ endpoint, s3 } = minio)
+    return minio.stop
   })
 
   beforeAll(async () => {
-    vi.stubEnv('AWS_ACCESS_KEY_ID', USER).stubEnv('AWS_SECRET_ACCESS_KEY', PASSWORD)
-    vi.stubEnv('AWS_EC2_METADATA_DISABLED', 'true').stubEnv('AWS_PROFILE', undefined)
-    s3 = new (await import('@aws-sdk/client-s3')).S3({ endpoint, region: 'us-east-1', forcePathStyle: true })
-    await s3.createBucket({ Bucket })
+    for (const [name, value] of Object.entries({ ...S3_ENVIRONMENT, AWS_PROFILE: undefined })) vi.stubEnv(name, value)
     await s3.putObject({ Bucket, Key: 'kobe/foreign', Body: 'x' })
     await client.create(SECRETS, { metadata: { namespace, name: 'foreign' } })
   })

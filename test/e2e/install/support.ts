@@ -41,3 +41,23 @@ export function callApi(options: RequestOptions & { token: string; name?: string
     sent.on('error', reject).end(body && JSON.stringify(body))
   })
 }
+
+/** Stands in for the CRD of another project, and accepts any spec. */
+export const openCrd = (group: string, kind: string, version = 'v1') => ({
+  apiVersion: 'apiextensions.k8s.io/v1',
+  kind: 'CustomResourceDefinition',
+  metadata: { name: `${kind.toLowerCase()}s.${group}` },
+  spec: {
+    group,
+    scope: 'Namespaced',
+    names: { kind, plural: `${kind.toLowerCase()}s` },
+    versions: [
+      {
+        name: version,
+        served: true,
+        storage: true,
+        schema: { openAPIV3Schema: { type: 'object', 'x-kubernetes-preserve-unknown-fields': true } },
+      },
+    ],
+  },
+})
