@@ -125,6 +125,12 @@ describe('a leased cluster', () => {
 })
 
 describe('asking', () => {
+  test('gives up soon on a server that resets every connection', async () => {
+    server.answer((request) => request.cut())
+    expect((await failureOf(lease())).code).toBe('unreachable')
+    expect(server.requests).toHaveLength(5)
+  })
+
   test.each([502, 503, 504])(
     'outlasts a %i from an ingress at every step, with one idempotency key',
     async (status) => {

@@ -7,6 +7,6 @@ export const MAX_OUTAGE_MS = 75_000
 /** For a request that is repeated if it fails, on top of its long poll. */
 export const ATTEMPT_TIMEOUT_MS = 15_000
 
-/** Unlike a refused connection or a bad certificate, these rarely come from a wrong endpoint. */
+/** Not a refused or reset connection: a wrong port or scheme causes those too, and should fail quickly. */
 export const isReplicaLost = (error: KobeError): boolean =>
-  error.fromGateway || ['ETIMEDOUT', 'EHOSTUNREACH', 'ECONNRESET'].includes(codeOf(error.cause))
+  error.fromGateway || ['ETIMEDOUT', 'EHOSTUNREACH'].includes(codeOf(error.cause))
