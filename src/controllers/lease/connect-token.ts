@@ -35,7 +35,8 @@ export async function deleteConnectToken({ client, own }: ControllerDeps, lease:
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
   }
-  own.tokens.deleted(lease.metadata.uid)
+  // Only the deletion of the lease clears the entry, and it may have come first.
+  if (!own.leases.isGone(lease.metadata.uid)) own.tokens.deleted(lease.metadata.uid)
 }
 
 function tokenRef({ metadata: { namespace, name } }: ClusterLease): ObjectRef {
