@@ -104,6 +104,14 @@ describe.runIf(canInstall)('the chart on a real API server', () => {
     expect(rendered).not.toMatch(/kind: PodDisruptionBudget|namespace: "?kobe-system|namespace: 123/)
   })
 
+  test('an Ingress gets a ServersTransport only where Traefik is installed', async () => {
+    const values = '--set=image.repository=kobe,crds.enabled=false,ingress.enabled=true,publicUrl=https://example.com'
+    expect(await render(values)).not.toContain('traefik')
+    const rendered = await render(values, '--api-versions=traefik.io/v1alpha1/ServersTransport')
+    expect(rendered).toContain('service.serverstransport: kobe-system-kobe@kubernetescrd')
+    expect(rendered).toContain('kind: ServersTransport')
+  })
+
   test('it adopts an installation made with kubectl, and grants rights on nodes only when asked', async () => {
     const user = createTestKobe()
     onTestFinished(() => user.dispose())

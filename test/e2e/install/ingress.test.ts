@@ -91,7 +91,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe behind an Ingress'), { timeout: K3S_TES
     const report = (what: string) => () => say(`${what} ${Math.round((Date.now() - lostAt) / 1000)} s after the loss`)
     await Promise.all([
       world.until('the other replica leads', async () => (await holder()) !== before).then(report('a new leader')),
-      // Traefik alternates between the replicas, so one of the two starts at the lost one.
+      // Traefik alternates between the replicas, so every other request goes to the lost one.
       ...[1, 2].map(() => sh('kobe with-lease api -- true').then(report('a job done'))),
     ])
     await world.host('wait', `node/${node}`, '--for=condition=Ready=Unknown', '--timeout=5m')
