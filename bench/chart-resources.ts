@@ -1,61 +1,63 @@
 /**
- * Memory and CPU of the leader with 100 k3s members, against the chart's requests. The compiled operator runs with the chart's
- * arguments and rights on a real API server; the members' pods and API servers are played. The reference is the same
- * process without a pool.
+ * Memory and CPU of the operator's pod with 100 k3s members, against the chart's requests. It runs on a real node, because
+ * Node.js sizes its heap by the pod's limit; the members' pods and API servers are stubs. The reference is the same pod
+ * without a pool. Rounds of leases, each of which replaces a member, show whether memory levels off.
+ *
+ * `npm run bench -- chart-resources [members] [rounds]`
  */
+
 import { readFileSync } from 'node:fs'
 import { loadavg } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { parse } from 'yaml'
 import { ensureKubectl } from '../scripts/assets/kubectl.ts'
-import { SECRETS } from '../src/api/core-resources.ts'
+import { PODS, SECRETS } from '../src/api/core-resources.ts'
 import { CLUSTER_POOLS } from '../src/api/v1alpha1/resources.ts'
 import { createKubeClient } from '../src/kube/kube-client.ts'
 import { secretText } from '../src/kube/secret-data.ts'
+import { ctr, ensureImages } from '../test/e2e/install/images.ts'
 import { callApi } from '../test/e2e/install/support.ts'
-import { CHART, deployChart, NAMESPACE, startReplica } from '../test/support/helm.ts'
-import { startRealPair } from '../test/support/real-pair.ts'
-import { eventually, kubectl, NODE, ok, ROOT } from '../test/support/run.ts'
+import { CHART, deployChart, NAMESPACE } from '../test/support/helm.ts'
+import { machineAddress, startRealCluster } from '../test/support/real-cluster.ts'
+import { eventually, kubectl, ROOT } from '../test/support/run.ts'
 import { playMembers } from './support/played-members.ts'
 
 const MEMBERS = Number(process.argv[2] ?? 100)
+const ROUNDS = Number(process.argv[3] ?? 5)
+const LEASES_PER_ROUND = 100
 const POOL = { namespace: NAMESPACE, name: 'bench' }
 
 ensureKubectl(ROOT)
-await ok(NODE, [join(ROOT, 'scripts', 'build.ts')], { timeoutMs: 300_000 })
+const [image] = ensureImages()
 await using cleanup = new AsyncDisposableStack()
-const host = await startRealPair({
-  controllers: 'statefulset,serviceaccount,garbagecollector',
-  flags: ['--allow-privileged'],
-})
-cleanup.defer(host.stop)
+const host = cleanup.adopt(await startRealCluster(), (cluster) => cluster.dispose())
 const client = cleanup.adopt(createKubeClient({ kubeconfigPath: host.kubeconfigPath }), (open) => open.close())
-await deployChart(host.kubeconfigPath)
-cleanup.defer(await playMembers(client, 'kobe-members'))
-const operator = await startReplica(host, join(ROOT, 'dist', 'main.js'))
-cleanup.defer(operator.stop)
-const port = await operator.serving()
+await ctr(host, 'node1', 'images', 'import', image)
+// One replica leads and answers every request.
+await deployChart(host.kubeconfigPath, 'replicaCount=1')
+await host.kubectl(['-n', NAMESPACE, 'rollout', 'status', 'deployment/kobe'])
+// Keeps the kubelet away from the members' pods.
+await host.kubectl(['cordon', 'node1'])
+cleanup.defer(await playMembers(client, 'kobe-members', await machineAddress(host)))
+const [operator] = (await client.list(PODS, { namespace: NAMESPACE })).items
 const admin = await client.get(SECRETS, { namespace: NAMESPACE, name: 'kobe-admin' })
 const { token, ca_data: ca } = JSON.parse(secretText(admin, 'config.json')!).targets.kobe
-const api = { host: '127.0.0.1', name: 'localhost', port, token, ca }
+const api = { host: operator?.status?.podIP, name: 'localhost', port: 7443, token, ca }
 
 const phases = [
   await measure('no pool', () => pause(20_000)),
   await measure('filling the pool', fill),
   await measure('all members idle', () => pause(60_000)),
-  await measure('10 leases and their replacements', async () => {
-    for (let count = 0; count < 10; count++) await Promise.all([leaseAndRelease(), pause(6000)])
-    await full()
-  }),
 ]
+for (let round = 1; round <= ROUNDS; round++) phases.push(await measure(`${round * LEASES_PER_ROUND} leases`, churn))
 const { resources } = parse(readFileSync(join(CHART, 'values.yaml'), 'utf8'))
 console.log(
   JSON.stringify({ bench: 'chart-resources', members: MEMBERS, load: loadavg()[0], resources, phases }, null, 2),
 )
 
 async function fill(): Promise<void> {
-  const cluster = { version: 'v1.34.3+k3s1', expose: { exposeType: 'LoadBalancer' } }
+  const cluster = { version: 'v1.34.3+k3s1' }
   const spec = { size: MEMBERS, cluster, readinessGates: [{ type: 'AddonsReady' }] }
   const input = JSON.stringify({ apiVersion: 'kobe.kunobi.ninja/v1alpha1', kind: 'ClusterPool', metadata: POOL, spec })
   await kubectl(host.kubeconfigPath, ['apply', '-f', '-'], { input })
@@ -71,30 +73,50 @@ function full(): Promise<boolean> {
   })
 }
 
+/** One lease a second. */
+async function churn(): Promise<void> {
+  for (let count = 0; count < LEASES_PER_ROUND; count++) await Promise.all([leaseAndRelease(), pause(1000)])
+  await full()
+}
+
 async function leaseAndRelease(): Promise<void> {
   const { id } = JSON.parse(await callApi({ ...api, method: 'POST', path: '/v1/leases' }, { profile: POOL.name }))
-  const { phase } = JSON.parse(await callApi({ ...api, path: `/v1/leases/${id}?wait=60s` }))
+  const { phase, kubeconfig } = JSON.parse(await callApi({ ...api, path: `/v1/leases/${id}?wait=60s` }))
   if (phase !== 'Bound') throw new Error(`${id} is ${phase}`)
+  await callApi({ ...api, path: `/connect/${id}/api`, token: parse(kubeconfig).users[0].user.token })
   await callApi({ ...api, method: 'DELETE', path: `/v1/leases/${id}` })
 }
 
+/** Of the operator's process, which is the first in its container. */
+async function usage() {
+  const proc = await host.kubectl([
+    '-n',
+    NAMESPACE,
+    'exec',
+    'deployment/kobe',
+    '--',
+    'cat',
+    '/proc/1/stat',
+    '/proc/1/status',
+  ])
+  const [user, system] = proc.split(') ')[1]!.split(' ').slice(11, 13)
+  const mebibytes = (field: string) => Math.round(Number(proc.match(`${field}:\\s+(\\d+)`)?.[1]) / 1024)
+  const memory = { residentMiB: mebibytes('VmRSS'), peakMiB: mebibytes('VmHWM') }
+  return { at: performance.now(), cpuMs: (Number(user) + Number(system)) * 10, memory }
+}
+
 async function measure(phase: string, work: () => Promise<unknown>) {
-  const proc = (file: string) => readFileSync(`/proc/${operator.pid}/${file}`, 'utf8')
-  const cpuMs = () => {
-    const [user, system] = proc('stat').split(') ')[1]!.split(' ').slice(11, 13)
-    return (Number(user) + Number(system)) * 10
-  }
-  const mebibytes = (field: string) => Math.round(Number(proc('status').match(`${field}:\\s+(\\d+)`)?.[1]) / 1024)
-  const [cpuBefore, before] = [cpuMs(), performance.now()]
+  const before = await usage()
   await work()
-  const seconds = (performance.now() - before) / 1000
-  const millicores = Math.round((cpuMs() - cpuBefore) / seconds)
+  const { at, cpuMs, memory } = await usage()
+  const restarts = await host.kubectl(['-n', NAMESPACE, 'get', 'pods', '-o=jsonpath={..restartCount}'])
+  if (restarts !== '0') throw new Error(`the operator was restarted during "${phase}"`)
+  const seconds = (at - before.at) / 1000
   const result = {
     phase,
     seconds: Math.round(seconds),
-    millicores,
-    residentMiB: mebibytes('VmRSS'),
-    peakMiB: mebibytes('VmHWM'),
+    millicores: Math.round((cpuMs - before.cpuMs) / seconds),
+    ...memory,
   }
   console.error(JSON.stringify(result))
   return result

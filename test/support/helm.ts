@@ -25,7 +25,7 @@ export interface Replica extends Running {
 }
 
 /** Runs the Deployment's arguments and variables under its ServiceAccount, on an API server without nodes. */
-export async function startReplica(host: RealPair, main = join(ROOT, 'bin', 'kobe.js')): Promise<Replica> {
+export async function startReplica(host: RealPair): Promise<Replica> {
   const ask = (...args: string[]) => kubectl(host.kubeconfigPath, ['-n', NAMESPACE, ...args])
   const { args, env }: { args: string[]; env: { name: string; value?: string }[] } = JSON.parse(
     await ask('get', 'deployment/kobe', '-o=jsonpath={.spec.template.spec.containers[0]}'),
@@ -35,7 +35,7 @@ export async function startReplica(host: RealPair, main = join(ROOT, 'bin', 'kob
   writeFileSync(kubeconfig, (await ask('config', 'view', '--raw')).replace(host.token, token))
   const local = [`--kubeconfig=${kubeconfig}`, '--listen=127.0.0.1', '--https-port=0', '--http-port=0']
   const variables = Object.fromEntries(env.map(({ name, value = '' }) => [name, value]))
-  const running = start(NODE, [main, ...args, ...local], { env: variables })
+  const running = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...args, ...local], { env: variables })
   const port = () => /"https":"https:\/\/127.0.0.1:(\d+)"/.exec(running.output())?.[1]
   return {
     ...running,
