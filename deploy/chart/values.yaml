@@ -110,10 +110,10 @@ diagnostics:
     # Default: the role of the ServiceAccount.
     credentialsSecret: ""
 
-# Enough for 100 members. For managed clusters with thousands of nodes, see docs/reference/large-clusters.md.
+# Enough for 100 members and a lease a second. For managed clusters with thousands of nodes, see docs/reference/large-clusters.md.
 resources:
   requests:
-    cpu: 200m
+    cpu: 300m
     memory: 512Mi
     ephemeral-storage: 64Mi
   limits:
