@@ -17,7 +17,7 @@ spec:
     matchLabels: {{- include "kobe.selector" . | nindent 6 }}
   template:
     metadata:
-      labels: {{- merge (include "kobe.selector" . | fromYaml) (include "kobe.labels" . | fromYaml) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (include "kobe.selector" . | fromYaml) (include "kobe.labels" . | fromYaml) (default dict .Values.podLabels) | toYaml | nindent 8 }}
       annotations:
         {{- /* Cloud roles are injected when a pod is created. */}}
         checksum/service-account: {{ toJson .Values.serviceAccount | sha256sum }}

@@ -11,7 +11,7 @@ kind: Ingress
 metadata:
   name: kobe
   {{- include "kobe.metadata" . | nindent 2 }}
-  annotations: {{- mergeOverwrite (include "kobe.nginxAnnotations" . | fromYaml) .Values.ingress.annotations | toYaml | nindent 4 }}
+  annotations: {{- mergeOverwrite (include "kobe.nginxAnnotations" . | fromYaml) (default dict .Values.ingress.annotations) | toYaml | nindent 4 }}
 spec:
   {{- with .Values.ingress.className }}
   ingressClassName: {{ quote . }}

@@ -4,7 +4,7 @@ kind: ServiceMonitor
 metadata:
   name: kobe
   namespace: {{ quote .Release.Namespace }}
-  labels: {{- mergeOverwrite (include "kobe.labels" . | fromYaml) .Values.serviceMonitor.labels | toYaml | nindent 4 }}
+  labels: {{- mergeOverwrite (include "kobe.labels" . | fromYaml) (default dict .Values.serviceMonitor.labels) | toYaml | nindent 4 }}
 spec:
   selector:
     matchLabels: {app.kubernetes.io/name: kobe}

@@ -12,7 +12,7 @@ kind: Service
 metadata:
   name: kobe
   {{- include "kobe.metadata" . | nindent 2 }}
-  annotations: {{- mergeOverwrite $annotations $service.annotations | toYaml | nindent 4 }}
+  annotations: {{- mergeOverwrite $annotations (default dict $service.annotations) | toYaml | nindent 4 }}
 spec:
   type: {{ $service.type }}
   {{- with $service.loadBalancerClass }}

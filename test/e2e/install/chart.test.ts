@@ -112,6 +112,17 @@ describe.runIf(canInstall)('the chart on a real API server', () => {
     expect(rendered).toContain('kind: ServersTransport')
   })
 
+  test.each(['service.annotations', 'ingress.annotations', 'serviceMonitor.labels', 'podLabels'])(
+    '%s may be null',
+    async (name) => {
+      const values = [
+        '--set=image.repository=kobe,crds.enabled=false,publicUrl=https://example.com',
+        '--set=ingress.enabled=true,serviceMonitor.enabled=true',
+      ]
+      expect(await render(...values, `--set=${name}=null`)).toBe(await render(...values))
+    },
+  )
+
   test('it adopts an installation made with kubectl, and grants rights on nodes only when asked', async () => {
     const user = createTestKobe()
     onTestFinished(() => user.dispose())
