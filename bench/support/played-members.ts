@@ -1,4 +1,5 @@
 /** Plays the kubelet, the endpoints and the API servers of k3s members, each with the member's own CA. */
+
 import { once } from 'node:events'
 import { createServer } from 'node:https'
 import { PODS, SECRETS, SERVICES } from '../../src/api/core-resources.ts'
@@ -10,14 +11,7 @@ import { issueServingCertificate } from '../../src/control-plane/index.ts'
 import type { KubeClient } from '../../src/kube/client.ts'
 import { createInformer } from '../../src/kube/informer.ts'
 import { refOf } from '../../src/kube/request-path.ts'
-
-const ENDPOINT_SLICES: ResourceType = {
-  group: 'discovery.k8s.io',
-  version: 'v1',
-  plural: 'endpointslices',
-  kind: 'EndpointSlice',
-  namespaced: true,
-}
+import { ENDPOINT_SLICES } from '../../src/simulated-world/kinds.ts'
 
 /** Listens on `ip`, an address of this machine. Returns the function that stops it. */
 export async function playMembers(client: KubeClient, namespace: string, ip: string): Promise<() => void> {
@@ -54,7 +48,7 @@ export async function playMembers(client: KubeClient, namespace: string, ip: str
       endpoints: [{ addresses: [ip] }],
       ports: [{ name: spec?.ports?.[0]?.name, port: API_PORT }],
     }
-    await client.create(ENDPOINT_SLICES, slice)
+    await client.create<KubeObject>(ENDPOINT_SLICES, slice)
   })
   return () => stop.abort()
 }

@@ -3,7 +3,6 @@ import { expect, onTestFinished, test } from 'vitest'
 import { FakeClock } from '../../test/support/fake-clock.ts'
 import { NAMESPACE } from '../../test/support/nodes-world.ts'
 import { type SyntheticOptions, startSyntheticCluster } from '../../test/support/synthetic-cluster.ts'
-import { NODES } from '../api/core-resources.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { refOf } from '../kube/request-path.ts'
 
@@ -16,8 +15,7 @@ async function twoReplicas(options: Partial<SyntheticOptions> = {}) {
   const follower = await world.startFollower()
   onTestFinished(follower.stop)
   await Promise.all([follower.insight.nodes(await world.cluster()), clock.advance(3 * MINUTE)])
-  const cordoned = async () => (await world.client.list(NODES)).items.filter(({ spec }) => spec?.unschedulable).length
-  return { ...world, clock, follower, cordoned }
+  return { ...world, clock, follower }
 }
 
 test('a follower stops watching a deleted cluster', async () => {

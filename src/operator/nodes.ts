@@ -96,7 +96,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
   })
   const meter = createNodeMeter({ registry: options.registry ?? new Registry(), clock, log })
   const providers = options.providers ?? createProviders({ client, clock, log })
-  return omitUndefined({
+  const deps: NodeDeps = omitUndefined({
     client,
     caches,
     clock,
@@ -120,10 +120,12 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
     random: Math.random,
     ownNode,
   })
+  forgetDeletedClusters(deps)
+  return deps
 }
 
 /** Runs on followers too, because their HTTP API connects to clusters. */
-export function forgetDeletedClusters({ caches, sessions, providerLinks, log }: NodeDeps): void {
+function forgetDeletedClusters({ caches, sessions, providerLinks, log }: NodeDeps): void {
   caches.clusters.on(({ type, object }) => {
     if (type !== 'DELETED') return
     const key = objectKey(object)

@@ -32,14 +32,7 @@ import { createControllerDeps, runControllers } from './controllers.ts'
 import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
-import {
-  createNodeCaches,
-  createNodeDeps,
-  forgetDeletedClusters,
-  requiredCaches,
-  runNodeControllers,
-  startNodeCaches,
-} from './nodes.ts'
+import { createNodeCaches, createNodeDeps, requiredCaches, runNodeControllers, startNodeCaches } from './nodes.ts'
 import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
@@ -114,7 +107,6 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
   if (options.installCrds) await installCrds(deps, nodes)
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
-  forgetDeletedClusters(nodes)
   const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
   const started = waitForCaches(synced, { ...caches, ...requiredCaches(nodeCaches) }, options)
   const role = { isLeader: false }

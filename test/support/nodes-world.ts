@@ -17,7 +17,6 @@ import type { Log } from '../../src/kube/log.ts'
 import {
   createNodeCaches,
   createNodeDeps,
-  forgetDeletedClusters,
   type NodeDepsOptions,
   runNodeControllers,
   startNodeCaches,
@@ -182,7 +181,6 @@ export async function startNodesOperator(
   const recorder = createEventRecorder({ client, component: 'kobe', instance: 'test', clock: systemClock, log })
   const deps = createNodeDeps({ client, caches, recorder, metrics: () => noMetrics, clock: systemClock, log, ...facts })
   await startNodeCaches(caches, stopping.signal)
-  forgetDeletedClusters(deps)
   let done: Promise<void> | undefined
   const lead = (): void => {
     done = runNodeControllers(deps, stopping.signal)

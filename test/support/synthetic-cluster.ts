@@ -2,7 +2,9 @@
  * The node controllers on a cluster of any size, for counting requests and measuring memory. Objects are generated when they are
  * listed and pass through JSON, so the cluster itself takes almost no memory. Each node has one pod with an attached volume.
  */
+
 import { EventEmitter, on } from 'node:events'
+import { NODES } from '../../src/api/core-resources.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../src/api/v1alpha1/resources.ts'
@@ -146,6 +148,7 @@ export async function startSyntheticCluster(options: SyntheticOptions) {
     cloud,
     counts,
     podWatches,
+    cordoned: async () => (await client.list(NODES)).items.filter(({ spec }) => spec?.unschedulable).length,
     insight: operator.insight,
     stopLeader: operator.stop,
     startFollower: () => startNodesOperator(client, silentLog, { providers, clock }, { leads: false }),

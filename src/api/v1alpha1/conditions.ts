@@ -57,7 +57,10 @@ export type ConditionType = (typeof ConditionType)[keyof typeof ConditionType]
 /** A condition without its time: what a planner knows. */
 type ConditionInput = Omit<Condition, 'lastTransitionTime'>
 
-export function findCondition(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
+export function findCondition<T extends { readonly type: string } = Condition>(
+  conditions: readonly T[] | undefined,
+  type: string,
+): T | undefined {
   return conditions?.find((condition) => condition.type === type)
 }
 

@@ -2,6 +2,7 @@
 
 import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { lastLogLine } from '../../core/instance/last-log-line.ts'
 import type { MemberProblem } from '../backend.ts'
@@ -24,7 +25,7 @@ export const isReady = (pod: Pod): boolean => pod.metadata.deletionTimestamp ===
 /** What the status of a pod shows to be wrong with it. */
 export function podCause(pod: Pod): MemberProblem | undefined {
   const { metadata, status = {} } = pod
-  const scheduled = status.conditions?.find(({ type }) => type === 'PodScheduled')
+  const scheduled = findCondition(status.conditions, 'PodScheduled')
   if (scheduled?.status === 'False') {
     // The rest is about preemption and dynamic resources, which nobody asked for.
     const why = scheduled.message?.split(/\.? (?:no new claims|preemption:)/)[0] ?? scheduled.reason
@@ -40,10 +41,9 @@ export function podCause(pod: Pod): MemberProblem | undefined {
 
 /** The node controller marks the pods of a lost node unready, and leaves the rest of their status as it was. */
 function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
-  const condition = (name: string) => status?.conditions?.find(({ type }) => type === name)
-  const ready = condition('Ready')
+  const ready = findCondition(status?.conditions, 'Ready')
   if (ready?.status !== 'False' || ready.reason === 'ReadinessGatesNotReady') return undefined
-  if (condition('ContainersReady')?.status !== 'True') return undefined
+  if (findCondition(status?.conditions, 'ContainersReady')?.status !== 'True') return undefined
   const fix = 'Bring it back, or delete the Node if its machine is gone'
   return retrying(Reason.MemberUnreachable, `host node ${spec?.nodeName} of pod ${metadata.name} is not ready. ${fix}`)
 }

@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { type SyntheticOptions, startSyntheticCluster } from '../../../test/support/synthetic-cluster.ts'
-import { NODES } from '../../api/core-resources.ts'
 import { ProviderError } from '../../providers/provider.ts'
 
 const MINUTE = 60_000
@@ -13,8 +12,7 @@ async function rolling(count: number, options: Partial<SyntheticOptions> = {}, c
   await clock.advance(15_000)
   world.counts.clear()
   await world.roll(count)
-  const cordoned = async () => (await world.client.list(NODES)).items.filter(({ spec }) => spec?.unschedulable).length
-  return { ...world, clock, cordoned }
+  return { ...world, clock }
 }
 
 test('five blocked drains list nothing and read the provider at most six times a minute', async () => {
