@@ -17,7 +17,8 @@ const systemTrust = once(async () => {
 export async function openRequest(url: URL, options: OpenOptions, ca: string | undefined): Promise<ClientRequest> {
   const proxy = proxyFor(url, processEnv())
   if (url.protocol === 'http:') return await openPlain(url, options, proxy)
-  const trust = ca === undefined ? await systemTrust() : { ca }
+  // As for kubectl, an intermediate CA is enough. OpenSSL would otherwise insist on a self-signed root.
+  const trust = ca === undefined ? await systemTrust() : { ca, allowPartialTrustChain: true }
   const { request } = await import('node:https')
   if (proxy === undefined) return request(url, { ...options, ...trust })
   const { connect } = await import('node:tls')
