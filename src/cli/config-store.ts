@@ -13,6 +13,8 @@ import type { CommandContext } from './define-command.ts'
 
 type ConfigLocation = Pick<CommandContext, 'env' | 'cwd'>
 
+export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
+
 export interface StoredConfig {
   readonly currentTarget?: string | undefined
   readonly targets: Readonly<Record<string, TargetConfig>>
@@ -50,6 +52,6 @@ function toFileFormat({ currentTarget, targets }: StoredConfig) {
 
 /** Preserves the fields of other clients, and drops the legacy names of ours. */
 function foreignFields(file: ConfigFile | undefined): Record<string, unknown> {
-  const ours = new Set(['current_target', 'current_context', 'targets', 'contexts', 'endpoint', 'auth', 'token'])
+  const ours = new Set([...CONFIG_FIELDS, 'endpoint', 'auth', 'token'])
   return Object.fromEntries(Object.entries(file?.raw ?? {}).filter(([name]) => !ours.has(name)))
 }

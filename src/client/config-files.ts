@@ -2,11 +2,11 @@
  * Named targets: the user's in `<config>/kobe/config.json`, a project's in `.kobe.toml`. A project target replaces the
  * user's entirely instead of merging, so that a checked-out file cannot redirect the user's token.
  */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { isRecord } from '../base/is-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { KobeError } from './errors.ts'
+import { type FieldPath, type ParsedFile, parseJson, parseToml, readUserFile } from './user-file.ts'
 
 export const LOCAL_CONFIG = '.kobe.toml'
 
@@ -37,58 +37,49 @@ export function globalConfigPath(configHome: string): string {
 /** Undefined when there is no such file. */
 export function readGlobalConfig(configHome: string): ConfigFile | undefined {
   const path = globalConfigPath(configHome)
-  return existsSync(path) ? parseConfig(path, readText(path), JSON.parse) : undefined
+  return existsSync(path) ? parseConfig(path, parseJson(readUserFile(path))) : undefined
 }
 
 /** Searches the directory and its parents, as git does. */
 export async function readLocalConfig(cwd: string): Promise<ConfigFile | undefined> {
   const path = findUpwards(cwd, LOCAL_CONFIG)
-  if (path === undefined) return undefined
-  const { parse } = await import('smol-toml')
-  return parseConfig(path, readText(path), parse)
+  return path === undefined ? undefined : parseConfig(path, await parseToml(readUserFile(path)))
 }
 
-export function parseConfig(path: string, text: string, parse: (text: string) => unknown): ConfigFile {
-  const raw = parsed(path, text, parse)
-  const targets = isRecord(raw['targets']) ? raw['targets'] : isRecord(raw['contexts']) ? raw['contexts'] : {}
+export function parseConfig(path: string, file: ParsedFile): ConfigFile {
+  const raw = file.value
+  const key = raw['targets'] == null ? 'contexts' : 'targets'
+  const targets = raw[key] ?? {}
+  if (!isRecord(targets)) throw file.mistake([key], 'must map names to targets')
+  checkStrings(file, [], raw, ['current_target', 'current_context'])
   // Legacy format: a single unnamed endpoint.
-  const flat = typeof raw['endpoint'] === 'string' ? { default: raw } : {}
+  const flat = raw['endpoint'] == null ? {} : { default: checkedTarget(file, [], raw) }
   const current = raw['current_target'] ?? raw['current_context'] ?? ('default' in flat ? 'default' : undefined)
+  const named = Object.entries(targets).map(([name, target]) => [name, checkedTarget(file, [key, name], target)])
   return omitUndefined({
     path,
     raw,
-    targets: Object.fromEntries(
-      Object.entries({ ...flat, ...targets }).map(([name, target]) => [name, checked(path, name, target)]),
-    ),
+    targets: { ...flat, ...Object.fromEntries(named) },
     currentTarget: typeof current === 'string' ? current : undefined,
   })
 }
 
-function parsed(path: string, text: string, parse: (text: string) => unknown): Record<string, unknown> {
-  try {
-    const value = parse(text)
-    if (isRecord(value)) return value
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message.split('\n')[0] : undefined
-    throw new KobeError('config', `${path} cannot be parsed`, { why, fix: 'fix or remove that file', cause })
+function checkedTarget(file: ParsedFile, at: FieldPath, target: unknown): TargetConfig {
+  if (!isRecord(target) || target['endpoint'] == null) {
+    throw file.mistake(
+      at,
+      'has no endpoint',
+      'add an endpoint such as "https://kobe.example.com", or remove the target',
+    )
   }
-  throw new KobeError('config', `${path} does not contain an object`, { fix: 'fix or remove that file' })
+  checkStrings(file, at, target, ['endpoint', 'auth', 'token', 'ca', 'ca_data'])
+  // Other clients write null for a field that is not set.
+  return Object.fromEntries(Object.entries(target).filter(([, value]) => value !== null)) as TargetConfig
 }
 
-function checked(path: string, name: string, target: unknown): TargetConfig {
-  if (isRecord(target) && typeof target['endpoint'] === 'string') return target as TargetConfig & typeof target
-  throw new KobeError('config', `target ${name} in ${path} has no endpoint`, {
-    fix: `set one with \`kobe config set ${name} --endpoint <url>\``,
-  })
-}
-
-function readText(path: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new KobeError('config', `${path} cannot be read`, { why, fix: 'make it readable, or remove it', cause })
-  }
+function checkStrings(file: ParsedFile, at: FieldPath, fields: ParsedFile['value'], names: string[]): void {
+  const wrong = names.find((name) => typeof (fields[name] ?? '') !== 'string')
+  if (wrong !== undefined) throw file.mistake([...at, wrong], 'must be a string', 'put the value in double quotes')
 }
 
 export function findUpwards(start: string, relative: string): string | undefined {

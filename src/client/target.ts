@@ -12,6 +12,7 @@ import type { Environment } from '../config.ts'
 import { type ConfigFile, findUpwards, readGlobalConfig, readLocalConfig, type TargetConfig } from './config-files.ts'
 import { KobeError } from './errors.ts'
 import type { ApiTarget } from './transport.ts'
+import { parseCertificates, parseToken, readUserFile, type UserFile } from './user-file.ts'
 
 export interface TargetFlags {
   readonly endpoint?: string
@@ -40,7 +41,7 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
   readonly name?: string
   /** Belongs to this endpoint and is sent nowhere else. */
   readonly token?: string
-  readonly ca?: string
+  readonly ca?: UserFile
   /** Selected by a flag, so its token takes precedence over KOBE_TOKEN. */
   readonly explicit?: boolean
 }
@@ -48,19 +49,23 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
 /** Throws `KobeError` `config`. */
 export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: string): Promise<ApiTarget> {
   const candidate = await find(flags, env, cwd)
-  const given = flags.tokenFile === undefined ? undefined : readText(flags.tokenFile, '--token-file').trim()
-  const token = given ?? (candidate.explicit ? (candidate.token ?? env.token) : (env.token ?? candidate.token))
-  const ca = flags.ca === undefined ? (candidate.ca ?? caFromEnvironment(env)) : readText(flags.ca, '--ca')
+  const read = (flag: string, path: string | undefined) =>
+    path === undefined ? undefined : readUserFile(path, { flag, cwd })
+  const [own, inherited] = [inline(candidate.source, candidate.token), inline('KOBE_TOKEN', env.token)]
+  const token = read('--token-file', flags.tokenFile) ?? (candidate.explicit ? (own ?? inherited) : (inherited ?? own))
+  const ca = read('--ca', flags.ca) ?? candidate.ca ?? read('KOBE_CA', env.ca)
+  const endpoint = checkedUrl(candidate.endpoint, candidate.source)
   return omitUndefined({
-    endpoint: checkedUrl(candidate.endpoint, candidate.source),
+    endpoint,
     source: candidate.source,
     name: candidate.name,
-    token: token === undefined ? undefined : checkedToken(token),
-    ca,
+    token: token && parseToken(token),
+    ca: new URL(endpoint).protocol === 'https:' ? ca && parseCertificates(ca) : ca?.text,
   })
 }
 
-const caFromEnvironment = ({ ca }: Environment) => (ca === undefined ? undefined : readText(ca, 'KOBE_CA'))
+const inline = (name: string, text: string | undefined): UserFile | undefined =>
+  text === undefined ? undefined : { name, text }
 
 async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<TargetCandidate> {
   if (flags.endpoint !== undefined) return ofUrl(flags.endpoint, '--endpoint', clientFile(env, cwd))
@@ -120,7 +125,10 @@ function ofTarget(name: string, target: TargetConfig, path: string): TargetCandi
       fix: `\`kobe config set ${name} --endpoint ${target.endpoint} --token-file <path>\`, or another target`,
     })
   }
-  const pem = ca === undefined ? target.ca_data : readText(resolve(dirname(path), ca), `ca of target ${name}:`)
+  const pem =
+    ca === undefined
+      ? inline(`ca_data of target ${name} in ${path}`, target.ca_data || undefined)
+      : readUserFile(resolve(dirname(path), ca), { flag: `ca of target ${name}:` })
   return omitUndefined({
     endpoint: target.endpoint,
     source: `target ${name} in ${path}`,
@@ -135,23 +143,10 @@ function clientFile(env: Environment, cwd: string): TargetCandidate | undefined 
   if (path === undefined) return undefined
   try {
     const content: ClientFile = JSON.parse(readFileSync(path, 'utf8'))
-    return { ...content, source: path }
+    return omitUndefined({ ...content, ca: inline(path, content.ca), source: path })
   } catch (cause) {
     throw new KobeError('config', `${path} cannot be read`, {
       fix: 'restart `kobe up` to rewrite it',
-      cause,
-    })
-  }
-}
-
-function readText(path: string, flag: string): string {
-  try {
-    return readFileSync(path, 'utf8')
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new KobeError('config', `${flag} ${path} cannot be read`, {
-      why,
-      fix: 'check the path and its permissions',
       cause,
     })
   }
@@ -162,14 +157,5 @@ function checkedUrl(text: string, source: string): string {
   throw new KobeError('config', `${text} is not an http or https URL`, {
     why: `it comes from ${source}`,
     fix: 'use a value such as http://127.0.0.1:7080',
-  })
-}
-
-/** An invalid header value would fail later, with the token in the error message. */
-function checkedToken(text: string): string {
-  const token = text.trim()
-  if (/^[\x21-\x7e]+$/.test(token)) return token
-  throw new KobeError('config', 'the token is empty or contains invalid characters', {
-    fix: "check KOBE_TOKEN, --token-file or the target's token",
   })
 }

@@ -4,8 +4,9 @@
  */
 import { readFileSync } from 'node:fs'
 import { dirname, isAbsolute, join } from 'node:path'
-import { parse } from 'yaml'
+import { parse, YAMLError } from 'yaml'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { decodeText } from '../base/text-encoding.ts'
 import type { Clock } from './clock.ts'
 import { type Connection, type Credentials, createTokenFile, KubeconfigError } from './connection.ts'
 import { pluginCredentials } from './plugin-credentials.ts'
@@ -22,7 +23,7 @@ interface KubeconfigSource {
 /** @throws KubeconfigError when the file cannot be read or used. */
 export function readKubeconfigFile(path: string): KubeconfigSource {
   try {
-    return { text: readFileSync(path, 'utf8'), directory: dirname(path) }
+    return { text: decodeText(readFileSync(path)).text, directory: dirname(path) }
   } catch (cause) {
     throw new KubeconfigError(`cannot read the kubeconfig ${path}: check that the file exists and may be read`, {
       cause,
@@ -53,7 +54,8 @@ export function parseKubeconfig(source: KubeconfigSource): Fields {
     return fieldsOf(parse(source.text))
   } catch (cause) {
     // The parser's message quotes the offending line, which may contain a key.
-    throw new KubeconfigError('kubeconfig: neither YAML nor JSON', { cause: new Error((cause as Error).name) })
+    const line = cause instanceof YAMLError && cause.linePos ? ` (line ${cause.linePos[0].line})` : ''
+    throw new KubeconfigError(`kubeconfig: neither YAML nor JSON${line}`, { cause: new Error((cause as Error).name) })
   }
 }
 
@@ -73,7 +75,7 @@ function readerOf(directory: string | undefined): Reader {
       const file = text(fields, name)
       if (file === undefined) return undefined
       try {
-        return readFileSync(path(file), 'utf8')
+        return decodeText(readFileSync(path(file))).text
       } catch (cause) {
         throw new KubeconfigError(`kubeconfig: ${name}: cannot read ${path(file)}`, { cause })
       }

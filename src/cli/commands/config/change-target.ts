@@ -1,8 +1,8 @@
 /** `kobe config set | remove | edit`. */
 import { spawn } from 'node:child_process'
-import { readFileSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { globalConfigPath, readGlobalConfig, type TargetConfig } from '../../../client/config-files.ts'
+import { parseToken, readUserFile } from '../../../client/user-file.ts'
 import {
   readProjectConfig,
   readUserConfig,
@@ -93,12 +93,7 @@ function endpointOf(input: CommandInput, before: TargetConfig | undefined): stri
 function tokenOf({ cwd }: CommandContext, input: CommandInput): string | undefined {
   const file = stringOption(input, 'tokenFile')
   if (file === undefined) return stringOption(input, 'token')
-  try {
-    return readFileSync(resolve(cwd, file), 'utf8').trim()
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new UserError(`--token-file ${file} cannot be read`, { why, exitCode: EXIT.usage, cause })
-  }
+  return parseToken(readUserFile(file, { flag: '--token-file', cwd }))
 }
 
 export const removeCommand = defineCommand({

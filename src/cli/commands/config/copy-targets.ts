@@ -1,11 +1,12 @@
 /** `kobe config export | import`: the same shape as the user's own file. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { writePrivate } from '../../../client/kubeconfig-file.ts'
-import { readUserConfig, writeUserConfig } from '../../config-store.ts'
+import { parseJson, readUserFile } from '../../../client/user-file.ts'
+import { CONFIG_FIELDS, readUserConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { EXIT } from '../../user-error.ts'
 
 const FILE = { name: 'path', description: 'a file, or `-`', required: false, complete: 'file' } as const
 
@@ -33,7 +34,7 @@ function embedCa(context: CommandContext, target: TargetConfig): TargetConfig {
   const { ca, ...rest } = target
   if (ca === undefined) return target
   const path = resolve(dirname(globalConfigPath(context.env.configHome)), ca)
-  return existsSync(path) ? { ...rest, ca_data: read(context, path) } : target
+  return existsSync(path) ? { ...rest, ca_data: readUserFile(path).text } : target
 }
 
 export const importCommand = defineCommand({
@@ -43,19 +44,13 @@ export const importCommand = defineCommand({
   args: [FILE],
   async run(context, input) {
     const [path = '-'] = input.args
-    const { targets } = parseConfig(path, read(context, path), JSON.parse)
+    const file = parseJson(readUserFile(path, { cwd: context.cwd }))
+    const { targets, raw } = parseConfig(path, file)
+    const ignored = raw['endpoint'] == null ? Object.keys(raw).filter((key) => !CONFIG_FIELDS.includes(key)) : []
+    if (ignored.length > 0) context.output.note(`only targets are imported, not ${ignored.join(', ')}`)
     const config = readUserConfig(context)
     const written = writeUserConfig(context, { ...config, targets: { ...config.targets, ...targets } })
     context.output.line(`${Object.keys(targets).length} target(s) imported into ${written}`)
     return EXIT.ok
   },
 })
-
-function read({ cwd }: CommandContext, path: string): string {
-  try {
-    return readFileSync(path === '-' ? 0 : resolve(cwd, path), 'utf8')
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new UserError(`${path} cannot be read`, { why, exitCode: EXIT.usage, cause })
-  }
-}

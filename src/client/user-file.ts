@@ -1,0 +1,191 @@
+/**
+ * The reader of every file that users bring. Each function throws `KobeError` `config`, which names the file and the line
+ * and never quotes the content, because that may be a credential.
+ */
+import { X509Certificate } from 'node:crypto'
+import { readFileSync } from 'node:fs'
+import { resolve } from 'node:path'
+import type { Document, YAMLError } from 'yaml'
+import { isRecord } from '../base/is-record.ts'
+import { decodeText } from '../base/text-encoding.ts'
+import { KobeError } from './errors.ts'
+
+export interface UserFile {
+  /** What errors call it, such as `--ca ./ca.pem`. */
+  readonly name: string
+  readonly text: string
+}
+
+export type FieldPath = readonly (string | number)[]
+
+export interface ParsedFile {
+  readonly value: Readonly<Record<string, unknown>>
+  /** Returns the error for a field, with its line: `mistake(['spec', 'size'], 'must be a number')`. */
+  mistake(path: FieldPath, problem: string, fix?: string): KobeError
+}
+
+interface ReadOptions {
+  /** The option or variable that names the file. */
+  readonly flag?: string
+  readonly cwd?: string
+}
+
+/** Reads UTF-8 or UTF-16, with or without a byte order mark, and turns CRLF into LF. The path `-` means stdin. */
+export function readUserFile(path: string, { flag, cwd = '.' }: ReadOptions = {}): UserFile {
+  const name = [flag, path === '-' ? 'stdin' : path].filter(Boolean).join(' ')
+  let bytes: Buffer
+  try {
+    bytes = readFileSync(path === '-' ? 0 : resolve(cwd, path))
+  } catch (cause) {
+    const why = cause instanceof Error ? cause.message : undefined
+    throw new KobeError('config', `${name} cannot be read`, { why, fix: 'check the path and its permissions', cause })
+  }
+  const text = decodeText(bytes).text.replace(/\r\n?/g, '\n')
+  if (path !== '-' || text.trim() !== '') return { name, text }
+  throw new KobeError('config', `there is nothing on stdin${flag === undefined ? '' : ` for ${flag}`}`, {
+    fix: 'check that the command before the pipe succeeds and prints something',
+  })
+}
+
+const lineAt = (text: string, offset: number): number => text.slice(0, offset).split('\n').length
+
+function syntaxError({ name }: UserFile, line: number, problem: string): KobeError {
+  return new KobeError('config', `${name} cannot be parsed`, {
+    why: `line ${line}: ${problem}`,
+    fix: 'correct that line',
+  })
+}
+
+function parsedFile(file: UserFile, value: unknown, offsetOf: (path: FieldPath) => number): ParsedFile {
+  if (!isRecord(value)) {
+    const problem = file.text.trim() === '' ? 'is empty' : 'does not contain an object'
+    throw new KobeError('config', `${file.name} ${problem}`, { fix: 'check that it is the right file' })
+  }
+  return {
+    value,
+    mistake: (path, problem, fix = 'correct that line') =>
+      new KobeError('config', `${file.name}, line ${lineAt(file.text, offsetOf(path))}: ${path.join('.')} ${problem}`, {
+        fix,
+      }),
+  }
+}
+
+/** The JSON and TOML parsers keep no positions, so this looks for each key after the one before it. */
+function searchKeys(text: string, path: FieldPath): number {
+  return path.reduce<number>((from, key) => {
+    const literal = String(key).replace(/\W/g, '\\$&')
+    return from + Math.max(0, text.slice(from).search(new RegExp(`(?<![\\w/-])${literal}["']?\\s*[:=.\\]]`)))
+  }, 0)
+}
+
+export function parseJson(file: UserFile): ParsedFile {
+  const { text } = file
+  let value: unknown
+  try {
+    value = text.trim() === '' ? undefined : JSON.parse(text)
+  } catch {
+    throw syntaxError(file, lineAt(text, jsonErrorOffset(text)), 'this is not valid JSON')
+  }
+  return parsedFile(file, value, (path) => searchKeys(text, path))
+}
+
+/** V8 gives no position for an unexpected token, so this bisects for the longest start that only ends too early. */
+function jsonErrorOffset(text: string): number {
+  let [valid, invalid] = [0, text.trimEnd().length]
+  while (invalid - valid > 1) {
+    const middle = Math.floor((valid + invalid) / 2)
+    if (isStartOfJson(text.slice(0, middle))) valid = middle
+    else invalid = middle
+  }
+  return valid
+}
+
+function isStartOfJson(text: string): boolean {
+  try {
+    JSON.parse(text)
+    return true
+  } catch (error) {
+    return new RegExp(`end of JSON input|at position ${text.length}\\b`).test(String(error))
+  }
+}
+
+export async function parseToml(file: UserFile): Promise<ParsedFile> {
+  const { parse, TomlError } = await import('smol-toml')
+  try {
+    return parsedFile(file, parse(file.text), (path) => searchKeys(file.text, path))
+  } catch (error) {
+    if (!(error instanceof TomlError)) throw error
+    throw syntaxError(file, error.line, error.message.split('\n', 1).join().replace('Invalid TOML document: ', ''))
+  }
+}
+
+/** Parses one YAML or JSON document. Empty documents around it, as `helm template` writes them, are ignored. */
+export async function parseYaml(file: UserFile): Promise<ParsedFile & { readonly document: Document }> {
+  const { isNode, isScalar, isMap, parseAllDocuments, Document } = await import('yaml')
+  const documents = parseAllDocuments(file.text, { prettyErrors: false, merge: true })
+  const [error] = documents.flatMap(({ errors }) => errors)
+  if (error !== undefined) throw yamlError(file, error)
+  const [first, second] = documents.filter(({ contents }) => !isScalar(contents) || contents.value !== null)
+  if (second !== undefined) {
+    throw new KobeError('config', `${file.name} contains more than one document`, {
+      why: `another one starts at line ${lineAt(file.text, second.range[0])}`,
+      fix: 'put each document in a file of its own',
+    })
+  }
+  const document = first ?? new Document()
+  const offsetOf = (path: FieldPath): number => {
+    if (path.length === 0) return 0
+    const parent = document.getIn(path.slice(0, -1), true)
+    const node = isMap(parent)
+      ? parent.items.find(({ key }) => String(key) === String(path.at(-1)))?.key
+      : document.getIn(path, true)
+    return (isNode(node) ? node.range?.[0] : undefined) ?? offsetOf(path.slice(0, -1))
+  }
+  return { ...parsedFile(file, resolveAliases(file, document), offsetOf), document }
+}
+
+/** Some of the parser's messages end with a colon and the offending text. */
+const yamlError = (file: UserFile, { pos, message }: YAMLError): KobeError =>
+  syntaxError(file, lineAt(file.text, pos[0]), message.split(': ', 1).join())
+
+function resolveAliases(file: UserFile, document: Document): unknown {
+  try {
+    return document.toJS()
+  } catch {
+    const line = lineAt(file.text, file.text.search(/(?<=[\s[,])\*\S/))
+    throw syntaxError(file, line, 'an alias (*name) has no anchor or expands too often; quote text that starts with *')
+  }
+}
+
+/** Returns only the certificates, because a combined PEM file also holds the key. */
+export function parseCertificates(file: UserFile): string {
+  const blocks = [
+    ...file.text.matchAll(/-----BEGIN (?:TRUSTED |X509 )?CERTIFICATE-----[^-]*(?:-----END [\w ]+-----)?/g),
+  ]
+  if (blocks.length === 0) {
+    throw new KobeError('config', `${file.name} ${file.text.trim() === '' ? 'is empty' : 'has no PEM certificate'}`, {
+      fix: 'use a file with a -----BEGIN CERTIFICATE----- line; `openssl x509 -inform der -in <file>` converts a binary one',
+    })
+  }
+  const pems = blocks.map(({ 0: block, index }) => {
+    // A certificate that was copied out of a manifest is indented.
+    const pem = `${block.replace(/\s*\n\s*/g, '\n')}\n`
+    try {
+      new X509Certificate(pem)
+    } catch {
+      throw syntaxError(file, lineAt(file.text, index), 'the certificate that starts here is incomplete or damaged')
+    }
+    return pem
+  })
+  return pems.join('')
+}
+
+/** An invalid header value would fail later, with the token in the error message. */
+export function parseToken({ name, text }: UserFile): string {
+  const token = text.trim()
+  if (/^[\x21-\x7e]+$/.test(token)) return token
+  throw new KobeError('config', 'the token is empty or contains invalid characters', {
+    why: `it comes from ${name}`,
+    fix: 'give the token alone, on one line',
+  })
+}
