@@ -149,6 +149,8 @@ export const Reason = {
   Released: 'Released',
   /** The lease was cancelled before it was bound. */
   Cancelled: 'Cancelled',
+  /** An administrator ended the lease. */
+  Revoked: 'Revoked',
   /** The lease reached its TTL. */
   Expired: 'Expired',
   /** The lease waited in the queue for too long. */
