@@ -70,11 +70,18 @@ export interface DiagnosticsReader {
   find(leaseName: string, owner: string): Promise<StoredDiagnostics | undefined>
 }
 
+/** Limits on what is open at a time are for one principal; `server/shares.ts` says how several share them. */
 export interface HttpLimits {
   /** Maximum body size under /v1. Default 1 MiB. */
   readonly bodyBytes: number
-  /** Maximum concurrent lease requests; more get a 429. Default 200. */
+  /** Concurrent lease requests; more get a 429. Default 200. */
   readonly leaseRequestsInFlight: number
+  /** Other concurrent requests with a body; more get a 429. Default 200. */
+  readonly bodiesInFlight: number
+  /** Long polls and event streams open at a time; more get a 429. Default 5,000. */
+  readonly waits: number
+  /** Requests to leased clusters open at a time, watches included; more get a 429. Default 10,000. */
+  readonly proxiedRequests: number
   /**
    * Sustained rate per principal; above it, 429 `rate_limited`. Getting, waiting for, extending and releasing a lease, and
    * heartbeats, are exempt. Default 100.
@@ -97,6 +104,9 @@ export interface HttpLimits {
 export const DEFAULT_LIMITS: HttpLimits = {
   bodyBytes: 1 << 20,
   leaseRequestsInFlight: 200,
+  bodiesInFlight: 200,
+  waits: 5_000,
+  proxiedRequests: 10_000,
   requestsPerSecond: 100,
   requestBurst: 1000,
   bodyTimeoutMs: 10_000,

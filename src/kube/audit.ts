@@ -2,13 +2,15 @@
 import type { Log } from './log.ts'
 
 export type AuditEvent =
-  | `lease.${'create' | 'extend' | 'release' | 'bound' | 'ended'}`
+  | `lease.${'create' | 'extend' | 'release' | 'revoke' | 'bound' | 'ended'}`
   | `cleanup.${'verified' | 'quarantined' | 'abandoned'}`
   | `quarantine.${'retry' | 'release'}`
   | 'receipt.acknowledge'
   | 'connect'
   | 'connect.open'
   | 'cluster.change'
+  | 'request.refused'
+  | 'refused.summary'
 
 /** `fields` must hold no credential, query string or lease metadata. */
 export function audit(log: Log, event: AuditEvent, fields: object, message: string = event): void {

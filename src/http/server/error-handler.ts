@@ -18,10 +18,12 @@ const FRAMEWORK: Readonly<Record<string, ApiErrorReason>> = {
 
 export function installErrorHandler(app: FastifyInstance, log: Log): void {
   app.setErrorHandler((error: FastifyError, request, reply) => answer(error, request, reply, log))
-  app.setNotFoundHandler((request, reply) => {
-    const detail = `${request.method} ${pathOf(request)} is not part of this API; GET /openapi.json describes it`
-    return answer(new ApiError('route_not_found', { detail, field: 'path' }), request, reply, log)
-  })
+  app.setNotFoundHandler((request, reply) => answer(routeNotFound(request), request, reply, log))
+}
+
+export function routeNotFound(request: FastifyRequest): ApiError {
+  const detail = `${request.method} ${pathOf(request)} is not part of this API; GET /openapi.json describes it`
+  return new ApiError('route_not_found', { detail, field: 'path' })
 }
 
 export function answer(error: unknown, request: FastifyRequest, reply: FastifyReply, log: Log): FastifyReply {

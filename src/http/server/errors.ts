@@ -48,7 +48,7 @@ export const SERVER_ERRORS = {
   server_busy: define(
     429,
     'Server is under heavy load',
-    'Too many lease requests are in flight. Carries `Retry-After`.',
+    'The caller has used up its share of concurrent lease requests, uploads, or long polls and event streams. Carries `Retry-After`.',
   ),
   rate_limited: define(
     429,
@@ -58,7 +58,7 @@ export const SERVER_ERRORS = {
   headers_too_large: define(
     431,
     'The headers are too large',
-    'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS.',
+    'The request line and the headers together are limited to 16 KiB over HTTP, to 2 MiB over HTTPS. Except under /connect, the URL is limited to 64 KiB.',
   ),
   internal: define(500, 'Internal error', 'A bug. The log has the cause under the same request ID.'),
   starting: define(503, 'The server is starting', "The server's caches have not synced yet. Sets `Retry-After`."),

@@ -45,10 +45,11 @@ const OPENAPI_SCHEMA: FastifySchema = {
   response: { 200: { description: 'OpenAPI 3.1.', type: 'object', additionalProperties: true } },
 }
 
-/** A route's error responses: one entry per status, listing the reasons. Every authenticated route can return 401 and 503. */
+/** A route's error responses: one entry per status, listing the reasons. Every authenticated route can be over the caller's share. */
 export function errorResponses(...reasons: ApiErrorReason[]): Record<number, object> {
   const byStatus = new Map<number, ApiErrorReason[]>()
-  for (const reason of reasons) {
+  const shared: ApiErrorReason[] = reasons.includes('unauthorized') ? ['server_busy'] : []
+  for (const reason of new Set([...reasons, ...shared])) {
     const { status } = API_ERRORS[reason]
     byStatus.set(status, [...(byStatus.get(status) ?? []), reason])
   }

@@ -1,0 +1,92 @@
+/** Keeps one caller from stalling or filling the server: limits on what it has open, and on how its bodies are read. */
+import type { IncomingHttpHeaders } from 'node:http'
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { ownerKey } from '../../core/access/owner.ts'
+import { ApiError } from '../errors.ts'
+import { routeNotFound } from './error-handler.ts'
+import { BEARER } from './openapi.ts'
+import type { RouteDeps } from './route-deps.ts'
+import { createShares } from './shares.ts'
+import { parseStrictJson } from './strict-json.ts'
+
+/** The listener accepts far longer URLs, for `/connect`. `/client/api` takes as much in its query as in its body. */
+const LONGEST_URL = 64 * 1024
+/** Parsing a body of this size takes about a millisecond. */
+const SMALL_BODY = 16 * 1024
+
+export function installRequestLimits(app: FastifyInstance, route: RouteDeps): void {
+  const takeShare = createGate(route)
+  app.addHook('onRequest', async (request) => {
+    if (request.url.length > LONGEST_URL) throw new ApiError('headers_too_large', { field: 'url' })
+  })
+  // This hook runs after the route has authenticated the caller, and before the body is read.
+  app.addHook('preParsing', async (request, reply, payload) => {
+    if (request.is404) throw routeNotFound(request)
+    takeShare(request, reply)
+    if (!announcesBody(request.headers)) return payload
+    const timer = setTimeout(() => {
+      // A complete body has no error listener left.
+      if (request.raw.complete) return
+      reply.header('connection', 'close')
+      payload.emit('error', new ApiError('request_timeout', { field: 'body' }))
+    }, route.limits.bodyTimeoutMs)
+    reply.raw.once('close', () => clearTimeout(timer))
+    return payload
+  })
+  acceptJson(app)
+}
+
+/** Each kind of request has a limit of its own, so that a caller who waits a lot can still extend and release. */
+function createGate({ limits, sessions }: RouteDeps): (request: FastifyRequest, reply: FastifyReply) => void {
+  const shares = {
+    'lease requests': createShares(limits.leaseRequestsInFlight),
+    'requests with a body': createShares(limits.bodiesInFlight),
+    'long polls and event streams': createShares(limits.waits),
+    'requests that are not authenticated yet': createShares(limits.bodiesInFlight),
+  }
+  return (request, { raw }) => {
+    const kind = kindOf(request)
+    if (kind === undefined) return
+    const anonymous = kind === 'requests that are not authenticated yet'
+    const free = shares[kind].take(anonymous ? request.ip : ownerKey(sessions.principalOf(request)))
+    if (free === undefined) {
+      const detail = `You have too many ${kind} open; retry when some have ended`
+      throw new ApiError('server_busy', { detail, retryAfterSeconds: 1 })
+    }
+    // A disconnect emits only `close`, possibly already during authentication.
+    raw.once('finish', free).once('close', free)
+    if (raw.destroyed) free()
+  }
+}
+
+function kindOf({ method, headers, query, routeOptions: { url, schema } }: FastifyRequest) {
+  const hasBody = method !== 'GET' && method !== 'HEAD' && announcesBody(headers)
+  if (schema?.security !== BEARER) return hasBody ? 'requests that are not authenticated yet' : undefined
+  if (method === 'POST' && url === '/v1/leases') return 'lease requests'
+  if (hasBody) return 'requests with a body'
+  const waits = url?.endsWith('/events') || 'wait' in (query as object)
+  return waits ? 'long polls and event streams' : undefined
+}
+
+function announcesBody(headers: IncomingHttpHeaders): boolean {
+  return headers['transfer-encoding'] !== undefined || Number(headers['content-length'] ?? 0) > 0
+}
+
+/** JSON only. A client that always sends `Content-Type: application/json` sends it with an empty body too. */
+function acceptJson(app: FastifyInstance): void {
+  // Large bodies that arrive together are parsed one per turn of the event loop, so that other requests run in between.
+  let turn = Promise.resolve()
+  app.removeContentTypeParser('text/plain')
+  app.addContentTypeParser(
+    'application/json',
+    { parseAs: 'string' },
+    async (_request: FastifyRequest, body: string) => {
+      if (body.length > SMALL_BODY) {
+        turn = turn.then(() => nextTurn())
+        await turn
+      }
+      return body === '' ? undefined : parseStrictJson(body)
+    },
+  )
+}
