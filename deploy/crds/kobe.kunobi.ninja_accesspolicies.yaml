@@ -224,6 +224,16 @@ spec:
                             - retry
                             - release
                           description: One verb.
+                      leases:
+                        description: "Permissions on other requesters' leases in `pools`. `view`: list them, without credentials or metadata. `release`: end them; needs `view` too. Default: none."
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          type: string
+                          enum:
+                            - view
+                            - release
+                          description: One verb.
                       sandbox:
                         description: Permissions on sandbox pools.
                         type: object

@@ -23,6 +23,8 @@ interface ApiErrorDetails {
   readonly field?: string
   readonly retryAfterSeconds?: number
   readonly cause?: unknown
+  /** A 404 that stands for a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
+  readonly hidden?: boolean
 }
 
 /** An error response. Throw it anywhere in a route; the app's error handler renders it. */

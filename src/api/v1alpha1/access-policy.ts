@@ -79,6 +79,9 @@ const ClusterGrantSchema = object('Permissions on managed clusters.', {
 export const QUARANTINE_VERBS = ['view', 'retry', 'release'] as const
 export type QuarantineVerb = (typeof QUARANTINE_VERBS)[number]
 
+export const LEASE_VERBS = ['view', 'release'] as const
+export type LeaseVerb = (typeof LEASE_VERBS)[number]
+
 const MatchSchema = object('Which requesters the rule is for.', {
   claim: name('Name of a claim of the token.'),
   value: text('Value the claim must have.'),
@@ -94,6 +97,12 @@ const RuleSchema = object('Permissions for the matching requesters.', {
     list(
       'Permissions on quarantined members of `pools`. `view`: list them; the other verbs need it too. `retry`: repeat the cleanup. `release`: give up the proof. Default: none.',
       choice(QUARANTINE_VERBS, 'One verb.'),
+    ),
+  ),
+  leases: optional(
+    list(
+      "Permissions on other requesters' leases in `pools`. `view`: list them, without credentials or metadata. `release`: end them; needs `view` too. Default: none.",
+      choice(LEASE_VERBS, 'One verb.'),
     ),
   ),
   sandbox: optional(SandboxSchema),
