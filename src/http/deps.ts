@@ -147,5 +147,7 @@ export interface HttpDeps {
   /** Names the status fields that an outdated CRD drops, if any. */
   readonly crdProblem?: () => Promise<string | undefined>
   readonly onStatusPruned?: (error: StatusPrunedError) => void
+  /** `/metrics` needs the token in the Secret `kobe-metrics`. Default: it is open. */
+  readonly metricsAuth?: boolean
   readonly limits?: Partial<HttpLimits>
 }
