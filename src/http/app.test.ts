@@ -65,7 +65,7 @@ describe('GET /v1/status', () => {
     await world.synced()
     const expected = {
       version: '0.1.0-test',
-      auth: { methods: [{ type: 'token', description: 'ci' }], sessions: [] },
+      auth: { methods: [{ type: 'token' }], sessions: [] },
       pools: [],
     }
     expect((await inject('/v1/status')).json()).toEqual(expected)

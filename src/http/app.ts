@@ -1,6 +1,6 @@
 /** Builds the HTTP application. It does not listen: `startHttp` (listen.ts) does, and tests call `app.inject`. */
 import { setMaxListeners } from 'node:events'
-import Fastify, { type FastifyInstance, type FastifyRequest } from 'fastify'
+import Fastify, { type FastifyInstance } from 'fastify'
 import { authenticatorFor } from './auth/methods.ts'
 import { reportPolicyNotes } from './auth/policy-notes.ts'
 import { createSessions } from './auth/sessions.ts'
@@ -26,16 +26,17 @@ import { operationsRoutes } from './operations/routes/operations.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
 import { quarantineRoutes } from './pools/routes/quarantine.ts'
 import { rotationRoutes } from './rotation/routes.ts'
+import { auditRefusals } from './server/audit-refusals.ts'
 import { answer, installErrorHandler } from './server/error-handler.ts'
 import { healthRoutes } from './server/health-routes.ts'
 import { createHttpMetrics } from './server/metrics.ts'
 import { installOpenApi } from './server/openapi.ts'
-import { installBodyDeadline } from './server/overload.ts'
 import { createRateLimit } from './server/rate-limit.ts'
+import { createRefusalLog } from './server/refusal-log.ts'
 import { requestIdOf } from './server/request-id.ts'
+import { installRequestLimits } from './server/request-limits.ts'
 import type { RouteDeps } from './server/route-deps.ts'
 import { statusRoutes } from './server/status-routes.ts'
-import { parseStrictJson } from './server/strict-json.ts'
 import { installUnknownFields } from './server/unknown-fields.ts'
 
 declare module 'fastify' {
@@ -53,7 +54,8 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   const metrics = createHttpMetrics(deps.registry)
   const authenticator = authenticatorFor(deps, metrics)
   const sessions = createSessions(authenticator, createRateLimit(limits, deps.clock), deps.notReady)
-  const route: RouteDeps = { deps, limits, metrics, sessions, closing: closing.signal }
+  const refusals = createRefusalLog(deps, closing.signal)
+  const route: RouteDeps = { deps, limits, metrics, sessions, refusals, closing: closing.signal }
   const leases = createLeaseServices(route)
   const clusters = createClusterServices(route)
   const app = Fastify({
@@ -119,13 +121,14 @@ function collapseSlashes(url: string): string {
   return path.includes('//') ? path.replace(/\/{2,}/g, '/') + url.slice(path.length) : url
 }
 
-function installHooks(app: FastifyInstance, { deps, limits, metrics }: RouteDeps): void {
-  installBodyDeadline(app, limits)
-  acceptJson(app)
-  installUnknownFields(app)
+function installHooks(app: FastifyInstance, services: RouteDeps): void {
+  const { deps, metrics } = services
   app.addHook('onRequest', async (request, reply) => {
     reply.header('x-request-id', request.id)
   })
+  installRequestLimits(app, services)
+  installUnknownFields(app)
+  auditRefusals(app, services)
   app.addHook('onResponse', async (request, reply) => {
     const route = request.routeOptions.url ?? 'unknown'
     const { method } = request
@@ -138,16 +141,8 @@ function installHooks(app: FastifyInstance, { deps, limits, metrics }: RouteDeps
       status: reply.statusCode,
       durationMs: Math.round(reply.elapsedTime),
     }
-    deps.log[method === 'GET' || method === 'HEAD' ? 'debug' : 'info'](fields, 'request')
+    // Anybody can cause a 4xx response, so those must not grow the log.
+    const isQuiet = method === 'GET' || method === 'HEAD' || (reply.statusCode >= 400 && reply.statusCode < 500)
+    deps.log[isQuiet ? 'debug' : 'info'](fields, 'request')
   })
-}
-
-/** JSON only. A client that always sends `Content-Type: application/json` sends it with an empty body too. */
-function acceptJson(app: FastifyInstance): void {
-  const parse = async (_request: FastifyRequest, body: string | Buffer): Promise<unknown> => {
-    if (body === '') return undefined
-    return parseStrictJson(String(body))
-  }
-  app.removeContentTypeParser('text/plain')
-  app.addContentTypeParser('application/json', { parseAs: 'string' }, parse)
 }

@@ -23,7 +23,7 @@ interface ApiErrorDetails {
   readonly field?: string
   readonly retryAfterSeconds?: number
   readonly cause?: unknown
-  /** A 404 that stands for a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
+  /** A "not found" that stands for a 403, so that the caller cannot tell what exists. It is audited as a refusal. */
   readonly hidden?: boolean
 }
 

@@ -6537,7 +6537,7 @@ export interface Operations {
        */
       auth: {
         /**
-         * What is accepted, by type and policy.
+         * What is accepted: by type, and for administrators also by policy.
          *
          * Items: One way to authenticate.
          */
@@ -6547,7 +6547,7 @@ export interface Operations {
            */
           type: string
           /**
-           * Name of the AccessPolicy.
+           * Name of the AccessPolicy; for administrators only.
            */
           description?: string
         }[]

@@ -21,3 +21,7 @@ export const mayUsePool = (rule: AccessRule, pool: string): boolean =>
 /** What several entries grant adds up, and no verb stands for another. */
 export const mayOnCluster = ({ clusters = [] }: AccessRule, verb: ClusterVerb, cluster: string): boolean =>
   clusters.some(({ names, verbs }) => verbs.includes(verb) && names.some((pattern) => fitsPattern(pattern, cluster)))
+
+/** Whoever may register and roll every cluster is trusted with the operator's own access. */
+export const isAdministrator = (rule: AccessRule): boolean =>
+  mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*')

@@ -64,10 +64,15 @@ describe('authentication', () => {
     expect([await pools(`Bearer ${TOKEN}`), await pools('Bearer other-token'), await pools('Bearer ')]).toEqual([
       401, 401, 401,
     ])
-    const { body } = await world.call('GET', '/v1/status')
-    expect(body.notes).toEqual([
+    await world.policy('admin', 'admin-token')
+    await world.policy('team', 'team-token', { clusters: [] })
+    await world.synced()
+    const status = async (token: string) =>
+      (await world.call('GET', '/v1/status', undefined, { authorization: `Bearer ${token}` })).body
+    expect((await status('admin-token')).notes).toEqual([
       { reason: 'CredentialMissing', message: expect.stringContaining('AccessPolicy other') },
     ])
+    for (const token of ['team-token', 'wrong']) expect(JSON.stringify(await status(token))).not.toMatch(/other|admin/)
   })
 
   it('denies a token whose policy has no rule for it', async () => {

@@ -26,6 +26,8 @@ export interface Sessions {
   find(request: FastifyRequest): Promise<Session | undefined>
   /** The caller of a request that went through `require`. */
   principalOf(request: FastifyRequest): Principal
+  /** The caller of any request, if it has been authenticated. */
+  knownPrincipal(request: FastifyRequest): Principal | undefined
 }
 
 export function createSessions(
@@ -64,6 +66,7 @@ export function createSessions(
         throw error
       }
     },
+    knownPrincipal: (request) => sessions.get(request)?.principal,
     principalOf(request) {
       const session = sessions.get(request)
       if (session === undefined) throw new Error('the route does not require a session')

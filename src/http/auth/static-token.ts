@@ -13,7 +13,6 @@ export type SecretReader = (name: string) => Secret | undefined
 export function createStaticTokenVerifier(readSecret: SecretReader): CredentialVerifier {
   return {
     method: 'token',
-    // Omits the Secret's name, because anonymous callers see this.
     missing: (policy) =>
       tokenOf(policy, readSecret) ? undefined : 'the Secret of `auth.token.secretRef` is missing or has no `token`',
     async verify(authorization, policies) {

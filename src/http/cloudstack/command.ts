@@ -32,5 +32,6 @@ export async function clusterOf({ services, principal, params }: Call): Promise<
   const known = visible.find(({ uid }) => uid === id) ?? visible.find(({ name }) => name === id)
   const cluster = known && (await services.clusters.read(known.name))
   if (cluster !== undefined && cluster.metadata.uid === known?.uid) return cluster
-  throw invalidParameter('id', 'no such cluster is visible to you; see listKubernetesClusters')
+  const hidden = services.clusters.list().some(({ metadata }) => metadata.uid === id || metadata.name === id)
+  throw invalidParameter('id', 'no such cluster is visible to you; see listKubernetesClusters', hidden && !known)
 }

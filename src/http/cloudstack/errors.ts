@@ -31,5 +31,5 @@ export function errorResponse({ reason, status, message, details }: ApiError) {
   }
 }
 
-export const invalidParameter = (name: string, problem: string): ApiError =>
-  new ApiError('invalid_request', { detail: `${name.slice(0, 80)}: ${problem}` })
+export const invalidParameter = (name: string, problem: string, hidden = false): ApiError =>
+  new ApiError('invalid_request', { detail: `${name.slice(0, 80)}: ${problem}`, hidden })

@@ -31,7 +31,11 @@ export const queryAsyncJobResult: Command = {
     const jobid = call.params.text('jobid')?.toLowerCase()
     const job = await findJob(call, jobid)
     if (job === undefined || !mayOnCluster(call.principal.rule, 'view', job.clusterName))
-      throw invalidParameter('jobid', 'no such job is visible to you; the last ten of each cluster are kept')
+      throw invalidParameter(
+        'jobid',
+        'no such job is visible to you; the last ten of each cluster are kept',
+        job !== undefined,
+      )
     const cluster = await call.services.clusters.read(job.clusterName)
     return {
       jobid,

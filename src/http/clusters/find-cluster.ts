@@ -10,11 +10,13 @@ type Stores = Pick<ClusterServices, 'clusters' | 'operations'>
 
 /** @throws ApiError `cluster_not_found` */
 export async function visibleCluster({ clusters }: Stores, { rule }: Principal, name: string): Promise<ManagedCluster> {
-  const cluster = mayOnCluster(rule, 'view', name) ? await clusters.find(name) : undefined
+  const mayView = mayOnCluster(rule, 'view', name)
+  const cluster = mayView ? await clusters.find(name) : undefined
   if (cluster !== undefined) return cluster
   throw new ApiError('cluster_not_found', {
     detail: 'No such cluster is visible to you; see GET /v1/clusters',
     field: 'name',
+    hidden: !mayView,
   })
 }
 
@@ -45,6 +47,7 @@ export function requireVisible(operation: NodeOperation | undefined, { rule }: P
   throw new ApiError('operation_not_found', {
     detail: 'No such operation is visible to you; see GET /v1/operations',
     field: 'name',
+    hidden: operation !== undefined,
   })
 }
 

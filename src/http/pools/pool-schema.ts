@@ -70,11 +70,11 @@ export const StatusView = Type.Object(
           Type.Object(
             {
               type: text('`token`, `serviceAccount`, `cloudstack`, `oidc` or `ssh`.'),
-              description: Type.Optional(text('Name of the AccessPolicy.')),
+              description: Type.Optional(text('Name of the AccessPolicy; for administrators only.')),
             },
             { description: 'One way to authenticate.' },
           ),
-          { description: 'What is accepted, by type and policy.' },
+          { description: 'What is accepted: by type, and for administrators also by policy.' },
         ),
         sessions: Type.Array(
           Type.Object(

@@ -1,12 +1,14 @@
 import type { Sessions } from '../auth/sessions.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { HttpMetrics } from './metrics.ts'
+import type { RefusalLog } from './refusal-log.ts'
 
 export interface RouteDeps {
   readonly deps: HttpDeps
   readonly limits: HttpLimits
   readonly metrics: HttpMetrics
   readonly sessions: Sessions
+  readonly refusals: RefusalLog
   /** Aborted when the app closes: ends waits and streams. */
   readonly closing: AbortSignal
 }

@@ -1,6 +1,7 @@
 /** `/v1/status`: server information and the caller's identity. Anonymous callers get a subset. */
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isAdministrator } from '../../core/access/rule.ts'
 import type { Authenticator } from '../auth/authenticator.ts'
 import type { Session } from '../auth/sessions.ts'
 import { ApiError } from '../errors.ts'
@@ -14,7 +15,8 @@ const STATUS_SCHEMA = {
   tags: ['status'],
   operationId: 'getStatus',
   summary: 'Get the server status',
-  description: 'Without a valid credential, returns only the version and the authentication methods.',
+  description:
+    'Without a valid credential, returns only the version and the types of authentication. Only administrators get policy names and notes.',
   response: { 200: StatusView, ...errorResponses('internal', 'kubernetes_unavailable') },
 }
 const DISCOVERY_SCHEMA = {
@@ -36,11 +38,16 @@ export function statusRoutes(app: FastifyInstance, services: RouteDeps, authenti
 
 function statusOf(services: RouteDeps, authenticator: Authenticator, session: Session | undefined): StatusView {
   const { deps } = services
-  const notes = authenticator.notes()
+  // A policy's name is also the identity of its static token.
+  const seesPolicies = session !== undefined && isAdministrator(session.principal.rule)
+  const notes = seesPolicies ? authenticator.notes() : []
+  const methods = authenticator.methods()
   return omitUndefined({
     version: deps.version,
     auth: {
-      methods: authenticator.methods().map(({ type, policyName }) => ({ type, description: policyName })),
+      methods: seesPolicies
+        ? methods.map(({ type, policyName }) => ({ type, description: policyName }))
+        : [...new Set(methods.map(({ type }) => type))].map((type) => ({ type })),
       sessions: session === undefined ? [] : [sessionView(session)],
     },
     pools: session === undefined ? [] : usablePools(services, session.principal).map(poolView).map(poolCounts),

@@ -34,7 +34,7 @@ test('each verb is granted on its own, and only for the pools of the rule', asyn
   expect(await release('admin', 'pool-a-2')).toBe(404)
   expect(await release('admin', 'pool-a-1', ' ')).toBe(422)
   expect(await release('admin', 'pool-a-1')).toBe(202)
-  expect(world.logs.filter(({ fields }) => 'audit' in fields)).toMatchObject([
+  expect(world.logs.filter(({ fields }) => fields['audit'] === 'quarantine.release')).toMatchObject([
     { fields: { audit: 'quarantine.release', policy: 'admin', cluster: 'pool-a-1', reason: 'wiped' } },
   ])
 })
