@@ -13,6 +13,9 @@ import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
 
+/** Maximum length of `status.operation.evicted`. A batch is cut so that the controllers of its pods fit. */
+export const MAX_EVICTED = 4_000
+
 const FAILURE = {
   reason: name('Stable reason code.', { maxLength: 64 }),
   message: text('Human-readable message.', { maxLength: 512 }),
@@ -118,6 +121,17 @@ const HolderSchema = object('The operation that holds the cluster.', {
       { maxItems: MAX_BATCH },
     ),
   ),
+  evicted: optional(
+    keyedList(
+      'Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.',
+      object('One controller.', {
+        uid: name('Its UID.', { maxLength: 64 }),
+        pending: optional(count('How many of its pods had no node before the first eviction.')),
+      }),
+      ['uid'],
+      { maxItems: MAX_EVICTED },
+    ),
+  ),
   restarted: optional(
     list('Restarted machines that have no Node to record it on (external etcd).', name('Machine name.'), {
       maxItems: MAX_BATCH,
@@ -153,6 +167,29 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   ),
   surges: optional(
     keyedList('Scaling groups whose replacements are not complete yet.', SurgeSchema, ['group'], { maxItems: 64 }),
+  ),
+  imageChanges: optional(
+    keyedList(
+      'The last change of image in each group, by which a rollback is recognized.',
+      object('One group.', {
+        group: name('Name of the group.'),
+        from: name('The image that was replaced.'),
+        to: name('The image that replaced it.'),
+      }),
+      ['group'],
+      { maxItems: 64 },
+    ),
+  ),
+  notRestarted: optional(
+    keyedList(
+      'Nodes whose machine got new settings, but that have not booted since.',
+      object('One node.', {
+        name: name('Name of the node.', { maxLength: 253 }),
+        bootId: name('Its boot ID before the change.', { maxLength: 64 }),
+      }),
+      ['name'],
+      { maxItems: MAX_BATCH },
+    ),
   ),
   lastOperation: optional(
     object('The previous operation.', {

@@ -23,6 +23,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_PHASES, OPERATION_TYPES } from './node-phases.ts'
+import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
 
 export const STRATEGIES = ['Restart', 'Replace'] as const
@@ -58,6 +59,8 @@ const FIXED = [
   'maxUnavailable',
   'allowLastWorker',
   'selector',
+  'groups',
+  'overrides',
   'restart',
   'version',
   'size',
@@ -118,6 +121,13 @@ const NodeOperationSpecSchema = withRules(
     ),
     allowLastWorker: defaulted(flag("Allow taking down the cluster's only worker, which causes downtime."), false),
     selector: optional(NodeSelectorSchema),
+    groups: optional(
+      list('Rollout: only the nodes of these groups.', name('A group name or a node type.', { maxLength: 63 }), {
+        minItems: 1,
+        maxItems: 64,
+      }),
+    ),
+    overrides: optional(OverridesSchema),
     restart: optional(RestartSchema),
     ...REPLACE_FIELDS,
     supersededBy: optional(
@@ -187,6 +197,8 @@ const NodeOperationSpecSchema = withRules(
     onlyFor('strategy', ['Rollout', 'Upgrade']),
     onlyFor('supersededBy', ['Rollout', 'Upgrade']),
     onlyFor('selector', ['Rollout']),
+    onlyFor('groups', ['Rollout']),
+    onlyFor('overrides', ['Rollout', 'Upgrade', 'Scale']),
     onlyFor('restart', ['Rollout']),
     {
       ...onlyFor('version', ['Upgrade']),

@@ -21,6 +21,8 @@ export const NodeReason = {
   SettingsChanged: 'SettingsChanged',
   /** The operation holds the cluster while its requester stores the settings. */
   StoringSettings: 'StoringSettings',
+  /** The operation sets a safety rule aside, as its `overrides` ask. */
+  Overridden: 'Overridden',
   /** Everything the run held is released. */
   Released: 'Released',
   /** The operation that held the cluster is gone. */
@@ -99,6 +101,12 @@ export const NodeReason = {
   QuorumAtRisk: 'QuorumAtRisk',
   /** A health check does not pass, or has no data. */
   HealthCheckFailing: 'HealthCheckFailing',
+  /** A pod that would be evicted fits on no node. */
+  NoRoom: 'NoRoom',
+  /** Pods that the operation evicted have no node yet. */
+  PodsPending: 'PodsPending',
+  /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
+  TooManyDead: 'TooManyDead',
   /** Waiting for `bakeTime` after the last batch. */
   Baking: 'Baking',
   /** The nodes or the machines could not be read. */
@@ -107,7 +115,11 @@ export const NodeReason = {
   // What is left out
   /** The type has too few nodes to lose one. */
   CannotLoseNode: 'CannotLoseNode',
-  /** It is the only worker, and `allowLastWorker` is not set. */
+  /** Its machine holds the only copy of a volume. */
+  LocalData: 'LocalData',
+  /** Its machine has the new settings, but the node has not booted since. */
+  NotRestarted: 'NotRestarted',
+  /** It is the only schedulable worker, and `allowLastWorker` is not set. */
   LastWorker: 'LastWorker',
   /** The node is annotated `do-not-disrupt`. */
   DoNotDisrupt: 'DoNotDisrupt',

@@ -42,7 +42,7 @@ export interface NodeFacts {
   readonly resourceVersion: string
   readonly labels?: Readonly<Record<string, string>>
   readonly annotations?: Readonly<Record<string, string>>
-  readonly conditions?: readonly { readonly type: string; readonly status: string }[]
+  readonly conditions?: readonly { readonly type: string; readonly status: string; readonly lastTransitionTime?: string }[]
   readonly createdAt?: string
   readonly taints?: readonly Taint[]
   readonly ready: boolean

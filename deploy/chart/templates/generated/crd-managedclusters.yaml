@@ -1623,6 +1623,30 @@ spec:
                         required:
                           - name
                           - message
+                    evicted:
+                      description: Controllers of the pods that this operation evicted most recently. Each is stored before the eviction.
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - uid
+                      maxItems: 4000
+                      type: array
+                      items:
+                        description: One controller.
+                        type: object
+                        properties:
+                          uid:
+                            description: Its UID.
+                            minLength: 1
+                            maxLength: 64
+                            type: string
+                          pending:
+                            description: How many of its pods had no node before the first eviction.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
+                        required:
+                          - uid
                     restarted:
                       description: Restarted machines that have no Node to record it on (external etcd).
                       x-kubernetes-list-type: atomic
@@ -1776,6 +1800,57 @@ spec:
                       - size
                       - peak
                       - startedAt
+                imageChanges:
+                  description: The last change of image in each group, by which a rollback is recognized.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - group
+                  maxItems: 64
+                  type: array
+                  items:
+                    description: One group.
+                    type: object
+                    properties:
+                      group:
+                        description: Name of the group.
+                        minLength: 1
+                        type: string
+                      from:
+                        description: The image that was replaced.
+                        minLength: 1
+                        type: string
+                      to:
+                        description: The image that replaced it.
+                        minLength: 1
+                        type: string
+                    required:
+                      - group
+                      - from
+                      - to
+                notRestarted:
+                  description: Nodes whose machine got new settings, but that have not booted since.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 250
+                  type: array
+                  items:
+                    description: One node.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the node.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                      bootId:
+                        description: Its boot ID before the change.
+                        minLength: 1
+                        maxLength: 64
+                        type: string
+                    required:
+                      - name
+                      - bootId
                 lastOperation:
                   description: The previous operation.
                   type: object

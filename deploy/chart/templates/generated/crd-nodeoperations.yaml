@@ -107,6 +107,49 @@ spec:
                         description: One name.
                         minLength: 1
                         type: string
+                groups:
+                  description: "Rollout: only the nodes of these groups."
+                  x-kubernetes-list-type: atomic
+                  minItems: 1
+                  maxItems: 64
+                  type: array
+                  items:
+                    description: A group name or a node type.
+                    minLength: 1
+                    maxLength: 63
+                    type: string
+                overrides:
+                  description: Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.
+                  type: object
+                  properties:
+                    allowNoRoom:
+                      description: Evict pods even if they fit on no node.
+                      type: boolean
+                    allowPendingPods:
+                      description: Continue while pods that this operation evicted are unschedulable.
+                      type: boolean
+                    discardVolumes:
+                      description: PersistentVolumes whose only copy may be lost with its machine.
+                      x-kubernetes-list-type: atomic
+                      minItems: 1
+                      maxItems: 512
+                      type: array
+                      items:
+                        description: Name of a PersistentVolume.
+                        minLength: 1
+                        maxLength: 253
+                        type: string
+                    skipHealthChecks:
+                      description: Health checks of the cluster that need not pass.
+                      x-kubernetes-list-type: atomic
+                      minItems: 1
+                      maxItems: 64
+                      type: array
+                      items:
+                        description: Name of a health check.
+                        minLength: 1
+                        maxLength: 63
+                        type: string
                 restart:
                   description: "Rollout: also restart nodes whose settings are up to date."
                   type: object
@@ -256,6 +299,14 @@ spec:
                   message: "selector is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
                   fieldPath: .selector
+                - rule: has(self.groups) == has(oldSelf.groups) && (!has(self.groups) || self.groups == oldSelf.groups)
+                  message: "groups is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .groups
+                - rule: has(self.overrides) == has(oldSelf.overrides) && (!has(self.overrides) || self.overrides == oldSelf.overrides)
+                  message: "overrides is immutable: cancel this operation and create another"
+                  reason: FieldValueForbidden
+                  fieldPath: .overrides
                 - rule: has(self.restart) == has(oldSelf.restart) && (!has(self.restart) || self.restart == oldSelf.restart)
                   message: "restart is immutable: cancel this operation and create another"
                   reason: FieldValueForbidden
@@ -324,6 +375,14 @@ spec:
                   message: selector is only for an operation of type Rollout
                   reason: FieldValueForbidden
                   fieldPath: .selector
+                - rule: "!has(self.groups) || self.type == 'Rollout'"
+                  message: groups is only for an operation of type Rollout
+                  reason: FieldValueForbidden
+                  fieldPath: .groups
+                - rule: "!has(self.overrides) || self.type == 'Rollout' || self.type == 'Upgrade' || self.type == 'Scale'"
+                  message: overrides is only for an operation of type Rollout or Upgrade or Scale
+                  reason: FieldValueForbidden
+                  fieldPath: .overrides
                 - rule: "!has(self.restart) || self.type == 'Rollout'"
                   message: restart is only for an operation of type Rollout
                   reason: FieldValueForbidden

@@ -1,0 +1,25 @@
+/** The safety rules that one NodeOperation may set aside. */
+import type { Static } from '@sinclair/typebox'
+import { flag, list, name, object, optional } from '../field.ts'
+
+export const OverridesSchema = object(
+  'Safety rules that this operation sets aside. Each is named in the plan and in an Event. A forced drain sets none of them aside.',
+  {
+    allowNoRoom: optional(flag('Evict pods even if they fit on no node.')),
+    allowPendingPods: optional(flag('Continue while pods that this operation evicted are unschedulable.')),
+    discardVolumes: optional(
+      list(
+        'PersistentVolumes whose only copy may be lost with its machine.',
+        name('Name of a PersistentVolume.', { maxLength: 253 }),
+        { minItems: 1, maxItems: 512 },
+      ),
+    ),
+    skipHealthChecks: optional(
+      list('Health checks of the cluster that need not pass.', name('Name of a health check.', { maxLength: 63 }), {
+        minItems: 1,
+        maxItems: 64,
+      }),
+    ),
+  },
+)
+export type Overrides = Static<typeof OverridesSchema>
