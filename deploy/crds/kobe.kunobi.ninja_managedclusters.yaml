@@ -1843,6 +1843,26 @@ spec:
                     required:
                       - name
                       - bootId
+                failedNodes:
+                  description: Nodes on which an operation failed and that are not repaired yet.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 250
+                  type: array
+                  items:
+                    description: Node name.
+                    minLength: 1
+                    maxLength: 253
+                    type: string
+                daemonSets:
+                  description: DaemonSets that were healthy when the rotation began. A replacement is in service once their pods are Ready on it.
+                  x-kubernetes-list-type: atomic
+                  maxItems: 250
+                  type: array
+                  items:
+                    description: "`namespace/name`."
+                    minLength: 1
+                    maxLength: 317
+                    type: string
                 lastOperation:
                   description: The previous operation.
                   type: object

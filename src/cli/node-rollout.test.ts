@@ -74,6 +74,7 @@ worker-2: done
       maxUnavailable: 2,
       allowLastWorker: true,
       selector: { names: ['worker-1'], matchLabels: { disk: 'ssd' } },
+      groups: ['workers'],
     }
     expect(bench.bodyOf('POST /v1/clusters/demo/plan')).toEqual(request)
     expect(bench.bodyOf('POST /v1/operations')).toEqual({
@@ -180,7 +181,7 @@ describe('what is refused', () => {
 
   test.each([
     [['node', 'rollout', 'demo', '--offering', 'large'], 'which group'],
-    [['node', 'rollout', 'demo', '--group', 'workers'], 'no setting is given'],
+    [['cluster', 'set', 'demo', '--group', 'workers'], 'no setting is given'],
     [['node', 'rollout', 'demo', '--max-unavailable', '0'], 'neither a number nor a percentage'],
     [['node', 'rollout', 'demo', '--label', 'x'], 'not a key and a value'],
     [['node', 'rollout', 'demo', '--no-wait', '--timeout', '1m'], 'cannot go with'],

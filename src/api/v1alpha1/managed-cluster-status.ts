@@ -191,6 +191,18 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
       { maxItems: MAX_BATCH },
     ),
   ),
+  failedNodes: optional(
+    list('Nodes on which an operation failed and that are not repaired yet.', name('Node name.', { maxLength: 253 }), {
+      maxItems: MAX_BATCH,
+    }),
+  ),
+  daemonSets: optional(
+    list(
+      'DaemonSets that were healthy when the rotation began. A replacement is in service once their pods are Ready on it.',
+      name('`namespace/name`.', { maxLength: 317 }),
+      { maxItems: MAX_BATCH },
+    ),
+  ),
   lastOperation: optional(
     object('The previous operation.', {
       name: name('Name of the NodeOperation.'),

@@ -143,6 +143,8 @@ export const NodeReason = {
   InsufficientCapacity: 'InsufficientCapacity',
   /** The node restarted or was replaced, but is still outdated. */
   SettingsNotTaken: 'SettingsNotTaken',
+  /** A replacement joined another node group than its predecessor's. */
+  WrongGroup: 'WrongGroup',
   /** The node was not taken down, because another node of its batch failed. */
   BatchFailed: 'BatchFailed',
   /** Machines that match no group remain and are not terminated. */
@@ -173,6 +175,8 @@ export const NodeReason = {
   Succeeded: 'Succeeded',
   /** Somebody cancelled the run, or deleted its NodeOperation. */
   Cancelled: 'Cancelled',
+  /** The operation succeeded, but a node on which an earlier one failed is still not repaired. */
+  EarlierFailureRemains: 'EarlierFailureRemains',
   /** Another operation took over. */
   Superseded: 'Superseded',
 
@@ -207,6 +211,8 @@ export const NodeReason = {
   Unhealthy: 'Unhealthy',
   /** An operation is in progress. */
   Operating: 'Operating',
+  /** The ManagedCluster is being deleted, and Kobe first takes off what it has set on the nodes. */
+  Unregistering: 'Unregistering',
   /** Stopped on purpose. */
   Stopped: 'Stopped',
 } as const

@@ -15,27 +15,33 @@ export interface Watched {
   readonly expectedMs?: ExpectedMs | undefined
   /** A cancelled operation is what was asked for. */
   readonly isCancelWanted?: boolean
+  readonly exitOnFreeze?: boolean
 }
 
 /** The exit code. Throws `UserError` for an end that is no success, `KobeError` `timeout`, or what the API says. */
 export async function watchOperation(
   context: CommandContext,
   api: KobeApi,
-  { operation, timeoutMs, expectedMs, isCancelWanted = false }: Watched,
+  { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false }: Watched,
 ): Promise<ExitCode> {
   const { signal, output } = context
   const footer = `Ctrl-C stops watching, not the ${operation.type}.`
   const presenter = createPresenter(context, { footer, expectedMs })
+  const frozen = new AbortController()
   let ended: OperationView | undefined
   try {
     ended = await followOperation(api, operation.name, {
-      signal,
+      signal: AbortSignal.any([signal, frozen.signal]),
       timeoutMs,
-      onOperation: presenter.operation,
+      onOperation(view) {
+        presenter.operation(view)
+        if (exitOnFreeze && view.phase === 'Frozen') frozen.abort(frozenError(view))
+      },
       onNote: presenter.note,
       onTrouble: presenter.trouble,
     })
   } catch (error) {
+    frozen.signal.throwIfAborted()
     if (!signal.aborted) throw withWayOn(error, operation)
   } finally {
     await presenter.done(ended)
@@ -45,6 +51,13 @@ export async function watchOperation(
   output.note(`stopped watching; ${goesOn(operation)}`)
   return interruptCode(signal)
 }
+
+const frozenError = ({ type, name, cluster, message }: OperationView): UserError =>
+  new UserError(`${type} ${name} of ${cluster} is frozen`, {
+    why: message,
+    fix: `\`kobe node unfreeze ${cluster}\` continues it, \`kobe node cancel ${cluster}\` ends it`,
+    exitCode: EXIT.stalled,
+  })
 
 /** The counts do not say which nodes were removed, or left at the old version. */
 function printResult({ output, format }: CommandContext, ended: OperationView | undefined): void {
@@ -61,13 +74,14 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function howToResume({ type, cluster, restart, uid, version, strategy }: OperationView): string {
+function howToResume({ type, cluster, restart, uid, version, strategy, groups = [] }: OperationView): string {
+  const target = [cluster, ...groups].join(' --group ')
   if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
   if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`
-  if (strategy === 'Replace') return `\`kobe node rotate ${cluster}\` continues to the stored image`
+  if (strategy === 'Replace') return `\`kobe node rotate ${target}\` continues to the stored image`
   if (restart !== undefined) return `the same command with \`--restart --restart-id ${restart.id ?? uid}\` resumes it`
   const command = type === 'Rollout' ? 'node rollout' : `cluster ${type.toLowerCase()}`
-  return `\`kobe ${command} ${cluster}\` resumes it`
+  return `\`kobe ${command} ${target}\` resumes it`
 }
 
 function judged(operation: OperationView): ExitCode {

@@ -14,17 +14,24 @@ import type { OperationAnswer } from './find-operation.ts'
 
 export type OperationRequest = Omit<Input<'createOperation'>['body'], 'idempotencyKey'>
 
+export const EXIT_ON_FREEZE: OptionDefinition = {
+  flags: '--exit-on-freeze',
+  description: 'stop watching and exit with 8 when the operation is frozen; it stays frozen',
+}
+
 export const FOLLOW_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--no-wait', description: 'do not follow it; `kobe node status <cluster> --follow` does that later' },
   {
     flags: '--timeout <duration>',
     description: 'stop watching after this long; the operation goes on (default: never)',
   },
+  EXIT_ON_FREEZE,
 ]
 
 export interface Following {
   readonly wait: boolean
   readonly timeoutMs: number | undefined
+  readonly exitOnFreeze?: boolean
   /** What the plan expects of a batch, by group. */
   readonly expectedMs?: ExpectedMs | undefined
 }
@@ -32,8 +39,10 @@ export interface Following {
 export function followingOf(input: CommandInput): Following {
   const wait = input.options['wait'] !== false
   const timeoutMs = durationOption(input, 'timeout')
-  if (wait || timeoutMs === undefined) return { wait, timeoutMs }
-  throw new UserError('--timeout cannot go with --no-wait', { fix: 'leave one of them out', exitCode: EXIT.usage })
+  const exitOnFreeze = input.options['exitOnFreeze'] === true
+  if (wait || (timeoutMs === undefined && !exitOnFreeze)) return { wait, timeoutMs, exitOnFreeze }
+  const option = exitOnFreeze ? '--exit-on-freeze' : '--timeout'
+  throw new UserError(`${option} cannot go with --no-wait`, { fix: 'leave one of them out', exitCode: EXIT.usage })
 }
 
 export async function beginAndFollow(
@@ -52,12 +61,12 @@ export type CreateOperation = (idempotencyKey: string, options: CallOptions) => 
 export async function createAndFollow(
   context: CommandContext,
   cluster: string,
-  { wait, timeoutMs, expectedMs }: Following,
+  { wait, ...watched }: Following,
   create: CreateOperation,
 ): Promise<ExitCode> {
   const api = await context.api()
   const operation = await aboutCluster(cluster, begin(context, cluster, create))
-  if (wait) return await watchOperation(context, api, { operation, timeoutMs, expectedMs })
+  if (wait) return await watchOperation(context, api, { operation, ...watched })
   await show(context, operation)
   return EXIT.ok
 }

@@ -4,7 +4,8 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
 import { type CommandInput, listOption, type OptionDefinition, stringOption } from '../define-command.ts'
 import { EXIT, UserError } from '../user-error.ts'
-import { SETTINGS_OPTIONS, settingsOptions } from './settings-options.ts'
+import { givenList, OVERRIDE_OPTIONS, overridesOf } from './override-options.ts'
+import { hasSettings, SETTINGS_OPTIONS, settingsOptions } from './settings-options.ts'
 
 export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
 
@@ -14,7 +15,10 @@ export const BUDGET_OPTIONS: readonly OptionDefinition[] = [
     description:
       'maximum unavailable workers per group, a number or a percentage (default: the maxUnavailable of the group)',
   },
-  { flags: '--allow-last-worker', description: 'allow taking down the only worker, which interrupts its workloads' },
+  {
+    flags: '--allow-last-worker',
+    description: 'allow taking down the only schedulable worker, which interrupts its workloads',
+  },
 ]
 
 /** Which nodes, and how many at once. */
@@ -48,15 +52,22 @@ export const ROLLOUT_OPTIONS: readonly OptionDefinition[] = [
     description: 'with --restart: skip nodes already restarted under this ID, to resume (default: a new ID)',
   },
   ...SCOPE_OPTIONS,
+  ...OVERRIDE_OPTIONS,
 ]
 
 const AMOUNT = /^([1-9]\d{0,4}|([1-9]\d?|100)%)$/
 
 export function rolloutRequest(input: CommandInput): RolloutRequest {
-  return omitUndefined({ settings: settingsOptions(input), restart: restartOf(input), ...scopeOf(input) })
+  return omitUndefined({
+    settings: hasSettings(input) ? settingsOptions(input) : undefined,
+    restart: restartOf(input),
+    ...scopeOf(input),
+  })
 }
 
-export function scopeOf(input: CommandInput): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector'> {
+export function scopeOf(
+  input: CommandInput,
+): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | 'groups' | 'overrides'> {
   const most = stringOption(input, 'maxUnavailable')
   if (most !== undefined && !AMOUNT.test(most)) {
     throw new UserError(`--max-unavailable ${most} is neither a number nor a percentage`, {
@@ -69,13 +80,14 @@ export function scopeOf(input: CommandInput): Pick<RolloutRequest, 'maxUnavailab
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
     allowLastWorker: input.options['allowLastWorker'] === true || undefined,
     selector: Object.keys(selector).length === 0 ? undefined : selector,
+    groups: givenList(input, 'group'),
+    overrides: overridesOf(input),
   })
 }
 
 function restartOf(input: CommandInput): RolloutRequest['restart'] {
-  const given = (name: string) => (listOption(input, name).length === 0 ? undefined : [...listOption(input, name)])
-  const conditions = given('ifCondition')
-  const annotations = given('ifAnnotation')
+  const conditions = givenList(input, 'ifCondition')
+  const annotations = givenList(input, 'ifAnnotation')
   const id = stringOption(input, 'restartId')
   const isConditional = input.options['ifRequired'] === true || (conditions ?? annotations) !== undefined
   if (input.options['restart'] === true)

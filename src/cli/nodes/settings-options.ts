@@ -17,7 +17,7 @@ const FIELDS = {
 export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
   {
     flags: '--group <group>',
-    description: 'the group that the settings are for, or a type: control, worker or etcd; may be repeated',
+    description: 'only this group, or this type: control, worker or etcd; may be repeated',
     repeatable: true,
     complete: 'group',
   },
@@ -32,16 +32,15 @@ export const SETTINGS_OPTIONS: readonly OptionDefinition[] = [
   },
 ]
 
+export const hasSettings = (input: CommandInput): boolean => Object.keys(settingsOf(input)).length > 0
+
 /** Undefined when no setting was given. */
 export function settingsOptions(input: CommandInput): SettingsByGroup | undefined {
   const settings = settingsOf(input)
   const groups = listOption(input, 'group')
   if (Object.keys(settings).length === 0) {
     if (groups.length === 0) return undefined
-    throw usage(
-      '--group names a group, and no setting is given for it',
-      'add --offering, --root-disk or --affinity; to select nodes, use --node, --zone or --label',
-    )
+    throw usage('--group names a group, and no setting is given for it', 'add --offering, --root-disk or --affinity')
   }
   if (groups.length > 0) return Object.fromEntries(groups.map((group) => [group, settings]))
   throw usage('which group are the settings for?', 'add --group <name>, or --group worker for all groups of workers')

@@ -3505,6 +3505,46 @@ export interface Operations {
         names?: string[]
       }
       /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
+      /**
        * Also restart nodes whose settings are up to date.
        */
       restart?: {
@@ -4043,7 +4083,7 @@ export interface Operations {
        */
       image?: string
       /**
-       * The groups that get the image. Default: every group with a selected node.
+       * Only these groups are rotated and get the image. Default: every group with a selected node.
        *
        * @minItems 1
        * @maxItems 64
@@ -4051,6 +4091,37 @@ export interface Operations {
        * Items: A group name or node type.
        */
       groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
       /**
        * Only the nodes that match all given criteria.
        */
@@ -4306,6 +4377,46 @@ export interface Operations {
         id?: string
       }
       /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
+      /**
        * Upgrade: the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
@@ -4354,7 +4465,7 @@ export interface Operations {
        */
       image?: string
       /**
-       * The groups that get the image. Default: every group with a selected node.
+       * Only these groups are rotated and get the image. Default: every group with a selected node.
        *
        * @minItems 1
        * @maxItems 64
@@ -4362,6 +4473,37 @@ export interface Operations {
        * Items: A group name or node type.
        */
       groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
       /**
        * Only the nodes that match all given criteria.
        */
@@ -5353,6 +5495,46 @@ export interface Operations {
           id?: string
         }
         /**
+         * Only the nodes of these groups.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: A group name or node type.
+         */
+        groups?: string[]
+        /**
+         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         */
+        overrides?: {
+          /**
+           * Evict pods even if they fit on no node.
+           */
+          allowNoRoom?: boolean
+          /**
+           * Continue while pods that this operation evicted are unschedulable.
+           */
+          allowPendingPods?: boolean
+          /**
+           * PersistentVolumes whose only copy may be lost with its machine.
+           *
+           * @minItems 1
+           * @maxItems 512
+           *
+           * Items: Name of a PersistentVolume.
+           */
+          discardVolumes?: string[]
+          /**
+           * Health checks of the cluster that need not pass.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a health check.
+           */
+          skipHealthChecks?: string[]
+        }
+        /**
          * Upgrade: the full Kubernetes version, such as `1.34.2`.
          */
         version?: string
@@ -5394,7 +5576,7 @@ export interface Operations {
       fieldValidation?: 'Ignore' | 'Warn' | 'Strict'
     }
     /**
-     * A run over the nodes of a cluster. `settings`, `restart` and `selector` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade.
+     * A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade; `overrides` also for a Scale.
      */
     body: {
       /**
@@ -5465,6 +5647,46 @@ export interface Operations {
          * Items: One name.
          */
         names?: string[]
+      }
+      /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
       }
       /**
        * Also restart nodes whose settings are up to date.
@@ -5732,6 +5954,46 @@ export interface Operations {
         id?: string
       }
       /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
+      /**
        * Upgrade: the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
@@ -5976,6 +6238,46 @@ export interface Operations {
         id?: string
       }
       /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
+      }
+      /**
        * Upgrade: the full Kubernetes version, such as `1.34.2`.
        */
       version?: string
@@ -6216,6 +6518,46 @@ export interface Operations {
            * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
+        }
+        /**
+         * Only the nodes of these groups.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: A group name or node type.
+         */
+        groups?: string[]
+        /**
+         * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+         */
+        overrides?: {
+          /**
+           * Evict pods even if they fit on no node.
+           */
+          allowNoRoom?: boolean
+          /**
+           * Continue while pods that this operation evicted are unschedulable.
+           */
+          allowPendingPods?: boolean
+          /**
+           * PersistentVolumes whose only copy may be lost with its machine.
+           *
+           * @minItems 1
+           * @maxItems 512
+           *
+           * Items: Name of a PersistentVolume.
+           */
+          discardVolumes?: string[]
+          /**
+           * Health checks of the cluster that need not pass.
+           *
+           * @minItems 1
+           * @maxItems 64
+           *
+           * Items: Name of a health check.
+           */
+          skipHealthChecks?: string[]
         }
         /**
          * Upgrade: the full Kubernetes version, such as `1.34.2`.
@@ -6478,6 +6820,46 @@ export interface Operations {
          * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
+      }
+      /**
+       * Only the nodes of these groups.
+       *
+       * @minItems 1
+       * @maxItems 64
+       *
+       * Items: A group name or node type.
+       */
+      groups?: string[]
+      /**
+       * Safety rules that this operation sets aside. Requires the verb `set`, and is audited.
+       */
+      overrides?: {
+        /**
+         * Evict pods even if they fit on no node.
+         */
+        allowNoRoom?: boolean
+        /**
+         * Continue while pods that this operation evicted are unschedulable.
+         */
+        allowPendingPods?: boolean
+        /**
+         * PersistentVolumes whose only copy may be lost with its machine.
+         *
+         * @minItems 1
+         * @maxItems 512
+         *
+         * Items: Name of a PersistentVolume.
+         */
+        discardVolumes?: string[]
+        /**
+         * Health checks of the cluster that need not pass.
+         *
+         * @minItems 1
+         * @maxItems 64
+         *
+         * Items: Name of a health check.
+         */
+        skipHealthChecks?: string[]
       }
       /**
        * Upgrade: the full Kubernetes version, such as `1.34.2`.

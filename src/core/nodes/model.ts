@@ -36,19 +36,33 @@ export interface WorkloadFacts {
   readonly stateful: boolean
 }
 
+/** Who has set the exclusion from load balancers and the autoscaler's annotation. */
+export interface NodeGuards {
+  readonly loadBalancers: Cordon
+  readonly scaleDown: Cordon
+  /** Epoch milliseconds: when Kobe took it out of the load balancers. */
+  readonly excludedAt?: number | undefined
+}
+
 export interface NodeFacts {
   readonly name: string
   readonly uid: string
   readonly resourceVersion: string
   readonly labels?: Readonly<Record<string, string>>
   readonly annotations?: Readonly<Record<string, string>>
-  readonly conditions?: readonly { readonly type: string; readonly status: string; readonly lastTransitionTime?: string }[]
+  readonly conditions?: readonly {
+    readonly type: string
+    readonly status: string
+    readonly lastTransitionTime?: string
+  }[]
   readonly createdAt?: string
   readonly taints?: readonly Taint[]
   readonly ready: boolean
   readonly bootId: string
   readonly kubeletVersion?: string
   readonly cordon: Cordon
+  /** Absent: not observed. */
+  readonly guards?: NodeGuards
   /** Boot ID in the mark of a run; absent: no mark. */
   readonly mark?: string
   /** The mark's owner annotation is from an earlier operation: it no longer keeps other operators away. */

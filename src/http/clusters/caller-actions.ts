@@ -19,12 +19,13 @@ export async function startAsCaller(
   asked: OperationRequest,
 ): Promise<NodeOperation> {
   const cluster = await visibleCluster(services, asked.principal, asked.cluster)
-  requireVerbs(asked.principal, asked.cluster, ...verbsFor(asked.type, asked.settings !== undefined))
+  const { type, settings, overrides } = asked
+  requireVerbs(asked.principal, asked.cluster, ...verbsFor(type, (settings ?? overrides) !== undefined))
   const { operation, created } = await createOperation(services, asked, cluster)
   const { name } = operation.metadata
   if (created)
-    recordChange(services, request, { ManagedCluster: asked.cluster, NodeOperation: name, change: asked.type })
-  return await beginOperation(services, operation, asked.settings)
+    recordChange(services, request, { ManagedCluster: asked.cluster, NodeOperation: name, change: type, overrides })
+  return await beginOperation(services, operation, settings)
 }
 
 export async function cancelAsCaller(

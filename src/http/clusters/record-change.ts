@@ -1,5 +1,6 @@
 /** Writes one audit line per cluster change: who, what and the request ID. Never logs settings or credentials. */
 import type { FastifyRequest } from 'fastify'
+import type { Overrides } from '../../api/v1alpha1/overrides.ts'
 import { audit } from '../../kube/audit.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 
@@ -8,6 +9,7 @@ export interface Change {
   /** `create`, `set`, `cancel`, or the type of the operation. */
   readonly change: string
   readonly NodeOperation?: string
+  readonly overrides?: Overrides | undefined
 }
 
 export function recordChange({ deps, sessions }: RouteDeps, request: FastifyRequest, change: Change): void {

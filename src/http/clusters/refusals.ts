@@ -1,5 +1,6 @@
 /** API errors for requests that a cluster cannot accept right now. */
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { busyMessage } from '../../core/nodes/cluster/claim-cluster.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Refusal, SettingsCheck } from '../../core/nodes/preview/cluster-insight.ts'
 import { refuseStoring } from '../../core/nodes/settings/store-settings.ts'
@@ -10,7 +11,7 @@ import type { ClusterServices } from './cluster-services.ts'
 export function requireFree(cluster: ManagedCluster): void {
   const holder = holderOf(cluster)
   if (holder === undefined) return
-  const detail = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}: wait for it to finish, or cancel it`
+  const detail = busyMessage(cluster, holder, ': wait for it to finish, or cancel it')
   throw new ApiError('cluster_busy', { detail, field: 'cluster' })
 }
 

@@ -3,6 +3,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
 import { FINDINGS, type FindingKind } from '../../core/drain/preview.ts'
+import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
 import { ScaleUpgradeFields } from '../operations/scale-upgrade-fields.ts'
 import { NoteView } from '../server/note-schema.ts'
 import { AllowLastWorker, MaxUnavailable, RestartBody, SelectorBody, SettingsByGroup } from './cluster-schema.ts'
@@ -22,6 +23,8 @@ export const PlanBody = Type.Object(
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
+    groups: Type.Optional(GroupsBody),
+    overrides: Type.Optional(OverridesBody),
     restart: Type.Optional(RestartBody),
   },
   { description: 'An operation to preview. Nothing is stored and no node is changed.' },

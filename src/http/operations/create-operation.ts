@@ -98,6 +98,8 @@ function newOperation({ deps }: Stores, request: OperationRequest, name: string)
       cancel: false,
       ...scaleUpgradeFields(request),
       restart: request.restart,
+      groups: request.groups,
+      overrides: request.overrides,
       maxUnavailable,
       selector,
     }),

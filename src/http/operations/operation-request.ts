@@ -1,7 +1,7 @@
 /** Parses and validates `POST /v1/operations` without reading the cluster. */
 import { createHash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
-import type { RestartRequest } from '../../api/v1alpha1/node-operation.ts'
+import type { NodeOperationSpec, RestartRequest } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
@@ -12,7 +12,8 @@ import { amountOf } from './amount.ts'
 import type { CreateOperationBody } from './operation-schema.ts'
 import { requireTarget, type ScaleUpgradeFields, scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
-export interface OperationRequest extends Readonly<ScaleUpgradeFields> {
+export interface OperationRequest
+  extends Readonly<ScaleUpgradeFields & Pick<NodeOperationSpec, 'groups' | 'overrides'>> {
   readonly principal: Principal
   readonly cluster: string
   readonly type: CreateOperationBody['type']
@@ -32,6 +33,8 @@ const TYPES_BY_FIELD: Readonly<Record<keyof RequestFields, readonly OperationReq
   maxUnavailable: ['Rollout', 'Upgrade'],
   allowLastWorker: ['Rollout', 'Upgrade'],
   selector: ['Rollout'],
+  groups: ['Rollout'],
+  overrides: ['Rollout', 'Upgrade', 'Scale'],
   restart: ['Rollout'],
   version: ['Upgrade'],
   allowApiDowntime: ['Upgrade'],
@@ -66,6 +69,8 @@ export function parseOperationRequest(
     cluster,
     type,
     restart: body.restart,
+    groups: body.groups,
+    overrides: body.overrides,
     settings,
     maxUnavailable: amountOf(body.maxUnavailable),
     allowLastWorker,
@@ -77,10 +82,12 @@ export function parseOperationRequest(
 function idempotencyOf(principal: Principal, body: CreateOperationBody, header: string | undefined) {
   const key = idempotencyKeyOf(body, header)
   if (key === undefined) return undefined
-  const { cluster, type, settings, maxUnavailable, allowLastWorker, selector } = body
+  const { cluster, type, settings, maxUnavailable, allowLastWorker, selector, groups, overrides } = body
   // Appended only when present, so that hashes stored without it still match.
   const restart = body.restart === undefined ? [] : [body.restart]
-  const target = Object.entries(scaleUpgradeFields(body))
+  const target = Object.entries({ ...scaleUpgradeFields(body), groups, overrides }).filter(
+    ([, value]) => value !== undefined,
+  )
   const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart, ...target]
   return {
     keyHash: sha256(`${ownerKey(principal)}\n${key}`),

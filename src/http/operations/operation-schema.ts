@@ -10,6 +10,7 @@ import {
   SettingsByGroup,
 } from '../clusters/cluster-schema.ts'
 import { NoteView } from '../server/note-schema.ts'
+import { GroupsBody, OverridesBody } from './override-fields.ts'
 import { ScaleUpgradeFields } from './scale-upgrade-fields.ts'
 
 const text = (description: string) => Type.String({ description })
@@ -25,6 +26,8 @@ export const CreateOperationBody = Type.Object(
     maxUnavailable: Type.Optional(MaxUnavailable),
     allowLastWorker: Type.Optional(AllowLastWorker),
     selector: Type.Optional(SelectorBody),
+    groups: Type.Optional(GroupsBody),
+    overrides: Type.Optional(OverridesBody),
     restart: Type.Optional(RestartBody),
     ...ScaleUpgradeFields.properties,
     idempotencyKey: Type.Optional(
@@ -35,7 +38,7 @@ export const CreateOperationBody = Type.Object(
   },
   {
     description:
-      'A run over the nodes of a cluster. `settings`, `restart` and `selector` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade.',
+      'A run over the nodes of a cluster. `settings`, `restart`, `selector` and `groups` are for a Rollout only; `maxUnavailable` and `allowLastWorker` also for an Upgrade; `overrides` also for a Scale.',
   },
 )
 export type CreateOperationBody = Static<typeof CreateOperationBody>
@@ -90,6 +93,8 @@ export const OperationView = Type.Object(
     ),
     allowLastWorker: Type.Boolean({ description: 'Whether the only worker may be taken down.' }),
     restart: Type.Optional(RestartBody),
+    groups: Type.Optional(GroupsBody),
+    overrides: Type.Optional(OverridesBody),
     version: ScaleUpgradeFields.properties.version,
     group: ScaleUpgradeFields.properties.group,
     size: ScaleUpgradeFields.properties.size,

@@ -33,6 +33,8 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,
     restart: spec.restart,
+    groups: spec.groups,
+    overrides: spec.overrides,
     version: spec.version,
     group: spec.group,
     size: spec.size,

@@ -71,7 +71,7 @@ export async function previewRotation(
   request: RotateRequest,
 ): Promise<RolloutPlan> {
   requireValid(request)
-  const { image, groups: _named, ...options } = request
+  const { image, ...options } = request
   const { groups, refusal } = await deps.insight.checkRotation(cluster, request)
   const plan = await deps.insight.plan(cluster, {
     ...options,

@@ -2,19 +2,18 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { AllowLastWorker, MaxUnavailable, SelectorBody } from '../clusters/cluster-schema.ts'
 import { CreateOperationBody } from '../operations/operation-schema.ts'
+import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
 
 const optionalText = (description: string) => Type.Optional(Type.String({ description }))
 
 export const RotateBody = Type.Object(
   {
     image: optionalText('The target image. Default: the image and settings that are stored.'),
-    groups: Type.Optional(
-      Type.Array(Type.String({ description: 'A group name or node type.' }), {
-        description: 'The groups that get the image. Default: every group with a selected node.',
-        minItems: 1,
-        maxItems: 64,
-      }),
-    ),
+    groups: Type.Optional({
+      ...GroupsBody,
+      description: 'Only these groups are rotated and get the image. Default: every group with a selected node.',
+    }),
+    overrides: Type.Optional(OverridesBody),
     selector: Type.Optional(
       Type.Object(SelectorBody.properties, {
         description: 'Only the nodes that match all given criteria.',

@@ -40,7 +40,7 @@ const ROTATE_SCHEMA = {
   ...clusterRoute(
     'rotateCluster',
     'Replace outdated nodes',
-    'Supersedes a running rotation, whose nodes in progress finish first. Returns a Pending operation; the image is stored once it holds the cluster. Requires the verb `rollout`, plus `set` with an image or a `drainTimeout`.',
+    'Supersedes a running rotation, whose nodes in progress finish first. Returns a Pending operation; the image is stored once it holds the cluster. Requires the verb `rollout`, plus `set` with an image, a `drainTimeout` or `overrides`.',
   ),
   headers: Type.Object({
     'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
@@ -96,12 +96,18 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
     { schema: ROTATE_SCHEMA, onRequest },
     async (request, reply) => {
       const { idempotencyKey: _key, ...asked } = request.body
-      const cluster = await authorize(services, request, (asked.image ?? asked.drainTimeout) !== undefined)
+      const { image, drainTimeout, overrides } = asked
+      const cluster = await authorize(services, request, (image ?? drainTimeout ?? overrides) !== undefined)
       const idempotencyKey = idempotencyKeyOf(request.body, request.headers['idempotency-key'])
       const call = { principal: sessions.principalOf(request), request: asked, idempotencyKey }
       const operation = await requestRotation(services, cluster, call)
       const { name } = operation.metadata
-      recordChange(services, request, { ManagedCluster: request.params.name, NodeOperation: name, change: 'rotate' })
+      recordChange(services, request, {
+        ManagedCluster: request.params.name,
+        NodeOperation: name,
+        change: 'rotate',
+        overrides,
+      })
       return reply.status(202).send(operationView(operation, deps.clock.now()))
     },
   )

@@ -1,6 +1,7 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type CommandInput, defineCommand, listOption, stringOption } from '../../define-command.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { OVERRIDE_OPTIONS, overridesOf } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
@@ -21,13 +22,19 @@ export const scaleCommand = defineCommand({
     { flags: '--size <count>', description: 'the desired number of workers in the group' },
     { flags: '--remove <node>', description: 'remove this worker; may be repeated', repeatable: true },
     { flags: '--group <name>', description: 'the worker group (default: the only one, or that of the named nodes)' },
+    ...OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
   ],
   run: (context, input) =>
     previewOrRun(
       context,
       input,
-      omitUndefined({ type: 'Scale', group: stringOption(input, 'group'), ...targetOf(input) }),
+      omitUndefined({
+        type: 'Scale',
+        group: stringOption(input, 'group'),
+        overrides: overridesOf(input),
+        ...targetOf(input),
+      }),
     ),
 })
 

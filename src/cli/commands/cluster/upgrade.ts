@@ -1,6 +1,7 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { defineCommand, stringOption } from '../../define-command.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { IN_PLACE_OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
 import { BUDGET_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
 import { EXIT, UserError } from '../../user-error.ts'
@@ -23,6 +24,7 @@ export const upgradeCommand = defineCommand({
     { flags: '--allow-api-downtime', description: 'accept that a control plane of one or two nodes is interrupted' },
     { flags: '--allow-removed-apis', description: 'skip the check for API versions that the target no longer serves' },
     { flags: '--allow-new-target', description: 'abandon the target of an unfinished upgrade' },
+    ...IN_PLACE_OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
   ],
   async run(context, input) {

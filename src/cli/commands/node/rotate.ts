@@ -1,11 +1,12 @@
 import { formatDuration } from '../../../api/duration.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Input } from '../../../client/api.ts'
-import { type CommandInput, defineCommand, listOption, stringOption } from '../../define-command.ts'
+import { type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
 import { durationOption } from '../../duration-option.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { createAndFollow, followingOf } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { announcePlan, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
 import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
 
@@ -15,7 +16,7 @@ export const rotateCommand = defineCommand({
   details: [
     'Replaces every node whose image or settings are outdated with a new machine. A running rotation is superseded once',
     'its nodes in progress finish; to roll back, rotate to the former image. A hard failure freezes the rotation until',
-    '`kobe node unfreeze`. Output and exit codes are those of `kobe node rollout`.',
+    '`kobe node unfreeze`; in a script, add --exit-on-freeze. Output and exit codes are those of `kobe node rollout`.',
   ].join('\n'),
   examples: [
     ['kobe node rotate prod-1 --image v2 --dry-run', 'show the order and what would block'],
@@ -25,13 +26,14 @@ export const rotateCommand = defineCommand({
       'the workers of one zone, two at a time',
     ],
     ['kobe node rotate prod-1 --older-than 720h', 'replace machines older than 30 days'],
+    ['kobe node rotate prod-1 --node worker-4', 'replace this worker if it is outdated or not Ready'],
   ],
   args: [CLUSTER_ARGUMENT],
   options: [
     { flags: '--image <image>', description: 'the target image (default: the one that is stored)' },
     {
       flags: '--group <group>',
-      description: 'the group or node type that gets the image; may be repeated (default: all with a selected node)',
+      description: 'only this group or node type; may be repeated (default: all with a selected node)',
       repeatable: true,
       complete: 'group',
     },
@@ -44,6 +46,7 @@ export const rotateCommand = defineCommand({
     ...SCOPE_OPTIONS,
     { flags: '--drain-timeout <duration>', description: 'then delete the remaining pods, ignoring disruption budgets' },
     { flags: '--cordon-all-old', description: 'cordon every outdated node from the start' },
+    ...OVERRIDE_OPTIONS,
     ...PREVIEW_OR_RUN_OPTIONS,
   ],
   async run(context, input) {
@@ -61,13 +64,11 @@ export const rotateCommand = defineCommand({
 })
 
 function rotateBody(input: CommandInput): RotateBody {
-  const groups = [...listOption(input, 'group')]
   const ageMs = durationOption(input, 'olderThan')
   const drainMs = durationOption(input, 'drainTimeout')
   return omitUndefined<RotateBody>({
     ...scopeOf(input),
     image: stringOption(input, 'image'),
-    groups: groups.length === 0 ? undefined : groups,
     maxSurge: stringOption(input, 'maxSurge'),
     drainTimeout: drainMs === undefined ? undefined : formatDuration(drainMs),
     createdBefore: ageMs === undefined ? undefined : new Date(Date.now() - ageMs).toISOString(),

@@ -2,6 +2,7 @@ import type { KobeApi } from '../../../client/api.ts'
 import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
 import { durationOption } from '../../duration-option.ts'
 import { watchOperation } from '../../live/watch-operation.ts'
+import { EXIT_ON_FREEZE } from '../../nodes/begin-operation.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
 import { showFleet } from '../../nodes/fleet-status.ts'
 import { printOperation, printOperations } from '../../nodes/operation-table.ts'
@@ -29,6 +30,7 @@ export const nodeStatusCommand = defineCommand({
     { flags: '--fleet <name>', description: 'show the clusters labelled kobe.kunobi.ninja/fleet=<name>, wave by wave' },
     { flags: '-f, --follow', description: 'follow the operation until it ends' },
     { flags: '--timeout <duration>', description: 'stop watching after this long; the operation goes on' },
+    EXIT_ON_FREEZE,
   ],
   async run(context, input) {
     const [name] = input.args
@@ -49,7 +51,8 @@ export const nodeStatusCommand = defineCommand({
       return await showAll(context, api)
     }
     const operation = await findOperation(name, { api, signal: context.signal, orLast: true })
-    if (isFollowed) return await watchOperation(context, api, { operation, timeoutMs })
+    const exitOnFreeze = input.options['exitOnFreeze'] === true
+    if (isFollowed) return await watchOperation(context, api, { operation, timeoutMs, exitOnFreeze })
     return await showOne(context, api, operation)
   },
 })

@@ -1,7 +1,7 @@
 /** How an operation claims its cluster, or why it is refused. */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
-import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -14,6 +14,7 @@ import { replaceRefusal } from '../replace/refusal.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { awaitPredecessor } from '../rotation/plan-requests.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
+import { overrideNotes, overrideRefusal } from '../run/overrides.ts'
 import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
 import { scaleRefusal, scaleTarget } from '../scale/scale-target.ts'
@@ -109,15 +110,28 @@ export function refusal(observed: NodesObserved): Problem | undefined {
   const { operation, cluster } = observed
   const { type } = operation.spec
   const holder = holderOf(cluster)
-  if (holder !== undefined) {
-    const message = `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}`
-    return { reason: NodeReason.ClusterBusy, message }
-  }
+  if (holder !== undefined) return { reason: NodeReason.ClusterBusy, message: busyMessage(cluster, holder) }
   if (cluster.metadata.deletionTimestamp !== undefined)
     return { reason: NodeReason.StateRefused, message: 'the ManagedCluster is being deleted' }
   if (observed.providerMissing !== undefined) return missingData(observed)
   const entry = entryOf(type, stateOf(cluster))
   if (!entry.allowed) return { reason: NodeReason.StateRefused, message: entry.message }
+  return overrideRefusal(observed) ?? refusalOfType(observed)
+}
+
+/** A frozen operation never finishes by itself, so waiting for it is no advice. */
+export function busyMessage(
+  { metadata, spec, status }: ManagedCluster,
+  holder: OperationHolder,
+  otherwise = '',
+): string {
+  const isFrozen = (holder.freeze ?? spec.policy.freeze ?? status?.freezes?.[0]) !== undefined
+  const advice = isFrozen ? `: it is frozen, so cancel it first with \`kobe node cancel ${metadata.name}\`` : otherwise
+  return `operation ${holder.name} (${holder.type}) holds the cluster since ${holder.startedAt}${advice}`
+}
+
+function refusalOfType(observed: NodesObserved): Problem | undefined {
+  const { type } = observed.operation.spec
   if (type in OWN_RULES) return rivalOperation(observed) ?? OWN_RULES[type]?.(observed)
   const missing = unsupported(observed)
   if (missing !== undefined) return { reason: NodeReason.Unsupported, message: missing }
@@ -182,7 +196,7 @@ function take(observed: NodesObserved, now: number): Step {
     phase: OperationPhase.Pending,
     reason: NodeReason.Entered,
     message,
-    notes: [note(NodeReason.Entered, message)],
+    notes: [note(NodeReason.Entered, message), ...overrideNotes(observed)],
   }
 }
 

@@ -4,10 +4,13 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData, named } from '../limits/preflight.ts'
 import type { NodesObserved } from '../model.ts'
-import { fits } from '../run/run-facts.ts'
+import { isSelected } from '../run/run-facts.ts'
 
 export function selectionRefusal(observed: NodesObserved): Problem | undefined {
-  const message = ignoredSignals(observed) ?? (missingData(observed) === undefined ? mismatch(observed) : undefined)
+  const message =
+    ignoredSignals(observed) ??
+    unknownGroup(observed) ??
+    (missingData(observed) === undefined ? mismatch(observed) : undefined)
   return message === undefined ? undefined : { reason: NodeReason.SelectorRefused, message }
 }
 
@@ -17,8 +20,17 @@ function ignoredSignals({ operation }: NodesObserved): string | undefined {
   return 'restart.conditions and restart.annotations need restart.when: Required; without it every node would be restarted'
 }
 
-function mismatch({ operation, members, ungrouped }: NodesObserved): string | undefined {
-  const { selector } = operation.spec
+function unknownGroup({ operation, cluster }: NodesObserved): string | undefined {
+  const { nodeGroups } = cluster.spec
+  const unknown = operation.spec.groups?.find(
+    (one) => !nodeGroups.some(({ name, type }) => one === name || one === type),
+  )
+  return unknown && `there is no group or node type ${unknown}; the cluster has ${named(nodeGroups)}`
+}
+
+function mismatch(observed: NodesObserved): string | undefined {
+  const { operation, members, ungrouped } = observed
+  const { selector, groups } = operation.spec
   if (selector === undefined) return undefined
   const known = new Set(members.flatMap(({ name, machine }) => [name, machine?.name]))
   const name = selector.names?.find((one) => !known.has(one))
@@ -29,7 +41,6 @@ function mismatch({ operation, members, ungrouped }: NodesObserved): string | un
   const zones = new Set(members.flatMap(({ zone }) => zone ?? []))
   const zone = selector.zones?.find((one) => !zones.has(one))
   if (zone !== undefined) return `no node is in zone ${zone}; zones in use: ${[...zones].sort().join(', ') || 'none'}`
-  return members.some((member) => fits(selector, member))
-    ? undefined
-    : `no node matches the selector ${JSON.stringify(selector)}`
+  if (members.some((member) => isSelected(observed, member))) return undefined
+  return `no node${groups === undefined ? '' : ` of ${groups.join(', ')}`} matches the selector ${JSON.stringify(selector)}`
 }

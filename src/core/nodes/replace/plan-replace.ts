@@ -16,7 +16,7 @@ import type { NodeAction } from '../run/action.ts'
 import { isCancelled } from '../run/cancellation.ts'
 import { end, freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import { isSelected } from '../run/run-facts.ts'
+import { coversGroup, isSelected } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { settingsDrift } from '../settings/out-of-date.ts'
 import { planAutoFreeze } from './auto-freeze.ts'
@@ -62,7 +62,7 @@ function prepare(facts: RunFacts): Step | undefined {
 function updateLaunchSettings(facts: RunFacts): Step | undefined {
   const { observed, wanted, byGroup } = facts
   const isCovered = (name: string): boolean =>
-    observed.operation.spec.selector === undefined ||
+    (observed.operation.spec.selector === undefined && coversGroup(observed, name)) ||
     (byGroup.get(name) ?? []).some((member) => isSelected(observed, member))
   const group = observed.scalingGroups?.find(
     ({ name, settings }) => isCovered(name) && settingsDrift(settings, wanted.get(name) ?? {}).length > 0,

@@ -120,9 +120,18 @@ export const isServing = (member: Member): boolean =>
   isRunning(member) && (!hasNode(member) || (member.node?.ready ?? false))
 
 /** Whether the operation is about it. */
-export function isSelected({ operation }: NodesObserved, member: Member): boolean {
-  const { selector } = operation.spec
-  return selector === undefined || fits(selector, member)
+export function isSelected(observed: NodesObserved, member: Member): boolean {
+  const { selector } = observed.operation.spec
+  return coversGroup(observed, member.group) && (selector === undefined || fits(selector, member))
+}
+
+/** A group that is called like a type takes precedence over the type, as it does for settings. */
+export function coversGroup({ operation, cluster }: NodesObserved, group: string): boolean {
+  const { groups } = operation.spec
+  if (groups === undefined || groups.includes(group)) return true
+  const { nodeGroups } = cluster.spec
+  const type = nodeGroups.find(({ name }) => name === group)?.type ?? ''
+  return groups.includes(type) && !nodeGroups.some(({ name }) => name === type)
 }
 
 export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<Member, 'group'>): boolean {

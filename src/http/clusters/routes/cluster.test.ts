@@ -121,7 +121,7 @@ describe('GET /v1/clusters/:name', () => {
     ] as const) {
       const answers = []
       for (const name of ['prod', 'gone']) {
-        const sent = method === 'GET' ? undefined : body
+        const sent = { GET: undefined, POST: {}, PATCH: body }[method]
         answers.push(await world.call(method, `/v1/clusters/${name}${path}`, sent, as('token-of-stranger')))
       }
       expect(answers.map(({ status, body: { reason } }) => [status, reason])).toEqual([

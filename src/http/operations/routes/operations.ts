@@ -38,7 +38,7 @@ const CREATE_SCHEMA = {
   operationId: 'createOperation',
   summary: 'Start an operation on a cluster',
   description:
-    'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings, and for Scale and Upgrade), `power` for Start and Stop, or `destroy` for Destroy.',
+    'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings or overrides, and for Scale and Upgrade), `power` for Start and Stop, or `destroy` for Destroy.',
   security: BEARER,
   headers: CreateHeaders,
   querystring: FieldValidation,

@@ -1,0 +1,39 @@
+/** Command-line options that set a safety rule aside for one operation. */
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Input } from '../../client/api.ts'
+import { type CommandInput, listOption, type OptionDefinition } from '../define-command.ts'
+
+type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
+
+/** For operations that terminate no machine. */
+export const IN_PLACE_OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
+  { flags: '--allow-no-room', description: 'evict pods even if they fit on no node' },
+  { flags: '--allow-pending-pods', description: 'continue while evicted pods are unschedulable' },
+  { flags: '--skip-check <name>', description: 'do not wait for this health check; may be repeated', repeatable: true },
+]
+
+export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
+  ...IN_PLACE_OVERRIDE_OPTIONS,
+  {
+    flags: '--discard-volume <name>',
+    description: 'accept losing the data of this PersistentVolume with its machine; may be repeated',
+    repeatable: true,
+  },
+]
+
+/** Undefined if the option was not given. */
+export function givenList(input: CommandInput, name: string): string[] | undefined {
+  const values = listOption(input, name)
+  return values.length === 0 ? undefined : [...values]
+}
+
+/** Undefined if none was given. */
+export function overridesOf(input: CommandInput): Overrides | undefined {
+  const overrides = omitUndefined<Overrides>({
+    allowNoRoom: input.options['allowNoRoom'] === true || undefined,
+    allowPendingPods: input.options['allowPendingPods'] === true || undefined,
+    discardVolumes: givenList(input, 'discardVolume'),
+    skipHealthChecks: givenList(input, 'skipCheck'),
+  })
+  return Object.keys(overrides).length === 0 ? undefined : overrides
+}
