@@ -7,8 +7,13 @@ export const nodeCapacity = ({ status }: Node) => ({
   memoryMiB: Math.round(quantityOf(status?.capacity?.['memory']) / 2 ** 20),
 })
 
-export const isControlNode = ({ metadata }: Node): boolean =>
-  metadata.labels?.['node-role.kubernetes.io/control-plane'] !== undefined
+/** As kubeadm, k3s, RKE, RKE2 and kOps spell them. */
+const CONTROL_ROLES = ['control-plane', 'controlplane', 'master', 'etcd']
+const ROLE_LABELS = CONTROL_ROLES.map((role) => `node-role.kubernetes.io/${role}`)
+
+/** Whether it has a role of the control plane or of etcd. Type `etcd` is for machines without a Node, so both count as control nodes. */
+export const isControlNode = ({ metadata: { labels = {} } }: Node): boolean =>
+  ROLE_LABELS.some((label) => labels[label] !== undefined) || CONTROL_ROLES.includes(labels['kubernetes.io/role'] ?? '')
 
 interface WithConditions {
   readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }

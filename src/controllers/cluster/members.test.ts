@@ -39,6 +39,26 @@ const machine = (name: string, more: Partial<Machine> = {}): Machine => ({
 })
 
 describe('members of a cluster', () => {
+  test.each([
+    ['etcd role of k3s and RKE2', { 'node-role.kubernetes.io/etcd': 'true' }, false],
+    [
+      'control role of RKE',
+      { 'node-role.kubernetes.io/controlplane': 'true', 'node-role.kubernetes.io/worker': 'true' },
+      false,
+    ],
+    ['former role of kubeadm', { 'node-role.kubernetes.io/master': '' }, false],
+    ['role of kOps', { 'kubernetes.io/role': 'master' }, false],
+    ['static pod of etcd', {}, true],
+  ])('a node with the %s is no worker, whatever its provider says', (_, labels, hasPod) => {
+    const { members } = groupMembers(cluster(), {
+      now: 0,
+      machines: [machine('a', { nodeName: 'a', zone: 'z2' })],
+      nodes: [node('a', { labels })],
+      runsEtcd: () => hasPod,
+    })
+    expect(members).toMatchObject([{ type: 'control', group: 'control' }])
+  })
+
   test('a machine meets its Node by name or provider ID; a node is in the first group of its type that fits it', () => {
     const { members, ungrouped } = groupMembers(cluster(), {
       now: 0,

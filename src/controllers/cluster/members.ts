@@ -22,6 +22,8 @@ interface Inventory {
   readonly scalingGroups?: readonly ScalingGroupFacts[]
   /** Name of the Node that this process runs on. */
   readonly ownNode?: string
+  /** Whether the Node of this name runs etcd as a static pod. */
+  readonly runsEtcd?: (node: string) => boolean
   readonly now: number
 }
 
@@ -35,7 +37,7 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
   const pair = (name: string, type: NodeType, node?: Node, machine?: MachineFacts): UngroupedMember =>
     omitUndefined({
       name,
-      type,
+      type: type === 'worker' && node !== undefined && !isWorker(node, inventory) ? 'control' : type,
       machine,
       zone: machine?.zone ?? node?.metadata.labels?.[ZONE_LABEL],
       node: node && nodeFacts(node, cluster, inventory),
@@ -46,7 +48,7 @@ export function groupMembers(cluster: ManagedCluster, inventory: Inventory): Gro
     if (nodeName !== undefined) unpaired.delete(nodeName)
     return pair(nodeName || (claimed.get(machine.id) ?? machine.name), machine.type, node, machine)
   })
-  const withoutMachine = [...unpaired].map(([name, node]) => pair(name, typeOf(node), node))
+  const withoutMachine = [...unpaired].map(([name, node]) => pair(name, 'worker', node))
   const [foreignMark] = nodes.flatMap((node) => {
     const owner = foreignOwnerOf(node, cluster, now)
     return owner === undefined ? [] : { ...owner, node: node.metadata.name }
@@ -93,7 +95,9 @@ function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedMember): s
   return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
 }
 
-const typeOf = (node: Node): NodeType => (isControlNode(node) ? 'control' : 'worker')
+/** The Node overrules its provider, because a worker goes down without a look at the quorum. */
+const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
+  !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 
 function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Inventory): NodeFacts {
   const { metadata, status } = node
