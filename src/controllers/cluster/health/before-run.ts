@@ -33,10 +33,10 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
       const counts = written ?? new Map([...now].slice(0, MOST_WORKLOADS))
       if (written === undefined) {
         const annotations = { [Annotation.troubledBefore]: JSON.stringify(Object.fromEntries(counts)) }
-        const { uid, resourceVersion } = metadata
+        // Only the leader writes this annotation. A resourceVersion would conflict with every write of the status.
         await client.patch(NODE_OPERATIONS, ref, {
           type: 'merge',
-          body: { metadata: { uid, resourceVersion, annotations } },
+          body: { metadata: { uid: metadata.uid, annotations } },
         })
       }
       known.set(key, { run: holder.uid, counts })
