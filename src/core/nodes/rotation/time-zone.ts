@@ -8,7 +8,7 @@ export interface Interval {
   readonly end: number
 }
 
-export interface OffsetInterval extends Interval {
+interface OffsetInterval extends Interval {
   /** Local time minus UTC. */
   readonly offsetMs: number
 }
@@ -23,6 +23,12 @@ export function isTimeZone(timeZone: string): boolean {
     if (error instanceof RangeError) return false
     throw error
   }
+}
+
+/** Such as `Sun 02:30 in Europe/Berlin`. */
+export function localTime(timeZone: string, instant: number): string {
+  const format = new Intl.DateTimeFormat('en-GB', { timeZone, weekday: 'short', hour: '2-digit', minute: '2-digit' })
+  return `${format.format(instant)} in ${timeZone}`
 }
 
 /** Splits `range` into pieces of at most a day, each with a single offset. */

@@ -2,7 +2,7 @@ import { describe, expect, test } from 'vitest'
 import { isOpenOnWallClock } from '../../../../test/support/wall-clock.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { MaintenanceWindow, RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
-import { earliestStart } from './windows.ts'
+import { describeOpening, earliestStart } from './windows.ts'
 
 const MINUTE = 60_000
 
@@ -50,9 +50,27 @@ describe('daylight saving', () => {
   })
 
   test.each([
+    ['that opens in the repeated hour stays open through it', berlin('02:30', '03:30'), ['00:30', '02:29']],
+    ['that closes in the repeated hour does not open again', berlin('02:00', '02:30'), ['00:00', '00:29']],
+  ])('a window %s', (_, window, [first, last]) => {
+    const night = Array.from({ length: 240 }, (_, minute) => Date.parse('2027-10-31T00:00Z') + minute * MINUTE)
+    const open = night.filter((at) => earliestStart({ windows: [window] }, at, 0) === at)
+    const [from = 0, to = 0] = [first, last].map((time) => Date.parse(`2027-10-31T${time}Z`))
+    expect(open).toEqual(night.filter((at) => from <= at && at <= to))
+  })
+
+  test('an opening is shown in the zone of its window too', () => {
+    const windows = [{ start: '12:00', end: '13:00' }, berlin('02:30', '03:30')]
+    expect(describeOpening({ windows }, Date.parse('2027-10-31T00:30Z'))).toBe(
+      '2027-10-31T00:30:00Z (Sun 02:30 in Europe/Berlin)',
+    )
+    expect(describeOpening({ windows }, Date.parse('2027-10-31T12:00Z'))).toBe('2027-10-31T12:00:00Z')
+  })
+
+  test.each([
     ['America/New_York', '2027-03-13T22:00Z'],
-    ['America/St_Johns', '2027-11-06T22:00Z'],
-    ['Australia/Lord_Howe', '2027-04-03T10:00Z'],
+    ['America/St_Johns', '2027-03-13T22:00Z'],
+    ['Australia/Lord_Howe', '2027-10-02T10:00Z'],
     ['America/Santiago', '2027-09-04T22:00Z'],
     ['Asia/Kathmandu', '2027-01-02T14:00Z'],
   ])('agrees with the wall clock in %s', (timeZone, from) => {

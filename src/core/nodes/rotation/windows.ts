@@ -1,6 +1,6 @@
 /**
- * Maintenance windows. A window is open exactly while the local wall clock reads a time inside it: an hour that daylight saving
- * skips does not exist, and one that it repeats counts twice. Windows that touch or overlap form one.
+ * Maintenance windows. A window opens when the local wall clock first reaches its start and closes when it first reaches its end,
+ * so it opens once a day even when daylight saving repeats an hour. A skipped hour does not exist. Windows that touch or overlap form one.
  */
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -8,7 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { type MaintenanceWindow, type RotationPolicy, WEEKDAYS } from '../../../api/v1alpha1/rotation-policy.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
-import { DAY_MS, type Interval, isTimeZone, type OffsetInterval, offsetIntervals } from './time-zone.ts'
+import { DAY_MS, type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
 
 /** Why automatic work may not start. */
 export interface Hold extends Problem {
@@ -33,8 +33,16 @@ export function windowHold(cluster: ManagedCluster, now: number): Hold | undefin
     const message = `no window is longer than nodeTimeout (${nodeTimeout}), the time a batch may take: widen a window or lower nodeTimeout`
     return { reason: NodeReason.WindowTooShort, message }
   }
-  const message = `${whyClosed(cluster, now)}; the next window opens at ${formatTimestamp(until)}`
+  const message = `${whyClosed(cluster, now)}; the next window opens at ${describeOpening(policy, until)}`
   return { reason: NodeReason.WindowClosed, message, until }
+}
+
+/** In UTC, and on the clock of the window that it belongs to. */
+export function describeOpening({ windows = [] }: RotationPolicy, opening: number): string {
+  const instant = { start: opening, end: opening + 1 }
+  const timeZone = windows.find((window) => union(occurrences(window, instant)).length > 0)?.timeZone
+  const local = timeZone === undefined || timeZone === 'UTC' ? '' : ` (${localTime(timeZone, opening)})`
+  return `${formatTimestamp(opening)}${local}`
 }
 
 function whyClosed({ spec: { policy, nodeTimeout } }: ManagedCluster, now: number): string {
@@ -75,25 +83,29 @@ function betweenExceptions(policy: RotationPolicy, now: number): Interval[] {
 
 function openIntervals({ windows = [] }: RotationPolicy, range: Interval): Interval[] {
   if (windows.length === 0) return [range]
-  return union(
-    windows.flatMap((window) =>
-      offsetIntervals(window.timeZone ?? 'UTC', range).flatMap((piece) => occurrences(window, piece)),
-    ),
-  )
+  return union(windows.flatMap((window) => occurrences(window, range)))
 }
 
 const timeOfDayMs = (text: string): number => (Number(text.slice(0, 2)) * 60 + Number(text.slice(3))) * 60_000
 
-function occurrences(window: MaintenanceWindow, { start, end, offsetMs }: OffsetInterval): Interval[] {
+function occurrences(window: MaintenanceWindow, { start, end }: Interval): Interval[] {
   const opens = timeOfDayMs(window.start)
   const length = (timeOfDayMs(window.end) - opens + DAY_MS) % DAY_MS || DAY_MS
-  const today = Math.floor((start + offsetMs) / DAY_MS)
-  // Day 0 of the epoch was a Thursday.
-  const opensOn = (day: number): boolean => window.days?.some((name) => name === WEEKDAYS[(day + 3) % 7]) ?? true
-  return [today - 1, today, today + 1].filter(opensOn).map((day) => {
-    const opening = day * DAY_MS + opens - offsetMs
-    return { start: Math.max(start, opening), end: Math.min(end, opening + length) }
-  })
+  // The margin covers a window that opened yesterday, in any zone.
+  const margin = 2 * DAY_MS
+  const pieces = offsetIntervals(window.timeZone ?? 'UTC', { start: start - margin, end })
+  const firstReached = (local: number): number => {
+    const piece = pieces.find((one) => local < one.end + one.offsetMs)
+    return piece === undefined ? end : Math.max(start, piece.start, local - piece.offsetMs)
+  }
+  const intervals: Interval[] = []
+  for (let day = Math.floor((start - margin) / DAY_MS); day * DAY_MS < end + DAY_MS; day += 1) {
+    // Day 0 of the epoch was a Thursday.
+    if (window.days?.some((name) => name === WEEKDAYS[(day + 3) % 7]) === false) continue
+    const opening = day * DAY_MS + opens
+    intervals.push({ start: firstReached(opening), end: firstReached(opening + length) })
+  }
+  return intervals
 }
 
 /** Sorted and merged, without empty intervals. */
