@@ -36,6 +36,8 @@ export const Label = {
   managedCluster: `${GROUP}/managed-cluster`,
   /** Nodes: progress of a rotation. Also the key of the PreferNoSchedule taint on nodes that it has yet to replace. */
   rotation: `${GROUP}/rotation`,
+  /** Nodes: Kubernetes' own label that takes a node out of the load balancers of Services. */
+  excludeFromLoadBalancers: 'node.kubernetes.io/exclude-from-external-load-balancers',
 } as const
 
 export const Annotation = {
@@ -59,6 +61,12 @@ export const Annotation = {
   cordonedBy: `${GROUP}/cordoned-by`,
   /** Nodes: which ManagedCluster and operation set the mark, and until when they hold the node. JSON. */
   rolloutOwner: `${GROUP}/rollout-owner`,
+  /** Nodes: when Kobe took the node out of the load balancers. Without it, the exclusion is somebody else's. */
+  excludedAt: `${GROUP}/excluded-at`,
+  /** Nodes: the cluster autoscaler's own annotation that keeps it from removing a node. */
+  scaleDownDisabled: 'cluster-autoscaler.kubernetes.io/scale-down-disabled',
+  /** Nodes: set in the same write as the autoscaler's annotation, so that ours can be told from any other. */
+  scaleDownDisabledBy: `${GROUP}/scale-down-disabled-by`,
   /** Nodes: set by anybody to request a restart; removed after the restart. */
   restartRequired: `${GROUP}/restart-required`,
   /** Nodes: ID of the last rolling restart that the node completed. */
@@ -77,6 +85,8 @@ export const Annotation = {
   doNotDisrupt: `${GROUP}/do-not-disrupt`,
   /** Node operations: pods that crashed or were Pending when the run began, counted by workload; JSON. */
   troubledBefore: `${GROUP}/troubled-before`,
+  /** Embedded pools and instances from before `workloads` existed: `pending` until they are set to `none`, then `done`. */
+  workloadsMigration: `${GROUP}/workloads-migration`,
 } as const
 
 export const Finalizer = {
@@ -88,6 +98,8 @@ export const Finalizer = {
   leaseCleanup: `${GROUP}/lease-cleanup`,
   /** Node operations: until everything the run holds has been released. */
   nodeOperation: `${GROUP}/node-operation`,
+  /** ManagedClusters: only while Kobe has something to take off the nodes or out of the cluster. */
+  managedCluster: `${GROUP}/managed-cluster`,
 } as const
 
 /** Value of `app.kubernetes.io/managed-by`, field manager of our writes, and name of the leader election Lease. */

@@ -31,7 +31,8 @@ export const amount = (description: string) =>
     description,
   })
 
-const NAMES = { maxItems: 512 }
+export const MAX_SELECTED_NAMES = 512
+const NAMES = { maxItems: MAX_SELECTED_NAMES }
 
 export const NodeSelectorSchema = object('Selects the nodes that match all given criteria.', {
   matchLabels: optional(stringMap('Labels the Node must have.')),

@@ -4,6 +4,7 @@ import {
   choice,
   count,
   duration,
+  flag,
   list,
   longCount,
   name,
@@ -45,6 +46,25 @@ const ExceptionSchema = withRules(
   ],
 )
 
+export const SIGNALS = { maxItems: 16 }
+export const SIGNAL_KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
+
+const RestartsSchema = object('Restarts that nodes request, as after a kernel update. Independent of `mode`.', {
+  enabled: flag(
+    'Restart them inside the windows. A node requests it through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.',
+  ),
+  conditions: optional(
+    list('Further Node conditions that request a restart when True.', name('Condition type.', SIGNAL_KEY), SIGNALS),
+  ),
+  annotations: optional(
+    list(
+      'Further Node annotations that request a restart, unless their value is `false`.',
+      name('Annotation key.', SIGNAL_KEY),
+      SIGNALS,
+    ),
+  ),
+})
+
 export const PolicySchema = object('When operations start and may proceed.', {
   freeze: optional(
     object('While set, nothing new starts; work in progress finishes.', {
@@ -64,6 +84,7 @@ export const PolicySchema = object('When operations start and may proceed.', {
     }),
   ),
   maxNodeAge: optional(duration('Automatic mode replaces nodes older than this.')),
+  restarts: optional(RestartsSchema),
   windows: optional(
     list(
       'An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open.',
@@ -87,27 +108,37 @@ export const FreezesStatusSchema = list(
   object('One freeze object.', {
     name: name('Name of the ConfigMap.', { maxLength: 253 }),
     reason: text('Reason for the freeze.', { maxLength: 1024 }),
+    requestedBy: optional(text('Who requested it, if the object says so.', { maxLength: 1024 })),
+    since: optional(timestamp('When the object was created.')),
   }),
   { maxItems: MAX_LISTED_FREEZES },
 )
 
-export const PolicyStatusSchema = object('What the policy is doing. Present in automatic mode and in a fleet.', {
-  observedGeneration: longCount('The `metadata.generation` this was computed from.'),
-  reason: name('Stable reason code.', { maxLength: 64 }),
-  message: text('What has drifted, and what the next operation waits for.', { maxLength: 2048 }),
-  target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
-  targetSince: timestamp('When that target was first seen.'),
-  settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
-  nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
-  attempt: optional(
-    object('The latest automatic operation for this target.', {
-      number: count('Sequence number, which is part of its name.'),
-      failures: count('Consecutive operations that failed or changed nothing.'),
-      retryAt: optional(timestamp('Set when it has ended: the earliest start of another for the same target.')),
-      result: optional(text('How it ended.', { maxLength: 1024 })),
-    }),
-  ),
-})
+export const PolicyStatusSchema = object(
+  'What the policy is doing. Present in automatic mode, with `restarts` and in a fleet.',
+  {
+    observedGeneration: longCount('The `metadata.generation` this was computed from.'),
+    reason: name('Stable reason code.', { maxLength: 64 }),
+    message: text('What has drifted, and what the next operation waits for.', { maxLength: 2048 }),
+    target: name('Hash of the desired settings, version and maximum age.', { maxLength: 64 }),
+    targetSince: timestamp('When that target was first seen.'),
+    settledSince: optional(timestamp('Since when the cluster has been on target and healthy.')),
+    nextWindow: optional(timestamp('When the next window that is long enough opens. Absent while one is open.')),
+    attempt: optional(
+      object('The latest automatic operation for this target.', {
+        number: count('Sequence number, which is part of its name.'),
+        failures: count('Consecutive operations that failed or changed nothing.'),
+        retryAt: optional(timestamp('Set when it has ended: the earliest start of another for the same target.')),
+        reading: optional(
+          name('Set if a machine did not take its settings: hash of what the provider reported then.', {
+            maxLength: 64,
+          }),
+        ),
+        result: optional(text('How it ended.', { maxLength: 1024 })),
+      }),
+    ),
+  },
+)
 
 export type RotationPolicy = Static<typeof PolicySchema>
 export type MaintenanceWindow = Static<typeof WindowSchema>

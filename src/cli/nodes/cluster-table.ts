@@ -44,6 +44,15 @@ function policyText({ policy }: ClusterView): string | undefined {
   return `${mode}${fleet === undefined ? '' : `, wave ${wave} of fleet ${fleet}`}: ${message}`
 }
 
+export type FreezeView = NonNullable<ClusterView['freezes']>[number]
+
+export function freezeOrigin({ name, requestedBy, since: created }: FreezeView): string {
+  const age = created && since(created, Date.now())
+  return [`ConfigMap ${name}`, requestedBy && `requested by ${requestedBy}`, age && `age ${age}`]
+    .filter(Boolean)
+    .join(', ')
+}
+
 const FINE = new Set(['Healthy', 'Stopped'])
 
 export function printCluster(context: CommandContext, cluster: ClusterDetail): void {
@@ -60,8 +69,9 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
     ['Operation', operationText(cluster)],
     ['Last one', last === undefined ? undefined : `${last.name}: ${last.phase}, ${last.endedAt}`],
     ['Frozen', cluster.frozen],
+    ['Frozen by', cluster.freezes?.map(freezeOrigin).join('; ')],
     ['Policy', policyText(cluster)],
-    ['Next window', cluster.policy?.nextWindow],
+    ['Next window', cluster.policy?.nextWindowText ?? cluster.policy?.nextWindow],
     ['Capacity', capacity === undefined ? undefined : `${capacity.cpu} CPU, ${capacity.memory}`],
     ['Last error', cluster.lastError],
     ['Ungrouped', ungrouped?.join(', ')],

@@ -2029,11 +2029,34 @@ export interface Operations {
          */
         frozen?: string
         /**
+         * Its freeze objects.
+         *
+         * Items: A freeze object.
+         */
+        freezes?: {
+          /**
+           * Name of the ConfigMap.
+           */
+          name: string
+          /**
+           * Reason for the freeze.
+           */
+          reason: string
+          /**
+           * Who requested it, if the object says so.
+           */
+          requestedBy?: string
+          /**
+           * When it was created (RFC 3339).
+           */
+          since?: string
+        }[]
+        /**
          * `Rotate` while a rollout runs and nothing freezes it.
          */
         rotation?: 'Freeze' | 'Rotate'
         /**
-         * Present in automatic mode and in a fleet.
+         * Present in automatic mode, with `policy.restarts` and in a fleet.
          */
         policy?: {
           /**
@@ -2064,6 +2087,10 @@ export interface Operations {
            * When the next maintenance window opens (RFC 3339); absent while one is open.
            */
           nextWindow?: string
+          /**
+           * The same for display, also in the time zone of the window.
+           */
+          nextWindowText?: string
         }
         /**
          * The groups, in the order of the ManagedCluster.
@@ -2424,11 +2451,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -2459,6 +2509,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.
@@ -2672,11 +2726,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -2707,6 +2784,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.
@@ -2998,11 +3079,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -3033,6 +3137,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.
@@ -3901,11 +4009,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -3936,6 +4067,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.
@@ -4865,11 +5000,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -4900,6 +5058,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.
@@ -5113,11 +5275,34 @@ export interface Operations {
        */
       frozen?: string
       /**
+       * Its freeze objects.
+       *
+       * Items: A freeze object.
+       */
+      freezes?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
+      }[]
+      /**
        * `Rotate` while a rollout runs and nothing freezes it.
        */
       rotation?: 'Freeze' | 'Rotate'
       /**
-       * Present in automatic mode and in a fleet.
+       * Present in automatic mode, with `policy.restarts` and in a fleet.
        */
       policy?: {
         /**
@@ -5148,6 +5333,10 @@ export interface Operations {
          * When the next maintenance window opens (RFC 3339); absent while one is open.
          */
         nextWindow?: string
+        /**
+         * The same for display, also in the time zone of the window.
+         */
+        nextWindowText?: string
       }
       /**
        * The groups, in the order of the ManagedCluster.

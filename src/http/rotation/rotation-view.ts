@@ -8,6 +8,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import { freezeReason, rotationState } from '../../core/nodes/rotation/freeze.ts'
 import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
 import { fleetOf, waveOf } from '../../core/nodes/rotation/waves.ts'
+import { describeOpening } from '../../core/nodes/rotation/windows.ts'
 
 const PolicyView = Type.Object(
   {
@@ -18,12 +19,24 @@ const PolicyView = Type.Object(
     message: optional(text('What has drifted, and what the next operation waits for.')),
     settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
     nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
+    nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
   },
-  { description: 'Present in automatic mode and in a fleet.' },
+  { description: 'Present in automatic mode, with `policy.restarts` and in a fleet.' },
+)
+
+export const FreezeView = Type.Object(
+  {
+    name: text('Name of the ConfigMap.'),
+    reason: text('Reason for the freeze.'),
+    requestedBy: optional(text('Who requested it, if the object says so.')),
+    since: optional(text('When it was created (RFC 3339).')),
+  },
+  { description: 'A freeze object.' },
 )
 
 export const RotationFields = Type.Object({
   frozen: optional(text('If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.')),
+  freezes: optional(Type.Array(FreezeView, { description: 'Its freeze objects.' })),
   rotation: optional(choice(ROTATIONS, '`Rotate` while a rollout runs and nothing freezes it.')),
   policy: optional(PolicyView),
 })
@@ -32,6 +45,7 @@ export function rotationFields(cluster: ManagedCluster): Static<typeof RotationF
   const { status = {} } = cluster
   return omitUndefined({
     frozen: freezeReason(cluster, status.freezes ?? []),
+    freezes: status.freezes?.length ? status.freezes : undefined,
     rotation: rotationState(cluster, status),
     policy: hasPolicy(cluster) ? policyView(cluster) : undefined,
   })
@@ -50,5 +64,6 @@ function policyView(cluster: ManagedCluster): Static<typeof PolicyView> {
     message,
     settledSince,
     nextWindow,
+    nextWindowText: nextWindow && describeOpening(spec.policy, Date.parse(nextWindow)),
   })
 }

@@ -945,6 +945,37 @@ spec:
                       pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
                       maxLength: 64
                       type: string
+                    restarts:
+                      description: Restarts that nodes request, as after a kernel update. Independent of `mode`.
+                      type: object
+                      properties:
+                        enabled:
+                          description: Restart them inside the windows. A node requests it through its provider (a marker file), the condition `RebootRequired` or the annotation `kobe.kunobi.ninja/restart-required`.
+                          type: boolean
+                        conditions:
+                          description: Further Node conditions that request a restart when True.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 16
+                          type: array
+                          items:
+                            description: Condition type.
+                            minLength: 1
+                            maxLength: 317
+                            pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                            type: string
+                        annotations:
+                          description: Further Node annotations that request a restart, unless their value is `false`.
+                          x-kubernetes-list-type: atomic
+                          maxItems: 16
+                          type: array
+                          items:
+                            description: Annotation key.
+                            minLength: 1
+                            maxLength: 317
+                            pattern: ^[A-Za-z0-9][-A-Za-z0-9_./]*$
+                            type: string
+                      required:
+                        - enabled
                     windows:
                       description: "An automatic operation starts a batch only if a window stays open for `nodeTimeout`. Default: always open."
                       x-kubernetes-list-type: atomic
@@ -1924,11 +1955,19 @@ spec:
                         description: Reason for the freeze.
                         maxLength: 1024
                         type: string
+                      requestedBy:
+                        description: Who requested it, if the object says so.
+                        maxLength: 1024
+                        type: string
+                      since:
+                        description: When the object was created.
+                        format: date-time
+                        type: string
                     required:
                       - name
                       - reason
                 policy:
-                  description: What the policy is doing. Present in automatic mode and in a fleet.
+                  description: What the policy is doing. Present in automatic mode, with `restarts` and in a fleet.
                   type: object
                   properties:
                     observedGeneration:
@@ -1981,6 +2020,11 @@ spec:
                         retryAt:
                           description: "Set when it has ended: the earliest start of another for the same target."
                           format: date-time
+                          type: string
+                        reading:
+                          description: "Set if a machine did not take its settings: hash of what the provider reported then."
+                          minLength: 1
+                          maxLength: 64
                           type: string
                         result:
                           description: How it ended.

@@ -3,12 +3,15 @@
  * when the target changes.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
+import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { fnvHash } from '../../../base/fnv-hash.ts'
+import { missingData } from '../limits/preflight.ts'
 import { hasEnded } from '../run/operation-status.ts'
 import { momentOf } from '../run/run-facts.ts'
+import { settingsDrift } from '../settings/out-of-date.ts'
 import { isAutomatic } from './gate.ts'
 import type { RotationObserved } from './model.ts'
 import type { Hold } from './windows.ts'
@@ -28,20 +31,48 @@ export const attemptName = ({ target, targetSince, attempt }: Attempts, ahead: 0
   `auto-${fnvHash(targetSince + target).slice(0, 10)}-${(attempt?.number ?? 0) + ahead}`
 
 /** Records an operation that has appeared or ended. */
-export function trackAttempt({ operations }: RotationObserved, attempts: Attempts, now: number): Attempts['attempt'] {
+export function trackAttempt(observed: RotationObserved, attempts: Attempts, now: number): Attempts['attempt'] {
+  const { operations } = observed
   const { attempt } = attempts
   const { number = 0, failures = 0 } = attempt ?? {}
   const find = (ahead: 0 | 1) => operations.find(({ metadata }) => metadata.name === attemptName(attempts, ahead))
   if (find(1) !== undefined) return { number: number + 1, failures }
   if (attempt === undefined || attempt.retryAt !== undefined) return attempt
   const operation = find(0)
-  if (operation !== undefined)
-    return hasEnded(operation) ? { number, ...pauseAfter(operation, failures, now) } : attempt
+  if (operation !== undefined) return endOf(observed, operation, attempt, now) ?? attempt
   return {
     ...attempt,
     retryAt: formatTimestamp(now + PAUSE_MS.cancel),
     result: `${attemptName(attempts, 0)} was deleted`,
   }
+}
+
+/** Undefined while the operation runs, or while the reading that goes with its end is not known. */
+function endOf(
+  observed: RotationObserved,
+  operation: NodeOperation,
+  { number, failures }: NonNullable<Attempts['attempt']>,
+  now: number,
+): Attempts['attempt'] {
+  if (!hasEnded(operation)) return undefined
+  const ended = { number, ...pauseAfter(operation, failures, now) }
+  const reason = findCondition(operation.status?.conditions, ConditionType.Ready)?.reason
+  if (reason !== NodeReason.SettingsNotTaken) return ended
+  return missingData(observed) === undefined ? { ...ended, reading: readingOf(observed) } : undefined
+}
+
+/** The distinct ways in which machines differ from their groups. Nodes that come and go do not change it. */
+function readingOf({ cluster, members }: RotationObserved): string {
+  const wanted = new Map(cluster.spec.nodeGroups.map(({ name, settings }) => [name, settings]))
+  const differences = members.flatMap(({ group, machine }) => settingsDrift(machine?.settings, wanted.get(group) ?? {}))
+  return fnvHash([...new Set(differences)].sort().join('\n'))
+}
+
+/** A provider that accepts a setting and reports another, perhaps in another spelling, would do so after every restart. */
+export function futileHold(observed: RotationObserved, { attempt }: Attempts): Hold | undefined {
+  if (attempt?.reading === undefined || attempt.reading !== readingOf(observed)) return undefined
+  const message = `${attempt.result}; there is no further attempt until the settings, or what the provider reports, change`
+  return { reason: NodeReason.SettingsNotTaken, message }
 }
 
 function pauseAfter({ metadata, status = {} }: NodeOperation, earlierFailures: number, now: number) {

@@ -13,10 +13,11 @@ import { outOfDate, type ReplacementTarget, replacementReasons } from '../settin
 import { isBehind } from '../upgrade/version.ts'
 import { dryRun } from './dry-run.ts'
 import type { RotationObserved } from './model.ts'
+import { dueRestarts, restartOptions } from './requested-restarts.ts'
 import type { OperationOptions } from './rotate-request.ts'
 
 export interface Drift {
-  readonly cause: 'version' | 'image' | 'age' | 'settings' | 'size'
+  readonly cause: 'version' | 'image' | 'age' | 'settings' | 'size' | 'restart'
   /** Nodes, or groups for a drift of size. */
   readonly members: readonly { readonly name: string }[]
   readonly remedy: OperationOptions
@@ -37,6 +38,7 @@ export function findDrift(observed: RotationObserved, now: number): Drift[] {
   const facts = dryRun(observed, replace, now)
   const outdated = (part: (target: ReplacementTarget) => ReplacementTarget) =>
     members.filter((member) => replacementReasons(member, part(replacementTarget(facts, member))).length > 0)
+  const due = dueRestarts(observed, now)
   const drifts: Drift[] = [
     { cause: 'version', members: behind, remedy: upgrade },
     {
@@ -51,6 +53,7 @@ export function findDrift(observed: RotationObserved, now: number): Drift[] {
       members: members.filter((member) => outOfDate(member.machine, wantedOf(facts, member)).length > 0),
       remedy: capabilities.restart ? { type: 'Rollout', strategy: 'Restart' } : replace,
     },
+    { cause: 'restart', members: due, remedy: restartOptions(cluster, due, now) },
   ]
   return drifts.filter((drift) => drift.members.length > 0)
 }
@@ -63,7 +66,11 @@ function unbalancedGroups(observed: RotationObserved): { name: string }[] {
 }
 
 export const describeDrift = (drifts: readonly Drift[]): string =>
-  drifts.map(({ cause, members }) => `${cause} drift on ${named(members)}`).join('; ')
+  drifts
+    .map(
+      ({ cause, members }) => `${cause === 'restart' ? 'restart requested by' : `${cause} drift on`} ${named(members)}`,
+    )
+    .join('; ')
 
 /** Why the remedy would be refused, change nothing or wait for health. It is not started then. */
 export function obstacle(observed: RotationObserved, { cause, remedy }: Drift, now: number): Problem | undefined {

@@ -7,6 +7,7 @@ import { type Draft, ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
+import { fnvHash } from '../../../base/fnv-hash.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Freeze } from '../model.ts'
 
@@ -25,12 +26,45 @@ export const freezeObjects = (cluster: ManagedCluster, triggers: readonly Config
     .filter((trigger) => triggerKind(trigger) === 'freeze' && isTriggerFor(cluster, trigger))
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 
-export const freezesFor = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): Freeze[] =>
-  freezeObjects(cluster, triggers).map(({ metadata: { name }, data }) => ({
-    name,
-    // Other people's terminals print it.
-    reason: (data?.['reason']?.replace(/\p{Cc}+/gu, ' ').trim() || `ConfigMap ${name} exists`).slice(0, MAX_REASON),
-  }))
+/** Other people's terminals print it. */
+const oneLine = (text: string | undefined): string | undefined =>
+  text
+    ?.replace(/\p{Cc}+/gu, ' ')
+    .trim()
+    .slice(0, MAX_REASON) || undefined
+
+type FreezeStatus = NonNullable<ManagedClusterStatus['freezes']>[number]
+
+export const freezesFor = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): FreezeStatus[] =>
+  freezeObjects(cluster, triggers).map(({ metadata: { name, creationTimestamp }, data }) =>
+    omitUndefined<FreezeStatus>({
+      name,
+      reason: oneLine(data?.['reason']) ?? `ConfigMap ${name} exists`,
+      requestedBy: oneLine(data?.['requestedBy']),
+      since: creationTimestamp,
+    }),
+  )
+
+const isRequestedBy = ({ data }: ConfigMap, identity: string): boolean => data?.['requestedBy'] === identity
+
+/** What an unfreeze lifts unless it is asked for all: the caller's own freezes, and the one that Kobe set after a failure. */
+export const ownFreezes = (cluster: ManagedCluster, triggers: readonly ConfigMap[], identity: string): ConfigMap[] =>
+  freezeObjects(cluster, triggers).filter(
+    (object) => isRequestedBy(object, identity) || object.metadata.name === freezeName(cluster, 'autofreeze'),
+  )
+
+/** Each requester has an object of their own, so that one who is done does not lift the freeze of another. */
+export const requestedFreezeName = (
+  cluster: ManagedCluster,
+  triggers: readonly ConfigMap[],
+  identity: string,
+): string => {
+  const plain = freezeName(cluster, 'freeze')
+  const personal = `${plain}.${fnvHash(identity).slice(0, 10)}`
+  const named = (name: string) => triggers.find(({ metadata }) => metadata.name === name)
+  const first = named(plain)
+  return named(personal) !== undefined || (first !== undefined && !isRequestedBy(first, identity)) ? personal : plain
+}
 
 export interface FreezeRequest extends Freeze {
   readonly requestedBy?: string | undefined

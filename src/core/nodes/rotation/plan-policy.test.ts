@@ -8,7 +8,7 @@ import {
 } from '../../../../test/support/objects/node-builders.ts'
 import { aTrigger, ON_V1, observedRotation } from '../../../../test/support/objects/rotation-builders.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import { Label } from '../../../api/v1alpha1/labels.ts'
+import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
 import type { RotationPolicy } from '../../../api/v1alpha1/rotation-policy.ts'
@@ -152,7 +152,74 @@ test('L2: a closed window ends an automatic operation, and does not bind a reque
   ])
 })
 
+describe('requested restarts', () => {
+  const ON = { mode: 'Manual', restarts: { enabled: true, conditions: ['KernelDeadlock'] } } satisfies RotationPolicy
+  const requesting = (node: object) => ({ members: [workers()[0]!, workers(node)[1]!] })
+  const annotated = requesting({ annotations: { [Annotation.restartRequired]: 'true' } })
+  const DONE = { total: 1, done: 1, skipped: 0, outOfDate: 0, inFlight: 0, failed: 0 }
+
+  test('are off by default, and the status says who waits', () => {
+    const scenario = started({}, {}, annotated)
+    expect(scenario.advance(0).message).toMatch(/policy.restarts is off.*: w2$/)
+    expect(scenario.operations).toEqual([])
+  })
+
+  test('wait for the window, and start nothing else in manual mode', () => {
+    const scenario = started(V2, { ...ON, ...NIGHTLY }, annotated)
+    expect(scenario.advance(599)).toMatchObject({ reason: 'WindowClosed' })
+    scenario.advance(1)
+    expect(scenario.operations).toMatchObject([
+      { spec: { selector: { names: ['w2'] }, restart: { when: 'Required' } } },
+    ])
+    expect(scenario.plan().actions).toEqual([])
+    scenario.cluster.spec.policy = { mode: 'Automatic' }
+    expect(scenario.plan().actions).toMatchObject([
+      { kind: 'CancelOperation', reason: 'policy.restarts was turned off' },
+    ])
+  })
+
+  test.each([
+    ['a request that a restart does not clear waits for the next day', {}, 1],
+    ['a new annotation does not', { [Annotation.restartRequired]: 'true' }, 2],
+  ])('%s', (_, annotations, operations) => {
+    const conditions = [{ type: 'KernelDeadlock', status: 'True' }]
+    const scenario = started({}, ON, requesting({ conditions }))
+    const id = scenario.operations[0]!.spec.restart!.id
+    scenario.facts = requesting({ conditions, annotations: { ...annotations, [Annotation.restartId]: id } })
+    scenario.end({ phase: 'Succeeded', counts: DONE })
+    scenario.advance(19 * 60)
+    expect(scenario.operations).toHaveLength(operations)
+    scenario.advance(60)
+    expect(scenario.operations).toHaveLength(2)
+  })
+})
+
+test('a setting that the provider does not report is unknown, not on target', () => {
+  const members = [...workers(), aMember('w3', { machine: { settings: {} } })]
+  expect(started({ offering: 'small' }, {}, { members }).advance(0).message).toBe(
+    'the provider reports no offering for w3, so it is unknown whether the settings are met',
+  )
+})
+
 describe('no hot loop', () => {
+  test('settings that a machine did not take are not tried again until the provider reports something else', () => {
+    const reports = (offering: string) => ({
+      members: [workers()[0]!, aMember('w2', { machine: { settings: { offering } } })],
+    })
+    const scenario = started({ offering: 'large' }, {}, reports('LARGE'))
+    const ready = {
+      type: 'Ready',
+      status: 'False',
+      reason: 'SettingsNotTaken',
+      message: '',
+      lastTransitionTime: '',
+    } as const
+    scenario.end({ phase: 'Failed', conditions: [ready] })
+    expect(scenario.advance(7 * 1440).reason).toBe('SettingsNotTaken')
+    scenario.facts = reports('large')
+    expect(scenario.advance(0).reason).toBe('Operating')
+  })
+
   test.each(['Failed', 'Succeeded'] as const)('operations that end as %s without progress back off', (phase) => {
     const scenario = started(V2)
     for (const pause of [10, 20, 40, 80, 160, 320, 360]) {

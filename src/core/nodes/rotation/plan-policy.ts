@@ -1,6 +1,6 @@
 /**
  * Automatic mode, and what a fleet needs to know of a cluster. First match: invalid policy; frozen; an operation is running; no
- * data; no drift; manual mode; wave, backoff or window, obstacle; otherwise start an operation.
+ * data; no drift; manual mode without a due restart; wave, backoff or window, obstacle; otherwise start an operation.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
@@ -15,12 +15,14 @@ import { holderOf } from '../cluster/held-cluster.ts'
 import { missingData, type Problem } from '../limits/preflight.ts'
 import { hasEnded } from '../run/operation-status.ts'
 import { note } from '../run/step.ts'
-import { type Attempts, attemptName, backoffHold, trackAttempt } from './attempts.ts'
+import { describeUnreported } from '../settings/out-of-date.ts'
+import { type Attempts, attemptName, backoffHold, futileHold, trackAttempt } from './attempts.ts'
 import { type Drift, describeDrift, findDrift, obstacle } from './drift.ts'
 import { freezeReason } from './freeze.ts'
 import { isAutomatic } from './gate.ts'
 import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
 import { isActive, isSupersedable } from './plan-requests.ts'
+import { restartRemarks, restartsAutomatically } from './requested-restarts.ts'
 import { type OperationOptions, renderOperation } from './rotate-request.ts'
 import { healthProblem, settledSince } from './settled.ts'
 import { fleetOf, waveHold } from './waves.ts'
@@ -46,7 +48,11 @@ interface Decision extends Hold {
 const isAutomaticMode = ({ spec }: ManagedCluster): boolean => spec.policy.mode === 'Automatic'
 
 export const hasPolicy = (cluster: ManagedCluster): boolean =>
-  isAutomaticMode(cluster) || fleetOf(cluster) !== undefined
+  isAutomaticMode(cluster) || restartsAutomatically(cluster) || fleetOf(cluster) !== undefined
+
+/** Requested restarts have a switch of their own. */
+const mayStart = (cluster: ManagedCluster, { restart }: OperationOptions): boolean =>
+  restart === undefined ? isAutomaticMode(cluster) : restartsAutomatically(cluster)
 
 const ROUTINE: ReadonlySet<NodeReason> = new Set(['UpToDate', 'Drifted', 'Operating', 'WindowClosed', 'WaveWaiting'])
 
@@ -78,7 +84,8 @@ function attemptsOf(observed: RotationObserved, now: number): Attempts {
   const { metadata, spec, status } = observed.cluster
   const { mode, version, maxNodeAge } = spec.policy
   const settings = Object.fromEntries(spec.nodeGroups.map((group) => [group.name, group.settings]))
-  const target = fnvHash(canonicalJson({ uid: metadata.uid, mode, version, maxNodeAge, settings }))
+  const restarts = restartsAutomatically(observed.cluster) && { restarts: true }
+  const target = fnvHash(canonicalJson({ uid: metadata.uid, mode, version, maxNodeAge, settings, ...restarts }))
   const before = status?.policy
   if (before?.target !== target) return { target, targetSince: formatTimestamp(now) }
   return omitUndefined<Attempts>({
@@ -91,8 +98,11 @@ function attemptsOf(observed: RotationObserved, now: number): Attempts {
 /** Reverting the spec must stop the spread of a bad image. An upgrade cannot be reverted, so it continues. */
 function stopOutdated({ cluster, operations }: RotationObserved, attempts: Attempts): RotationAction[] {
   const running = operations.filter((operation) => isAutomatic(operation) && isActive(operation))
-  if (!isAutomaticMode(cluster))
-    return running.map((operation) => ({ kind: 'CancelOperation', operation, reason: 'automatic mode was turned off' }))
+  const unwanted = running.find(({ spec }) => !mayStart(cluster, spec))
+  if (unwanted !== undefined) {
+    const reason = `${unwanted.spec.restart === undefined ? 'automatic mode' : 'policy.restarts'} was turned off`
+    return [{ kind: 'CancelOperation', operation: unwanted, reason }]
+  }
   return running
     .filter((operation) => isSupersedable(operation) && operation.metadata.name !== attemptName(attempts, 0))
     .map((operation) => ({ kind: 'SupersedeOperation', operation, by: attemptName(attempts, 1) }))
@@ -111,10 +121,15 @@ function decide(facts: PolicyFacts): Decision {
   const { observed, drifts } = facts
   const blocked = invalidPolicy(facts) ?? occupied(observed) ?? missingData(observed)
   if (blocked !== undefined) return blocked
-  if (drifts.length === 0)
-    return healthProblem(observed) ?? { reason: NodeReason.UpToDate, message: 'every node is on target' }
+  if (drifts.length === 0) return healthProblem(observed) ?? withoutDrift(observed)
   const decision = decideOnDrift(facts)
   return { ...decision, message: `${describeDrift(drifts)}: ${decision.message}` }
+}
+
+function withoutDrift(observed: RotationObserved): Problem {
+  const unknown = describeUnreported(observed.members, observed.cluster.spec.nodeGroups)
+  const message = [unknown ?? 'every node is on target', ...restartRemarks(observed)].join('; ')
+  return { reason: unknown === undefined ? NodeReason.UpToDate : NodeReason.NoData, message }
 }
 
 /** Reported before any drift, so that the mistake shows when it is made. */
@@ -132,16 +147,20 @@ function occupied({ cluster, freezes, operations }: RotationObserved): Problem |
   return running && { reason: NodeReason.Operating, message: `operation ${running.name} is running` }
 }
 
-function decideOnDrift({ observed, attempts, drifts, window, now }: PolicyFacts): Decision {
+function decideOnDrift({ observed, attempts, drifts: all, window, now }: PolicyFacts): Decision {
   const { cluster, earlierWaves, triggers } = observed
+  const drifts = all.filter(({ remedy }) => mayStart(cluster, remedy))
   const drifted = (message: string): Decision => ({ reason: NodeReason.Drifted, message })
-  if (!isAutomaticMode(cluster)) return drifted('policy.mode is Manual, so an operation must be requested')
+  if (drifts.length === 0) return drifted('policy.mode is Manual, so an operation must be requested')
   // Operation names, backoff and bake time rest on this record, so it is stored first.
   const stored = cluster.status?.policy
   if (stored?.target !== attempts.target) return drifted('the target is new')
   if (stored.attempt?.number !== attempts.attempt?.number) return drifted('an operation has just ended')
   if (triggers.length > 0) return drifted('a rotate trigger goes first')
-  const hold = waveHold(cluster, earlierWaves, now) ?? longer(backoffHold(observed, attempts, now), window)
+  const hold =
+    waveHold(cluster, earlierWaves, now) ??
+    futileHold(observed, attempts) ??
+    longer(backoffHold(observed, attempts, now), window)
   if (hold !== undefined) return hold
   const obstacles = drifts.map((drift) => obstacle(observed, drift, now))
   const start = drifts[obstacles.indexOf(undefined)]?.remedy

@@ -22,8 +22,8 @@ export function healthProblem(observed: RotationObserved): Problem | undefined {
 export function settledSince(observed: RotationObserved, drifts: readonly Drift[], now: number): string | undefined {
   const { cluster, nodesError, machinesError } = observed
   const before = cluster.status?.policy?.settledSince
-  // Some node is always about to age out, which says nothing about the target.
-  if (drifts.some(({ cause }) => cause !== 'age')) return undefined
+  // Some node is always about to age out or to request a restart, which says nothing about the target.
+  if (drifts.some(({ cause }) => cause !== 'age' && cause !== 'restart')) return undefined
   if ((nodesError ?? machinesError) !== undefined) return undefined
   const problem = healthProblem(observed)
   // An operation takes nodes down on purpose, and a restarted operator has no results yet. Neither restarts a bake of days.

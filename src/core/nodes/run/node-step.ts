@@ -35,6 +35,7 @@ import {
   isStopped,
   momentOf,
   PROVIDER_PATIENCE_MS,
+  reasonsToUpdate,
 } from './run-facts.ts'
 import type { MemberWithMachine, NextStep, StepView } from './step-view.ts'
 import { failStep, truncate } from './step-view.ts'
@@ -180,7 +181,10 @@ function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
     return failStep(NodeReason.Restored, `running with its previous settings, because ${cause}`)
   }
   if (differs(facts, member))
-    return failStep(NodeReason.SettingsNotTaken, 'it restarted but still differs from the desired settings')
+    return failStep(
+      NodeReason.SettingsNotTaken,
+      `it restarted but still differs from the desired settings: the provider reports ${reasonsToUpdate(facts, member).join('; ')}`,
+    )
   return finish(facts, member)
 }
 

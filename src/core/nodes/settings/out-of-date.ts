@@ -2,6 +2,7 @@
 
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { named } from '../limits/preflight.ts'
 import type { Member } from '../model.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { isBehind } from '../upgrade/version.ts'
@@ -22,6 +23,27 @@ export function settingsDrift(has: Settings | undefined, wanted: Settings): stri
   const otherImage = wanted.image !== undefined && has.image !== undefined && has.image !== wanted.image
   const others = DIFFERENCES.flatMap((difference) => difference(has, wanted) ?? [])
   return otherImage ? [`image ${has.image}, wanted ${wanted.image}`, ...others] : others
+}
+
+const COMPARED = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
+
+/** Wanted settings that the provider does not report of a running machine. It is neither out of date nor known to be up to date. */
+const unreportedSettings = ({ machine }: Member, wanted: Settings): string[] =>
+  machine?.state === 'Running'
+    ? COMPARED.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
+    : []
+
+/** Undefined if the provider reports every setting that the groups name. */
+export function describeUnreported(
+  members: readonly Member[],
+  groups: readonly { readonly name: string; readonly settings: Settings }[],
+): string | undefined {
+  const wanted = new Map(groups.map(({ name, settings }) => [name, settings]))
+  const fieldsOf = (member: Member): string[] => unreportedSettings(member, wanted.get(member.group) ?? {})
+  const unknown = members.filter((member) => fieldsOf(member).length > 0)
+  if (unknown.length === 0) return undefined
+  const fields = [...new Set(unknown.flatMap(fieldsOf))].join(' or ')
+  return `the provider reports no ${fields} for ${named(unknown)}, so it is unknown whether the settings are met`
 }
 
 export interface ReplacementTarget {

@@ -1,0 +1,55 @@
+/** Which nodes `policy.restarts` restarts without anybody asking for an operation. */
+import { Annotation } from '../../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
+import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
+import { named } from '../limits/preflight.ts'
+import type { Member } from '../model.ts'
+import { requestedRestart } from '../run/restart.ts'
+import type { RotationObserved } from './model.ts'
+import type { OperationOptions } from './rotate-request.ts'
+
+/** A request that a restart does not clear would restart its node for as long as the window is open. Less than a day, so that the next daily window is not missed. */
+const REST_HOURS = 20
+const REST_MS = REST_HOURS * 3_600_000
+
+export const restartsAutomatically = ({ spec }: ManagedCluster): boolean => spec.policy.restarts?.enabled === true
+
+function signalsOf({ spec }: ManagedCluster) {
+  const { enabled: _switch, ...signals } = spec.policy.restarts ?? {}
+  return signals
+}
+
+const requesting = ({ cluster, members }: RotationObserved): Member[] =>
+  members.filter((member) => member.node !== undefined && requestedRestart(member, signalsOf(cluster)) !== undefined)
+
+/** The restart ID that stays on the Node tells when it was restarted. Kobe's own annotation is removed then, so it is always a new request. */
+function isResting({ node }: Member, now: number): boolean {
+  const { [Annotation.restartId]: id = '', [Annotation.restartRequired]: request = 'false' } = node?.annotations ?? {}
+  const seconds = /^auto-(\d+)$/.exec(id)?.[1]
+  return request === 'false' && seconds !== undefined && now < Number(seconds) * 1_000 + REST_MS
+}
+
+export const dueRestarts = (observed: RotationObserved, now: number): Member[] =>
+  restartsAutomatically(observed.cluster) ? requesting(observed).filter((member) => !isResting(member, now)) : []
+
+/** Nodes beyond the limit of a selector are left to the next operation. */
+export const restartOptions = (cluster: ManagedCluster, due: readonly Member[], now: number): OperationOptions => ({
+  type: 'Rollout',
+  strategy: 'Restart',
+  selector: { names: due.slice(0, MAX_SELECTED_NAMES).map(({ name }) => name) },
+  restart: { ...signalsOf(cluster), when: 'Required', id: `auto-${Math.floor(now / 1_000)}` },
+})
+
+/** What there is to say about restarts while none is due. */
+export function restartRemarks(observed: RotationObserved): string[] {
+  const remark = (members: readonly Member[], text: string): string[] =>
+    members.length === 0 ? [] : [`${text}: ${named(members)}`]
+  const asking = requesting(observed)
+  if (!restartsAutomatically(observed.cluster))
+    return remark(asking, 'policy.restarts is off, so these requests for a restart wait for you')
+  const silent = observed.members.filter(({ machine }) => machine?.restartUnknown !== undefined)
+  return [
+    ...remark(asking, `still requesting a restart after one, and restarted at most every ${REST_HOURS} hours`),
+    ...remark(silent, `unknown whether a restart is required (${silent[0]?.machine?.restartUnknown})`),
+  ]
+}
