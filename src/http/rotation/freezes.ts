@@ -1,0 +1,73 @@
+/** Sets and lifts the freeze objects of a cluster. */
+import { type Static, Type } from '@sinclair/typebox'
+import { CONFIG_MAPS } from '../../api/core-resources.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import {
+  freezeObjects,
+  freezesFor,
+  ownFreezes,
+  renderFreeze,
+  requestedFreezeName,
+} from '../../core/nodes/rotation/freeze.ts'
+import type { KubeClient } from '../../kube/client.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
+import { refOf } from '../../kube/request-path.ts'
+import { applyTrigger, listTriggers } from '../../kube/triggers.ts'
+import { ClusterView } from '../clusters/cluster-schema.ts'
+import { clusterView } from '../clusters/cluster-view.ts'
+import { ApiError } from '../errors.ts'
+import { FreezeView } from './rotation-view.ts'
+
+export const UnfreezeQuery = Type.Object({
+  all: Type.Optional(
+    Type.Unsafe<'true' | 'false'>({
+      type: 'string',
+      enum: ['true', 'false'],
+      description: 'Also lift the freezes of other requesters, and those that were created as ConfigMaps.',
+    }),
+  ),
+})
+export type UnfreezeQuery = Static<typeof UnfreezeQuery>
+
+export const UnfrozenView = Type.Object(
+  {
+    ...ClusterView.properties,
+    lifted: Type.Optional(Type.Array(FreezeView, { description: 'The freezes that were lifted.' })),
+  },
+  { description: 'The cluster, with the freezes that still hold.' },
+)
+
+export async function freeze(
+  client: KubeClient,
+  cluster: ManagedCluster,
+  requestedBy: string,
+  reason = `requested by ${requestedBy}`,
+): Promise<ClusterView> {
+  const name = requestedFreezeName(cluster, await listTriggers(client, cluster), requestedBy)
+  await applyTrigger(client, renderFreeze(cluster, { name, reason, requestedBy }))
+  return await viewWithFreezes(client, cluster)
+}
+
+/** `policy.freeze` belongs to whoever owns the manifest, and GitOps would put it back. */
+export async function unfreeze(
+  client: KubeClient,
+  cluster: ManagedCluster,
+  identity: string,
+  { all }: UnfreezeQuery,
+): Promise<Static<typeof UnfrozenView>> {
+  const { freeze: byPolicy } = cluster.spec.policy
+  if (byPolicy !== undefined) {
+    const detail = `spec.policy.freeze is set (${byPolicy.reason}): remove it from the ManagedCluster first`
+    throw new ApiError('frozen_by_policy', { detail, field: 'name' })
+  }
+  const triggers = await listTriggers(client, cluster)
+  const objects = all === 'true' ? freezeObjects(cluster, triggers) : ownFreezes(cluster, triggers, identity)
+  for (const object of objects) await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
+  return { ...(await viewWithFreezes(client, cluster)), lifted: freezesFor(cluster, objects) }
+}
+
+/** The status follows a moment later, and only while an operator leads. */
+async function viewWithFreezes(client: KubeClient, cluster: ManagedCluster): Promise<ClusterView> {
+  const freezes = freezesFor(cluster, await listTriggers(client, cluster))
+  return clusterView({ ...cluster, status: { ...cluster.status, freezes } })
+}
