@@ -905,6 +905,21 @@ spec:
                     - etcd
                     - control
                     - worker
+                repair:
+                  description: How operations treat nodes that are not Ready.
+                  type: object
+                  properties:
+                    deadAfter:
+                      description: "A node that has not been Ready for this long is dead: it is replaced or removed without waiting for healthy neighbours. Default: 10m."
+                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      maxLength: 64
+                      type: string
+                    unreadyWorkers:
+                      type: string
+                      enum:
+                        - BlockAll
+                        - CountInGroup
+                      description: "`BlockAll` (default): a worker that is not Ready keeps every healthy node from going down. `CountInGroup`: it only counts against `maxUnavailable` of its own group."
                 policy:
                   description: When operations start and may proceed.
                   type: object

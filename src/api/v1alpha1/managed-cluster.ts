@@ -35,6 +35,7 @@ export type {
 
 import { stringMap } from '../field.ts'
 import { NotificationsSchema } from './notifications.ts'
+import { RepairSchema } from './repair.ts'
 import { PolicySchema } from './rotation-policy.ts'
 
 export { MAX_BATCH } from './managed-cluster-status.ts'
@@ -171,6 +172,7 @@ const ManagedClusterSpecSchema = withRules(
       ),
       ['etcd', 'control', 'worker'],
     ),
+    repair: optional(RepairSchema),
     policy: defaulted(PolicySchema, {}),
     notifications: optional(NotificationsSchema),
   }),

@@ -66,7 +66,7 @@ describe('L4: triggers are ConfigMaps', () => {
     ['zone', 'a'],
     ['zones', ''],
     ['image', ' '],
-    ['groups', 'workers'],
+    ['groups', ''],
     ['maxUnavailable', '0'],
     ['maxSurge', '-1'],
     ['drainTimeout', '5'],

@@ -54,7 +54,7 @@ export function renderRotation(
   )
 }
 
-export function optionsOf(request: RotateRequest): OperationOptions {
+export function optionsOf(request: RotateRequest & Pick<OperationOptions, 'overrides'>): OperationOptions {
   const { maxUnavailable, maxSurge, drainTimeout, cordonAllOld, allowLastWorker, createdBefore, selector } = request
   return omitUndefined<OperationOptions>({
     type: 'Rollout',
@@ -66,6 +66,8 @@ export function optionsOf(request: RotateRequest): OperationOptions {
     allowLastWorker,
     createdBefore,
     selector,
+    groups: request.groups?.slice(),
+    overrides: request.overrides,
   })
 }
 

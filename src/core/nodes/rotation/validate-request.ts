@@ -12,7 +12,6 @@ export interface InvalidOption {
 
 const HINTS: Readonly<Record<string, string>> = {
   image: 'must have 1 to 512 characters',
-  groups: 'names the groups that get the image, so it needs an image',
   maxUnavailable: 'must be a number of at least 1 or a percentage, such as 2 or 10%',
   maxSurge: 'must be a number or a percentage, such as 0, 2 or 10%',
   drainTimeout: 'must be a duration such as 90s, 5m or 1h30m',
@@ -25,9 +24,8 @@ const invalid = (field: string, otherwise?: string): InvalidOption => ({
 })
 
 export function invalidOption(request: RotateRequest): InvalidOption | undefined {
-  const { image, groups, drainTimeout } = request
+  const { image, drainTimeout } = request
   if (image !== undefined && !/^.{1,512}$/.test(image)) return invalid('image')
-  if (groups !== undefined && image === undefined) return invalid('groups')
   if (drainTimeout !== undefined && parseDuration(drainTimeout) === undefined) return invalid('drainTimeout')
   const parsed = parseObject('NodeOperation', {
     apiVersion: API_VERSION,
