@@ -6,7 +6,7 @@
  *   Stopped  --Start-->   Starting             Created  --Stop-->    stays Created
  *   Alert    --Start-->   Starting             Error    --Stop-->    stays Error
  *   Running  --Stop-->    Stopping             Destroying --Destroy--> stays Destroying
- *   Alert    --Stop-->    Stopping             Running  --Scale-->   Scaling
+ *   Alert    --Stop-->    Stopping             Running, Alert --Scale--> Scaling
  *   Running  --Rollout--> Updating             Running  --Upgrade--> Upgrading
  *   Alert    --Rollout--> Updating             Alert    --Upgrade--> Upgrading (to resume the same upgrade only)
  *   Running, Alert, Stopped, Error --Destroy--> Destroying
@@ -23,7 +23,7 @@ type Entry = ClusterState | typeof UNCHANGED
 const ENTRIES: Readonly<Record<OperationType, Partial<Readonly<Record<ClusterState, Entry>>>>> = {
   Rollout: { Running: ClusterState.Updating, Alert: ClusterState.Updating },
   Upgrade: { Running: ClusterState.Upgrading, Alert: ClusterState.Upgrading },
-  Scale: { Running: ClusterState.Scaling },
+  Scale: { Running: ClusterState.Scaling, Alert: ClusterState.Scaling },
   Start: {
     Created: ClusterState.Starting,
     Stopped: ClusterState.Starting,

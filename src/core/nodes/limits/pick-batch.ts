@@ -1,16 +1,18 @@
 /**
  * Which nodes go next. Evaluation order:
  * tiers as `order` says · first group with work · what is left out is noted · nodes that are down already, then those that are
- * not Ready, then marked ones, then the rest; the operator's own node last · as many as the budget leaves.
+ * not Ready, then marked ones, then the rest; the operator's own node last · as many as the budget leaves. Dead nodes get batches of their own.
  */
 import { MAX_BATCH, type NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
 import { surgeRoom } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { type LeftOut, leavesOut, undecidedRestarts } from '../run/left-out.ts'
+import { notRestarted } from '../run/not-restarted.ts'
 import { completedRestart, isRestart } from '../run/restart.ts'
-import { differs, hasNode, isServing, isStopped, isWork, type RunFacts } from '../run/run-facts.ts'
+import { differs, hasNode, isSchedulableWorker, isServing, isStopped, isWork, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf, resolveAmount, unavailableIn } from './budget.ts'
+import { isDead } from './repair.ts'
 import type { Stage } from './stages.ts'
 import { inStages } from './stages.ts'
 
@@ -51,7 +53,7 @@ export function workOf(facts: RunFacts): Work {
     leftOut.push(...undecidedRestarts(facts, group.name))
     if (candidates.length > 0) queue.push({ group, candidates: inOrder(candidates) })
   }
-  return { queue: inStages(facts, queue), leftOut }
+  return { queue: inStages(facts, queue), leftOut: [...leftOut, ...notRestarted(facts)] }
 }
 
 function inOrder(candidates: readonly Member[]): Member[] {
@@ -81,7 +83,7 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   const [next] = work.queue
   if (next === undefined) return undefined
   const { group, candidates } = next
-  const eligible = oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
+  const eligible = eligibleIn(facts, next)
   const surge = surgeSize(facts, next)
   if (surge > 0) {
     const members = eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates)))
@@ -97,7 +99,7 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   const names = new Set(unavailable.map(({ name }) => name))
   const members: Member[] = []
   let down = unavailable.length
-  for (const candidate of eligible) {
+  for (const candidate of sparingOneWorker(facts, eligible)) {
     if (members.length >= size) break
     // What is down already costs nothing: it is brought back.
     if (!names.has(candidate.name)) {
@@ -108,6 +110,18 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   }
   const message = `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable, ${unavailable.length} are`
   return { group, members, message }
+}
+
+function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Member[] {
+  const dead = candidates.filter((member) => isDead(facts, member))
+  return dead.length > 0 ? dead : oneStatefulNode(facts, oneZoneEach(facts, group, candidates))
+}
+
+/** The budget counts cordoned workers too, so it alone would let one batch take all that are schedulable. */
+function sparingOneWorker(facts: RunFacts, candidates: readonly Member[]): readonly Member[] {
+  if (facts.schedulableWorkers === facts.counts.worker) return candidates
+  let left = Math.max(1, facts.schedulableWorkers - 1)
+  return candidates.filter((member) => !isSchedulableWorker(member) || !isServing(member) || left-- > 0)
 }
 
 /** How many replacements may join before their predecessors go; 0 if nodes go down first. */

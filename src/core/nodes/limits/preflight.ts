@@ -1,13 +1,16 @@
 /**
  * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
- * to the stop. All failures are collected.
+ * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane alive.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isLeftover } from '../run/left-out.ts'
-import { hasNode, isRunning, type RunFacts } from '../run/run-facts.ts'
+import { overridesOf } from '../run/overrides.ts'
+import { hasNode, isRunning, isServing, type RunFacts } from '../run/run-facts.ts'
+import { budgetOf } from './budget.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
+import { isRepair } from './repair.ts'
 
 export interface Problem {
   readonly reason: NodeReason
@@ -33,7 +36,7 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
   const { allowApiDowntime } = facts.observed.operation.spec
   const guarded = allowApiDowntime ? going.filter(({ type }) => cannotLose(type, facts.counts) === undefined) : going
   const question = { facts, going: guarded, names, others }
-  return CHECKS.flatMap((check) => check(question) ?? [])
+  return (isRepair(facts, going) ? CONTROL_PLANE_CHECKS : CHECKS).flatMap((check) => check(question) ?? [])
 }
 
 /** What could not be read, and why; undefined if both nodes and machines are known. */
@@ -57,24 +60,7 @@ export function named(members: readonly { readonly name: string }[]): string {
 
 type Check = (question: PreflightInput) => Problem | undefined
 
-const CHECKS: readonly Check[] = [
-  function everyOtherMachineRuns({ others }) {
-    const down = others.filter((member) => !isRunning(member))
-    if (down.length === 0) return undefined
-    const unlisted = down.find(({ machine }) => machine === undefined)?.name
-    const hint =
-      unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; if it is gone, delete its Node)`
-    return {
-      reason: NodeReason.PreflightFailed,
-      message: `${down.length} other machine(s) are not running: ${named(down)}${hint}`,
-    }
-  },
-  function everyOtherNodeIsReady({ others }) {
-    const notReady = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)
-    if (notReady.length === 0) return undefined
-    const message = `${notReady.length} other node(s) are not Ready: ${named(notReady)}`
-    return { reason: NodeReason.PreflightFailed, message }
-  },
+const CONTROL_PLANE_CHECKS: readonly Check[] = [
   function quorumStays({ facts, going }) {
     for (const member of going) {
       if (!holdsEtcd(facts, member) || hasNoVoteToLose(facts, member)) continue
@@ -88,10 +74,34 @@ const CHECKS: readonly Check[] = [
     for (const name of facts.observed.serving) if (!names.has(name)) return undefined
     return { reason: NodeReason.PreflightFailed, message: 'no other control node serves the API' }
   },
+]
+
+const CHECKS: readonly Check[] = [
+  function everyOtherMachineRuns({ others }) {
+    const down = others.filter((member) => !isRunning(member))
+    if (down.length === 0) return undefined
+    const unlisted = down.find(({ machine }) => machine === undefined)?.name
+    const hint =
+      unlisted === undefined ? '' : ` (the provider does not list ${unlisted}; if it is gone, delete its Node)`
+    return {
+      reason: NodeReason.PreflightFailed,
+      message: `${down.length} other machine(s) are not running: ${named(down)}${hint}`,
+    }
+  },
+  function everyOtherNodeIsReady({ facts, going, others }) {
+    const all = others.filter((member) => isRunning(member) && hasNode(member) && !member.node?.ready)
+    const notReady = facts.spec.repair?.unreadyWorkers === 'CountInGroup' ? beyondBudget(facts, going, all) : all
+    if (notReady.length === 0) return undefined
+    const message = `${notReady.length} other node(s) are not Ready: ${named(notReady)}`
+    return { reason: NodeReason.PreflightFailed, message }
+  },
+  ...CONTROL_PLANE_CHECKS,
   function healthChecksPass({ facts }) {
     const { consecutive } = facts.spec.pace
     const results = new Map(facts.observed.health.map((result) => [result.name, result]))
+    const { skipHealthChecks = [] } = overridesOf(facts.observed)
     for (const { name } of facts.spec.healthChecks) {
+      if (skipHealthChecks.includes(name)) continue
       const { passes, message } = results.get(name) ?? { passes: 0, message: 'no data' }
       if (passes >= consecutive) continue
       const count = `${passes} of ${consecutive} passes in a row`
@@ -100,6 +110,14 @@ const CHECKS: readonly Check[] = [
     return undefined
   },
 ]
+
+/** Of the nodes that are not Ready: those that are no workers, and the workers of this group if its budget does not cover them. */
+function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: readonly Member[]): Member[] {
+  const group = going[0]?.group ?? ''
+  const down = notReady.filter((member) => member.group === group).length
+  const isCovered = !going.some(isServing) || down + going.length <= budgetOf(facts, group)
+  return notReady.filter((member) => member.type !== 'worker' || (member.group === group && !isCovered))
+}
 
 /** It is down already: bringing it back takes nothing from anybody. */
 const isDown = ({ machine }: Member): boolean =>

@@ -1,6 +1,7 @@
 /**
- * Splits the work into stages; a batch never spans two. Each group goes by service tier. Nodes with long jobs follow the other
- * groups of their type. A rotation also takes nodes that are down first, alternates between zones, and ends with the operator's node.
+ * Splits the work into stages; a batch never spans two. Nodes that are down go first, across the groups. Each group goes by
+ * service tier. Nodes with long jobs follow the other groups of their type. A rotation also alternates between zones, and ends
+ * with the operator's node.
  */
 
 import type { NodeGroup } from '../../../api/v1alpha1/node-group.ts'
@@ -20,10 +21,14 @@ const DOWN = -1
 
 export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
   const replaces = isReplace(facts.observed)
+  // An upgrade keeps its order, because no kubelet may be newer than an API server.
+  const downGoFirst =
+    facts.holder.type !== 'Upgrade' && groups.slice(1).some(({ candidates }) => !candidates.every(isServing))
   const stages = groups.flatMap(({ group, candidates }, index) => {
     const endOfType = groups.findLastIndex((other) => other.group.type === group.type) + 0.5
     const positionOf = (member: Member): number => {
-      if (replaces && member.node?.holdsOperator && tierOf(facts, member) !== DOWN) return groups.length
+      if (downGoFirst && !isServing(member)) return index - groups.length
+      if (goesLast(facts, member)) return groups.length
       return isPostponed(facts, member) ? endOfType : index
     }
     return [...Map.groupBy(candidates, positionOf)].flatMap(([position, members]) =>
@@ -39,6 +44,9 @@ export function inStages(facts: RunFacts, groups: readonly Stage[]): Stage[] {
     .sort((a, b) => a.position - b.position || a.tier - b.tier)
     .map(({ group, own }) => ({ group, candidates: replaces ? acrossZones(own) : own }))
 }
+
+const goesLast = (facts: RunFacts, member: Member): boolean =>
+  isReplace(facts.observed) && member.node?.holdsOperator === true && tierOf(facts, member) !== DOWN
 
 function tierOf({ observed }: RunFacts, member: Member): number {
   if (isReplace(observed) && notInService(observed, member) !== undefined) return DOWN

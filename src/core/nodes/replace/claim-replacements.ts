@@ -13,10 +13,11 @@ import { isPostponed } from '../limits/long-jobs.ts'
 import type { BatchSelection, Work } from '../limits/pick-batch.ts'
 import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
 import { named } from '../limits/preflight.ts'
+import { imageChangesWith } from '../limits/repair.ts'
 import type { Member } from '../model.ts'
 import { leavesOut } from '../run/left-out.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import { differs, hasMachine } from '../run/run-facts.ts'
+import { differs, hasMachine, needsRepair } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { note } from '../run/step.ts'
 import type { Ledger } from './ledger.ts'
@@ -24,6 +25,7 @@ import {
   aliveIn,
   baseSize,
   isAlive,
+  isInLedger,
   isSpare,
   notInService,
   predecessorOf,
@@ -85,6 +87,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   const status = omitUndefined<ManagedClusterStatus>({
     ...observed.cluster.status,
     ...ledger,
+    imageChanges: imageChangesWith(facts, members[0]),
     operation: { ...holder, batch },
   })
   const message = `next: ${named(members) || 'no node'} (${pick.message})`
@@ -115,8 +118,11 @@ const entryFor = (facts: RunFacts, member: Member): BatchNode =>
     name: member.name,
     ...bootIdOf(member),
     machineId: member.machine?.id ?? facts.observed.etcd?.members.find(({ name }) => name === member.name)?.machineId,
-    surplus: (hasMachine(member) && !differs(facts, member)) || undefined,
+    surplus: isSurplus(facts, member) || undefined,
   })
+
+const isSurplus = (facts: RunFacts, member: Member): boolean =>
+  hasMachine(member) && !differs(facts, member) && (isInLedger(facts.observed, member) || !needsRepair(facts, member))
 
 function withSurge({ observed }: RunFacts, { group, surge, nodes, startedAt }: Batch): Ledger {
   const ledger = settledLedger(observed)

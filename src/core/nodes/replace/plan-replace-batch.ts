@@ -5,7 +5,12 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import type { Batch, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type {
+  Batch,
+  BatchNode,
+  ManagedClusterStatus,
+  OperationHolder,
+} from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -96,10 +101,14 @@ function restrain(facts: RunFacts, view: StepView, hold: Problem | undefined): S
   if (member === undefined || !isAlive(member) || isStaying(entry) || view.change?.failed) return view
   const withdrawn = { entry, member, step, change: { withdrawn: true } }
   if (!view.beforeStop) return facts.holder.freeze !== undefined && isOverdue(facts) ? withdrawn : view
-  if (mustWithdraw(facts, member, hold)) return withdrawn
+  if (hasRecovered(facts, entry, member) || mustWithdraw(facts, member, hold)) return withdrawn
   if (hold === undefined) return view
   return { entry, member, step: hold.reason === NodeReason.Provisioning ? 'Provisioning' : step, waits: hold.message }
 }
+
+/** It was claimed only because it was dead. */
+const hasRecovered = (facts: RunFacts, entry: BatchNode, member: Member): boolean =>
+  !entry.surplus && !facts.batch?.surge && isServing(member) && !differs(facts, member)
 
 function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined): boolean {
   const { observed, holder, batch } = facts

@@ -1,12 +1,21 @@
 /** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { cannotLose } from '../limits/quorum.ts'
+import { isDead } from '../limits/repair.ts'
 import type { Member } from '../model.ts'
 import { cannotReplace } from '../replace/cannot-replace.ts'
 import { isAlive, surgeRoom } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isRestart, restartUndecided } from './restart.ts'
-import { hasFailedToJoin, isSelected, isServing, isStopped, isWork, type RunFacts } from './run-facts.ts'
+import {
+  hasFailedToJoin,
+  isSchedulableWorker,
+  isSelected,
+  isServing,
+  isStopped,
+  isWork,
+  type RunFacts,
+} from './run-facts.ts'
 
 export interface LeftOut {
   readonly name: string
@@ -22,7 +31,10 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
   const unsupported = providerLimit(facts, member)
   if (unsupported !== undefined) return { reason: NodeReason.Unsupported, message: unsupported }
   if (leavesNoWorker(facts, member) && !operation.spec.allowLastWorker)
-    return { reason: NodeReason.LastWorker, message: 'the only worker, and allowLastWorker is not set' }
+    return {
+      reason: NodeReason.LastWorker,
+      message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker, and allowLastWorker is not set`,
+    }
   if (member.node?.doNotDisrupt === true)
     return { reason: NodeReason.DoNotDisrupt, message: 'it is annotated do-not-disrupt' }
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
@@ -34,17 +46,19 @@ function providerLimit(facts: RunFacts, member: Member): string | undefined {
   return skipped ?? (isReplace(facts.observed) ? cannotReplace(facts, member) : undefined)
 }
 
-function leavesNoWorker({ observed, counts }: RunFacts, member: Member): boolean {
-  if (member.type !== 'worker' || counts.worker !== 1) return false
+function leavesNoWorker(facts: RunFacts, member: Member): boolean {
+  const { observed, counts, schedulableWorkers } = facts
+  const isLast = counts.worker === 1 || (schedulableWorkers === 1 && isSchedulableWorker(member))
+  if (member.type !== 'worker' || !isLast || isDead(facts, member)) return false
   return isReplace(observed) ? isServing(member) && surgeRoom(observed, member.group) === 0 : !isStopped(member)
 }
 
 const skipMessage = ({ holder }: RunFacts, { name }: Member): string =>
   holder.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
-/** Left behind by an earlier run: work that is down already, or carries the mark, and that this run brings back. */
+/** Left behind by an earlier run: work that is stopped or dead, or carries the mark, and that this run brings back. */
 export const isLeftover = (facts: RunFacts, member: Member): boolean =>
-  (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member)) &&
+  (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
   isWork(facts, member) &&
   leavesOut(facts, member) === undefined
 

@@ -4,19 +4,21 @@
  * already down are always brought back.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { Batch, BatchNode, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, BatchNode, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { setHolder } from '../cluster/held-cluster.ts'
+import { setCluster } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
+import type { Member } from '../model.ts'
 import { takesNodeDown } from './action.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
+import { notRestartedAfter } from './not-restarted.ts'
 import { isRestart } from './restart.ts'
 import { batchDeadline, isServing, type RunFacts } from './run-facts.ts'
 import { note, POLL_MS, type Step } from './step.ts'
@@ -24,8 +26,9 @@ import type { StepView } from './step-view.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const rival = rivalOperation(facts.observed)
-  const views = batch.nodes
-    .map((entry) => withDeadline(facts, nextStepOf(facts, entry)))
+  const steps = batch.nodes.map((entry) => nextStepOf(facts, entry))
+  const views = steps
+    .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))
     .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
@@ -40,6 +43,16 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
   const message = `not done within ${nodeTimeoutOf(facts.spec)}: ${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`
   return failed(view, NodeReason.NodeTimeout, message)
 }
+
+/** A node that runs out of time during a pause fails because of the pause, not because of the step that it had reached. */
+function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView, view: StepView): StepView {
+  const failure = view.change?.failed
+  if (failure === undefined || !(before.beforeStop || failure.reason === NodeReason.DrainFailed)) return view
+  const [cause] = preflight(facts, membersOf(steps))
+  return cause === undefined ? view : failed(view, cause.reason, `paused: ${cause.message}; ${failure.message}`)
+}
+
+const membersOf = (views: readonly StepView[]): Member[] => views.flatMap(({ member }) => member ?? [])
 
 /** The batch has failed: what has not gone down yet does not go down any more. */
 function abortWithBatch(view: StepView): StepView {
@@ -88,8 +101,13 @@ function withProgress(facts: RunFacts, views: readonly StepView[]): OperationHol
 }
 
 function write(facts: RunFacts, views: readonly StepView[], holder: OperationHolder): Step {
+  const { cluster } = facts.observed
+  const notRestarted =
+    holder.outcome === undefined ? cluster.status?.notRestarted : notRestartedAfter(facts, holder.batch?.nodes ?? [])
   return {
-    actions: [setHolder(facts.observed.cluster, holder)],
+    actions: [
+      setCluster(cluster, omitUndefined<ManagedClusterStatus>({ ...cluster.status, notRestarted, operation: holder })),
+    ],
     notes: views.flatMap(noteOf),
     reason: NodeReason.BatchClaimed,
     message: summary(views),
@@ -157,10 +175,7 @@ function takeSteps(facts: RunFacts, batch: Batch, views: readonly StepView[]): S
 
 function holdOf(facts: RunFacts, views: readonly StepView[]): Problem[] {
   if (!views.some(({ beforeStop }) => beforeStop === true)) return []
-  return preflight(
-    facts,
-    views.flatMap(({ member }) => member ?? []),
-  )
+  return preflight(facts, membersOf(views))
 }
 
 /** Lets steps through, or says why not. Stops are counted one by one, so that no two of them spend the same place. */

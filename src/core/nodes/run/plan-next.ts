@@ -15,12 +15,14 @@ import { awaitJobs } from '../limits/long-jobs.ts'
 import type { Work } from '../limits/pick-batch.ts'
 import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
 import { named, type Problem, preflight } from '../limits/preflight.ts'
+import { tooManyDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { withFailure } from '../replace/auto-freeze.ts'
 import { isCordonedInAdvance } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { deferred } from '../rotation/gate.ts'
+import { isScaleUp } from '../scale/scale-target.ts'
 import { restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
 import { cancellation, isCancelled } from './cancellation.ts'
@@ -96,10 +98,12 @@ export function cancelled(facts: RunFacts): Step | undefined {
   return end(facts, cancellation(facts.observed, `after ${done} node(s)${failure}`))
 }
 
+const fatalProblem = (facts: RunFacts): Problem | undefined => rivalOperation(facts.observed) ?? tooManyDead(facts)
+
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
-  const rival = rivalOperation(facts.observed)
-  if (rival !== undefined) return end(facts, { phase: 'Failed', ...rival })
+  const fatal = fatalProblem(facts)
+  if (fatal !== undefined) return end(facts, { phase: 'Failed', ...fatal })
   const work = workOf(facts)
   const undecided = awaitRestartAnswers(facts, work)
   if (undecided !== undefined) return undecided
@@ -130,11 +134,12 @@ function successMessage(facts: RunFacts, leftOut: number): string {
   return isRestart(facts) ? 'no node needed a restart' : 'every node was up to date'
 }
 
-/** What keeps anything new from starting. */
-export const freezesOf = ({ spec, observed }: RunFacts): readonly { readonly reason: string }[] => [
-  ...(spec.policy.freeze === undefined ? [] : [spec.policy.freeze]),
-  ...observed.freezes,
-]
+/** What keeps anything new from starting. Capacity can be added at any time. */
+export function freezesOf(facts: RunFacts): readonly { readonly reason: string }[] {
+  const { spec, observed } = facts
+  const freezes = [...(spec.policy.freeze === undefined ? [] : [spec.policy.freeze]), ...observed.freezes]
+  return freezes.length > 0 && isScaleUp(facts) ? [] : freezes
+}
 
 /** Nodes that an earlier run left behind and that are still on their way back are waited for. */
 function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {

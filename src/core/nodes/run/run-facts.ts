@@ -11,6 +11,7 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
+import { isDead, isNamed } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
@@ -31,6 +32,8 @@ export interface RunFacts {
   readonly byGroup: ReadonlyMap<string, readonly Member[]>
   /** Members of each type. */
   readonly counts: Readonly<Record<NodeGroup['type'], number>>
+  /** Workers that nobody else has cordoned. */
+  readonly schedulableWorkers: number
   /** Whether etcd runs on machines of its own. */
   readonly externalEtcd: boolean
   readonly wanted: ReadonlyMap<string, Settings>
@@ -59,6 +62,7 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
     byName: new Map(observed.members.map((member) => [member.name, member])),
     byGroup,
     counts,
+    schedulableWorkers: observed.members.filter(isSchedulableWorker).length,
     externalEtcd: counts.etcd > 0,
     wanted: new Map((holder.wanted ?? []).map(({ name, settings }) => [name, settings])),
     batch: holder.batch,
@@ -66,6 +70,9 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
     skipped: new Set((holder.skipped ?? []).map(({ name }) => name)),
   }
 }
+
+/** Our own cordons end with their batch, and a worker that is down is expected back. */
+export const isSchedulableWorker = ({ type, node }: Member): boolean => type === 'worker' && node?.cordon !== 'foreign'
 
 /** The settings are fixed when the work begins: a group that appears later waits for the next run. */
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
@@ -147,13 +154,17 @@ export function hasFailedToJoin(facts: RunFacts, member: Member): boolean {
   return differs(facts, member) || facts.now >= (createdAtOf(member) ?? 0) + nodeTimeoutMs(facts)
 }
 
+/** A rotation replaces a dead node even if it is up to date: a worker always, any other node if it was named. */
+export const needsRepair = (facts: RunFacts, member: Member): boolean =>
+  isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
+
 /** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
 export function isWork(facts: RunFacts, member: Member): boolean {
   if (facts.holder.type === 'Upgrade') return differs(facts, member)
   const replaces = isReplace(facts.observed)
   if (replaces && hasFailedToJoin(facts, member)) return true
   if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
-  if (replaces) return isOrphan(member) || differs(facts, member)
+  if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)
   return isStopped(member) || needsRestart(facts, member)
 }
 

@@ -13,6 +13,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { missingData, named, type Problem, preflight } from '../limits/preflight.ts'
+import { isDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
@@ -36,7 +37,7 @@ export function removalBlockers(facts: RunFacts, scale: ScaleTarget): Problem[] 
   const leaving = leavingMembers(facts, scale)
   const problems = preflight(facts, leaving)
   if (problems.length > 0) return problems
-  const unlisted = leaving.filter(({ machine }) => machine === undefined)
+  const unlisted = leaving.filter((member) => member.machine === undefined && !isDead(facts, member))
   if (unlisted.length > 0)
     return [{ reason: NodeReason.PreflightFailed, message: `the provider lists no machine for ${named(unlisted)}` }]
   const annotated = leaving.filter(({ node }) => node?.doNotDisrupt)

@@ -1,10 +1,11 @@
 /** Turns the request of a Scale into the nodes to remove or the machines to create, or refuses it. */
 import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { stateOf } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { isServing } from '../run/run-facts.ts'
+import { hasMachine, isServing, type RunFacts } from '../run/run-facts.ts'
 import { pickForRemoval } from './placement.ts'
 
 export type ScaleTarget = NonNullable<OperationHolder['scale']>
@@ -26,24 +27,47 @@ export function scaleTarget(observed: NodesObserved): ScaleTarget | undefined {
   return typeof target === 'string' ? undefined : target
 }
 
+export function isScaleUp({ holder, observed }: RunFacts): boolean {
+  const scale = holder.scale ?? scaleTarget(observed)
+  return scale !== undefined && scale.to > scale.from
+}
+
 /** A string is the reason for a refusal. */
 function resolve(observed: NodesObserved): ScaleTarget | string {
   const requested = requestedMembers(observed)
   if (typeof requested === 'string') return requested
   const group = groupOf(observed, requested)
   if (typeof group === 'string') return group
-  const members = observed.members.filter((member) => member.group === group.name)
-  const from = members.length
+  const from = observed.members.filter((member) => member.group === group.name).length
   const target = { group: group.name, from, to: observed.operation.spec.size ?? from - requested.length, nodes: [] }
-  const limit = exceededLimit(observed, target)
+  // Removing the Node of a machine that is gone does not resize a scaling group.
+  const limit = requested.length > 0 && !requested.some(hasMachine) ? undefined : exceededLimit(observed, target)
   if (limit !== undefined) return limit
   if (target.to === from) return target
-  if (target.to > from) return growth(observed, group, target)
+  return target.to > from ? growth(observed, group, target) : shrinkage(observed, group, target, requested)
+}
+
+function shrinkage(
+  observed: NodesObserved,
+  group: NodeGroup,
+  target: ScaleTarget,
+  requested: readonly Member[],
+): ScaleTarget | string {
+  const { from } = target
+  const members = observed.members.filter((member) => member.group === group.name)
   const leaving = requested.length > 0 ? requested : pickForRemoval(members, group, from - target.to)
   if (leaving.length < from - target.to)
     return `only ${leaving.length} node(s) of group ${group.name} can be removed; the others are annotated do-not-disrupt`
   const nodes = leaving.map(({ name }) => name)
-  return noWorkerRemains(observed, nodes) ?? { ...target, nodes }
+  return whileUnwell(observed, leaving) ?? noWorkerRemains(observed, nodes) ?? { ...target, nodes }
+}
+
+/** Otherwise the scale-down would hold the cluster for `nodeTimeout`, and keep the repair out. */
+function whileUnwell({ cluster }: NodesObserved, leaving: readonly Member[]): string | undefined {
+  const healthy = leaving.filter(isServing)
+  if (stateOf(cluster) !== 'Alert' || healthy.length === 0 || cluster.spec.repair?.unreadyWorkers === 'CountInGroup')
+    return undefined
+  return `the cluster is Alert, so only workers that are not Ready can be removed, not ${named(healthy)}`
 }
 
 function requestedMembers({ operation, members }: NodesObserved): Member[] | string {
@@ -99,9 +123,12 @@ function growth(observed: NodesObserved, group: NodeGroup, target: ScaleTarget):
 }
 
 export function noWorkerRemains({ members }: NodesObserved, leaving: readonly string[]): string | undefined {
+  const takesNone = !members.some((member) => leaving.includes(member.name) && isServing(member))
   const remains = members.some(
     (member) =>
-      member.type === 'worker' && isServing(member) && member.node?.cordon === 'none' && !leaving.includes(member.name),
+      member.type === 'worker' &&
+      (takesNone || (isServing(member) && member.node?.cordon === 'none')) &&
+      !leaving.includes(member.name),
   )
   return remains ? undefined : 'no Ready, schedulable worker would remain'
 }

@@ -9,6 +9,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
+import { isAlive } from '../replace/ledger.ts'
 import {
   isProviderAction,
   lastFailure,
@@ -109,7 +110,11 @@ function pendingOf(facts: RunFacts, scale: ScaleTarget): Pending[] {
 
 function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
   const { group: name, to: size, settings = {} } = scale
-  const ready = membersOf(facts, scale).filter(isServing).length
+  // A node that was dead before still takes its place in the scaling group.
+  const since = momentOf(scale.creatingSince, facts.now)
+  const isThere = (member: Member): boolean =>
+    isServing(member) || (isAlive(member) && momentOf(member.node?.createdAt, since) < since)
+  const ready = membersOf(facts, scale).filter(isThere).length
   if (ready >= size) return []
   const group = facts.observed.scalingGroups?.find((one) => one.name === name)
   if (group === undefined || group.size < size)

@@ -1,0 +1,66 @@
+/**
+ * Dead nodes. Repairing one takes nothing from anybody, so it needs no healthy neighbours and no free budget. Local data, the
+ * quorum of etcd and freezes still hold.
+ */
+import { parseDuration } from '../../../api/duration.ts'
+import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/repair.ts'
+import type { Member } from '../model.ts'
+import { isAutomatic } from '../rotation/gate.ts'
+import { isServing, momentOf, type RunFacts, replacementTarget } from '../run/run-facts.ts'
+import { named, type Problem } from './preflight.ts'
+
+/** An upgrade repairs nothing: it needs every node. */
+export function isDead(facts: RunFacts, member: Member): boolean {
+  const { node, machine } = member
+  if (node?.ready !== false || facts.holder.type === 'Upgrade' || !facts.observed.machinesKnown) return false
+  if (machine === undefined || isNamed(facts, member) || isRolledBack(facts, member)) return true
+  const since = node.conditions?.find(({ type }) => type === 'Ready')?.lastTransitionTime ?? node.createdAt
+  const deadAfterMs = parseDuration(facts.spec.repair?.deadAfter ?? DEFAULT_DEAD_AFTER) ?? Number.POSITIVE_INFINITY
+  return facts.now >= momentOf(since, Number.POSITIVE_INFINITY) + deadAfterMs
+}
+
+/** Somebody asked for this very node. */
+export function isNamed({ observed }: RunFacts, { name, machine }: Member): boolean {
+  const { selector, nodes = selector?.names ?? [] } = observed.operation.spec
+  return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)
+}
+
+/** It has the image of the last rotation, and this one returns to the image before that. */
+function isRolledBack(facts: RunFacts, member: Member): boolean {
+  const change = facts.observed.cluster.status?.imageChanges?.find(({ group }) => group === member.group)
+  if (change === undefined || change.to !== member.machine?.settings.image) return false
+  return change.from === replacementTarget(facts, member).settings.image
+}
+
+/** `status.imageChanges` once this node is claimed. A rollback leaves the record as it is, since its later batches need it. */
+export function imageChangesWith(facts: RunFacts, member: Member | undefined): ManagedClusterStatus['imageChanges'] {
+  const { imageChanges } = facts.observed.cluster.status ?? {}
+  if (member === undefined || isRolledBack(facts, member)) return imageChanges
+  const { group } = member
+  const [from, to] = [member.machine?.settings.image, replacementTarget(facts, member).settings.image]
+  if (from === undefined || to === undefined || from === to) return imageChanges
+  const others = imageChanges?.filter((one) => one.group !== group && facts.groups.has(one.group)) ?? []
+  return [...others, { group, from, to }]
+}
+
+/** Whether these nodes are dead. A replacement that is still booting may be among them. */
+export const isRepair = (facts: RunFacts, going: readonly Member[]): boolean =>
+  going.some((member) => isDead(facts, member)) && !going.some(isServing)
+
+const MAX_DOWN_SHARE = 0.2
+
+/** Nodes that are down but not dead yet count too: in a partition, one of them is always the first. */
+export function tooManyDead(facts: RunFacts): Problem | undefined {
+  if (!isAutomatic(facts.observed.operation)) return undefined
+  for (const [group, members] of facts.byGroup) {
+    const down = members.filter(({ node }) => node?.ready === false)
+    if (down.length <= Math.max(1, members.length * MAX_DOWN_SHARE)) continue
+    if (!down.some((member) => isDead(facts, member))) continue
+    const advice = `check the network, then replace them with \`kobe node rotate ${facts.observed.cluster.metadata.name} --node <name>\``
+    const message = `${down.length} of ${members.length} nodes of group ${group} are not Ready (${named(down)}), too many to repair unattended: ${advice}`
+    return { reason: NodeReason.TooManyDead, message }
+  }
+  return undefined
+}
