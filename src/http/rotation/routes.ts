@@ -1,27 +1,21 @@
 /** `/v1/clusters/{name}/rotate` and `/freeze`. */
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
-import { CONFIG_MAPS } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import { freezeName, freezeObjects, freezesFor, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
-import { deleteExact } from '../../kube/delete-exact.ts'
-import { refOf } from '../../kube/request-path.ts'
-import { applyTrigger, listTriggers } from '../../kube/triggers.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
 import { ClusterView } from '../clusters/cluster-schema.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
-import { clusterView } from '../clusters/cluster-view.ts'
 import { visibleCluster } from '../clusters/find-cluster.ts'
 import { recordChange } from '../clusters/record-change.ts'
 import { RolloutPlanView } from '../clusters/rollout-plan-schema.ts'
 import { rolloutPlanView } from '../clusters/rollout-plan-view.ts'
 import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../clusters/route-schema.ts'
-import { ApiError } from '../errors.ts'
 import { idempotencyKeyOf } from '../leases/lease-request.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { operationView } from '../operations/operation-view.ts'
 import { errorResponses } from '../server/openapi.ts'
 import { FieldValidation } from '../server/unknown-fields.ts'
+import { freeze, UnfreezeQuery, UnfrozenView, unfreeze } from './freezes.ts'
 import { previewRotation, requestRotation } from './request-rotation.ts'
 import { FreezeBody, RotateBody } from './rotation-schema.ts'
 
@@ -72,7 +66,7 @@ const FREEZE_SCHEMA = {
   ...clusterRoute(
     'freezeCluster',
     'Freeze a cluster',
-    'Nothing new starts; nodes in progress finish. Repeating it updates the reason. Requires the verb `rollout`.',
+    'Nothing new starts; nodes in progress finish. Repeating it updates the reason; each requester has a freeze of their own. Requires the verb `rollout`.',
   ),
   querystring: FieldValidation,
   body: FreezeBody,
@@ -83,9 +77,10 @@ const UNFREEZE_SCHEMA = {
   ...clusterRoute(
     'unfreezeCluster',
     'Unfreeze a cluster',
-    'Deletes all its freeze objects, so a frozen operation continues. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.',
+    "Lifts the caller's own freeze and the one that Kobe set after a failure; with `all`, every freeze object. A frozen operation continues once none is left. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.",
   ),
-  response: { 200: ClusterView, ...errorResponses('frozen_by_policy', ...ERRORS) },
+  querystring: UnfreezeQuery,
+  response: { 200: UnfrozenView, ...errorResponses('frozen_by_policy', ...ERRORS) },
 }
 
 export function rotationRoutes(app: FastifyInstance, services: ClusterServices): void {
@@ -123,18 +118,20 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
   const path = '/v1/clusters/:name/freeze'
   app.post<{ Params: ClusterParams; Body: FreezeBody }>(path, { schema: FREEZE_SCHEMA, onRequest }, async (request) => {
     const cluster = await authorize(services, request)
-    const requestedBy = sessions.principalOf(request).identity
-    const { reason = `requested by ${requestedBy}` } = request.body
-    await applyTrigger(deps.client, renderFreeze(cluster, { name: freezeName(cluster, 'freeze'), reason, requestedBy }))
+    const frozen = await freeze(deps.client, cluster, sessions.principalOf(request).identity, request.body.reason)
     recordChange(services, request, { ManagedCluster: request.params.name, change: 'freeze' })
-    return await viewWithFreezes(services, cluster)
+    return frozen
   })
-  app.delete<{ Params: ClusterParams }>(path, { schema: UNFREEZE_SCHEMA, onRequest }, async (request) => {
-    const cluster = await authorize(services, request)
-    await unfreeze(services, cluster)
-    recordChange(services, request, { ManagedCluster: request.params.name, change: 'unfreeze' })
-    return await viewWithFreezes(services, cluster)
-  })
+  app.delete<{ Params: ClusterParams; Querystring: UnfreezeQuery }>(
+    path,
+    { schema: UNFREEZE_SCHEMA, onRequest },
+    async (request) => {
+      const cluster = await authorize(services, request)
+      const unfrozen = await unfreeze(deps.client, cluster, sessions.principalOf(request).identity, request.query)
+      recordChange(services, request, { ManagedCluster: request.params.name, change: 'unfreeze' })
+      return unfrozen
+    },
+  )
 }
 
 async function authorize(
@@ -146,21 +143,4 @@ async function authorize(
   const cluster = await visibleCluster(services, principal, request.params.name)
   requireVerbs(principal, request.params.name, ...verbsFor('Rollout', needsSet))
   return cluster
-}
-
-/** `policy.freeze` belongs to whoever owns the manifest, and GitOps would put it back. */
-async function unfreeze({ deps: { client } }: ClusterServices, cluster: ManagedCluster): Promise<void> {
-  const { freeze } = cluster.spec.policy
-  if (freeze !== undefined) {
-    const detail = `spec.policy.freeze is set (${freeze.reason}): remove it from the ManagedCluster first`
-    throw new ApiError('frozen_by_policy', { detail, field: 'name' })
-  }
-  for (const object of freezeObjects(cluster, await listTriggers(client, cluster)))
-    await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
-}
-
-/** The status follows a moment later, and only while an operator leads. */
-async function viewWithFreezes({ deps }: ClusterServices, cluster: ManagedCluster): Promise<ClusterView> {
-  const freezes = freezesFor(cluster, await listTriggers(deps.client, cluster))
-  return clusterView({ ...cluster, status: { ...cluster.status, freezes } })
 }
