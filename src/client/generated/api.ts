@@ -5200,8 +5200,14 @@ export interface Operations {
        */
       name: string
     }
+    query?: {
+      /**
+       * Also lift the freezes of other requesters, and those that were created as ConfigMaps.
+       */
+      all?: 'true' | 'false'
+    }
     /**
-     * One cluster.
+     * The cluster, with the freezes that still hold.
      */
     answer: {
       /**
@@ -5462,6 +5468,29 @@ export interface Operations {
          */
         lastTransitionTime: string
         [k: string]: unknown
+      }[]
+      /**
+       * The freezes that were lifted.
+       *
+       * Items: A freeze object.
+       */
+      lifted?: {
+        /**
+         * Name of the ConfigMap.
+         */
+        name: string
+        /**
+         * Reason for the freeze.
+         */
+        reason: string
+        /**
+         * Who requested it, if the object says so.
+         */
+        requestedBy?: string
+        /**
+         * When it was created (RFC 3339).
+         */
+        since?: string
       }[]
     }
   }

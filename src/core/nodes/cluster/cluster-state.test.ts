@@ -11,7 +11,7 @@ import { type End, endState, entryOf } from './cluster-state.ts'
 const TABLE: Readonly<Record<OperationType, Partial<Record<ClusterState, ClusterState | '='>>>> = {
   Rollout: { Running: 'Updating', Alert: 'Updating' },
   Upgrade: { Running: 'Upgrading', Alert: 'Upgrading' },
-  Scale: { Running: 'Scaling' },
+  Scale: { Running: 'Scaling', Alert: 'Scaling' },
   Start: { Created: 'Starting', Stopped: 'Starting', Alert: 'Starting', Error: '=' },
   Stop: { Running: 'Stopping', Alert: 'Stopping', Created: '=', Error: '=' },
   Destroy: { Running: 'Destroying', Alert: 'Destroying', Stopped: 'Destroying', Error: 'Destroying', Destroying: '=' },
