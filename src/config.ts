@@ -30,6 +30,8 @@ export interface Environment {
   readonly logLevel: LogLevel
   /** `KUBECONFIG`: default of `kobe operator --kubeconfig`. */
   readonly kubeconfig?: string
+  /** `GITHUB_ENV`: the file from which GitHub Actions takes variables for later steps. It knows no quoting. */
+  readonly githubEnv?: string
   /** `KOBE_SYNC_IMAGE`: shapes vkobe members, so it is part of their spec hash. */
   readonly syncImage?: string
   /** `KOBE_NODE_NAME`: the Node this process runs on (downward API, `spec.nodeName`). Node operations handle it last. */
@@ -68,6 +70,7 @@ export function readEnvironment(env: Variables): Environment {
     namespace: env['OPERATOR_NAMESPACE'] || 'kobe-system',
     logLevel: parseLogLevel(env['KOBE_LOG_LEVEL'] || 'info', 'KOBE_LOG_LEVEL'),
     ...optional('kubeconfig', env['KUBECONFIG']),
+    ...optional('githubEnv', env['GITHUB_ENV']),
     ...optional('syncImage', env['KOBE_SYNC_IMAGE']),
     ...optional('nodeName', env['KOBE_NODE_NAME']),
     stateDir: env['KOBE_STATE_DIR'] || '.kobe',

@@ -32,6 +32,7 @@ let answers: CliBench['answers']
 
 beforeEach(async () => {
   bench = await startCliBench({
+    'GET /v1/status': json(200, { auth: { sessions: [{ identity: 'ann' }] } }),
     'GET /v1/leases': json(200, []),
     'POST /v1/leases': json(202, PENDING),
     [`GET /v1/leases/${ID}`]: json(200, BOUND),
@@ -118,15 +119,34 @@ describe('waiting for a lease', () => {
 })
 
 describe('lease', () => {
-  test('--dotenv keeps lines of others, replaces its own, and is private', async () => {
-    writeFileSync(join(dir, '.env'), 'A=1\nKUBECONFIG=old\n')
+  test('--dotenv keeps lines of others, replaces its own, and keeps the mode', async () => {
+    writeFileSync(join(dir, '.env'), 'A=1\nexport KUBECONFIG=old', { mode: 0o640 })
     await kobe('lease', 'ci', '--dotenv', '.env')
     await kobe('lease', 'ci', '--dotenv', '.env')
     const path = join(dir, '.kube', 'kobe-ci-aabbccdd.yaml')
     expect(readFileSync(join(dir, '.env'), 'utf8')).toBe(
-      `A=1\nKUBECONFIG=${path}\nKOBE_LEASE_ID=${ID}\nKOBE_POOL=ci\nKOBE_CLUSTER=c-1\n`,
+      `A=1\nexport KUBECONFIG=${path}\nKOBE_LEASE_ID=${ID}\nKOBE_POOL=ci\nKOBE_CLUSTER=c-1\n`,
     )
-    expect(statSync(join(dir, '.env')).mode & 0o777).toBe(0o600)
+    expect(statSync(join(dir, '.env')).mode & 0o777).toBe(0o640)
+  })
+
+  test("--dotenv quotes for a shell, but not in GitHub's file, to which it only appends", async () => {
+    const heredoc = 'NOTE<<END\nKUBECONFIG=text\nEND\n'
+    writeFileSync(join(dir, 'github'), heredoc)
+    const env = { HOME: dir, KOBE_ENDPOINT: bench.server.url, GITHUB_ENV: join(dir, 'github') }
+    const written = async (file: string, ...flags: string[]) => {
+      await kobeWith({ env }, 'lease', 'ci', '--kubeconfig', 'a b', '--dotenv', file, ...flags)
+      return readFileSync(join(dir, file), 'utf8')
+    }
+    expect(await written('shell')).toContain(`KUBECONFIG='${dir}/a b'\n`)
+    expect(await written('plain', '--dotenv-format', 'plain')).toContain(`KUBECONFIG=${dir}/a b\n`)
+    expect(await written('github')).toContain(`${heredoc}KUBECONFIG=${dir}/a b\n`)
+  })
+
+  test('a --dotenv that cannot be written leaves neither a lease nor a kubeconfig', async () => {
+    expect((await kobe('lease', 'ci', '--kubeconfig', 'k', '--dotenv', '.')).code).toBe(1)
+    expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
+    expect(existsSync(join(dir, 'k'))).toBe(false)
   })
 
   test('--verified, --fresh, --metadata and --idle-timeout reach the server', async () => {
@@ -189,7 +209,8 @@ describe('lease', () => {
 
   test('many at once lose none of the files to remember', async () => {
     const ids = ['1', '2', '3', '4', '5'].map((digit) => `lease-${digit.repeat(12)}`)
-    for (const id of ids) answers[`GET /v1/leases/${id}`] = json(200, { ...BOUND, id })
+    for (const id of ids)
+      answers[`GET /v1/leases/${id}`] = json(200, { ...BOUND, id, kubeconfig: KUBECONFIG.replace(ID, id) })
     answers['POST /v1/leases'] = inTurn(...ids.map((id) => json(202, { ...PENDING, id })))
     await Promise.all(ids.map(() => kobe('lease', 'ci')))
     const { stdout } = await kobe('purge', '-o', 'json')

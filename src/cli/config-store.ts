@@ -1,5 +1,6 @@
-/** Writes the config files that src/client reads. They may contain tokens, hence mode 0600. */
+/** Writes the config files that src/client reads. They may contain tokens, so a new one gets mode 0600. */
 import { join } from 'node:path'
+import { decodeText } from '../base/text-encoding.ts'
 import {
   type ConfigFile,
   globalConfigPath,
@@ -8,10 +9,11 @@ import {
   readLocalConfig,
   type TargetConfig,
 } from '../client/config-files.ts'
-import { writePrivate } from '../client/kubeconfig-file.ts'
+import { contentOf, exposureOf, saveFile } from '../client/save-file.ts'
 import type { CommandContext } from './define-command.ts'
+import type { Output } from './output.ts'
 
-type ConfigLocation = Pick<CommandContext, 'env' | 'cwd'>
+type ConfigLocation = Pick<CommandContext, 'env' | 'cwd' | 'output'>
 
 export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
 
@@ -30,19 +32,27 @@ export async function readProjectConfig({ cwd }: ConfigLocation): Promise<Stored
   return (await readLocalConfig(cwd)) ?? { path: join(cwd, LOCAL_CONFIG), targets: {} }
 }
 
-export function writeUserConfig({ env }: ConfigLocation, config: StoredConfig): string {
+export function writeUserConfig({ env, output }: ConfigLocation, config: StoredConfig): string {
   const path = globalConfigPath(env.configHome)
   const others = foreignFields(readGlobalConfig(env.configHome))
-  writePrivate(path, `${JSON.stringify({ ...others, ...toFileFormat(config) }, null, 2)}\n`)
+  saveConfig(output, path, `${JSON.stringify({ ...others, ...toFileFormat(config) }, null, 2)}\n`, config)
   return path
 }
 
 export async function writeProjectConfig(place: ConfigLocation, config: StoredConfig): Promise<string> {
-  const { stringify } = await import('smol-toml')
+  const { editToml } = await import('./edit-toml.ts')
   const existing = await readLocalConfig(place.cwd)
   const path = existing?.path ?? join(place.cwd, LOCAL_CONFIG)
-  writePrivate(path, stringify({ ...foreignFields(existing), ...toFileFormat(config) }))
+  const { text, encode } = decodeText(contentOf(path) ?? Buffer.alloc(0))
+  const edited = editToml(text, { ...foreignFields(existing), ...toFileFormat(config) })
+  saveConfig(place.output, path, encode(edited), config)
   return path
+}
+
+export function saveConfig(output: Output, path: string, content: Buffer | string, { targets }: StoredConfig): void {
+  saveFile(path, content)
+  const exposure = Object.values(targets).some(({ token }) => token !== undefined) ? exposureOf(path) : undefined
+  if (exposure !== undefined) output.note(`warning: ${exposure}`)
 }
 
 /** Uses the current field names. */

@@ -7,7 +7,7 @@ import { extensionOf, releaseLease } from '../client/lease-cluster.ts'
 import type { UsableLease } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { interruptCode } from './interrupt.ts'
-import { createLeaseFiles } from './lease-files.ts'
+import { cleanUp, filesOf } from './lease-files.ts'
 import { EXIT } from './user-error.ts'
 
 export interface HeldLease {
@@ -40,14 +40,13 @@ export async function holdLease(
   })
   const over = await Promise.race([ended, aborted(signal)])
   await alive.stop()
-  const files = createLeaseFiles(context.env, api.target.endpoint)
   if (over === undefined) {
     await releaseLease(api, lease.id)
     output.hint(`${lease.id} released`)
   } else {
     output.note(`${lease.id} ended: ${over.message}`)
   }
-  await files.remove(lease.id)
+  await cleanUp(context, filesOf(context, api, [lease.id]))
   return over === undefined ? interruptCode(signal) : EXIT.unavailable
 }
 

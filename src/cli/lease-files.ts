@@ -1,175 +1,137 @@
-/** Kubeconfig files that the CLI wrote: 0600, one per lease, remembered so that `release` and `purge` can remove them. */
-import { closeSync, existsSync, openSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs'
-import { dirname, join, resolve } from 'node:path'
-import { setTimeout as pause } from 'node:timers/promises'
-import { writePrivate } from '../client/kubeconfig-file.ts'
-import { makeFolder } from '../client/make-folder.ts'
-import type { Environment } from '../config.ts'
-import { UserError } from './user-error.ts'
+/** The kubeconfig files that the CLI put leases into, so that `release` and `purge` can take them out again. */
+import { existsSync, readdirSync } from 'node:fs'
+import { join, resolve } from 'node:path'
+import type { KobeApi, LeaseSummary } from '../client/api.ts'
+import { KobeError } from '../client/errors.ts'
+import { shortId } from '../client/kubeconfig-entries.ts'
+import { probeCluster } from '../client/probe-cluster.ts'
+import { exposureOf } from '../client/save-file.ts'
+import type { UsableLease } from '../client/wait-for-lease.ts'
+import type { CommandContext } from './define-command.ts'
+import { changeRecord, type FileRecord, isSameFile, readRecords } from './file-records.ts'
+import { isActive } from './find-lease.ts'
 
-interface StateFile {
-  lease_artifacts?: Record<string, { kubeconfig_path?: string }>
+/** Commands that touch no file do not load the YAML parser. */
+const writer = () => import('../client/kubeconfig-file.ts')
+
+const kubeFolder = ({ env }: CommandContext): string => join(env.home, '.kube')
+
+function pathOf({ env, cwd }: CommandContext, path: string): string {
+  return resolve(cwd, path === '~' || path.startsWith('~/') ? join(env.home, path.slice(1)) : path)
 }
 
-interface LeaseFile {
-  readonly leaseId: string
-  readonly path: string
+export async function checkLeaseFile(context: CommandContext, path: string | undefined): Promise<void> {
+  if (path !== undefined) await (await writer()).checkKubeconfig(pathOf(context, path))
 }
 
-interface LeaseFiles {
-  /** Writes the kubeconfig with its context renamed to `kobe-<pool>-<short id>`, and returns the path. */
-  write(lease: { id: string; pool: string; kubeconfig: string }, path?: string): Promise<string>
-  /** Removes the lease's file, if any, and returns its path. */
-  remove(leaseId: string): Promise<string | undefined>
-  /** The files recorded for this endpoint. */
-  tracked(): readonly LeaseFile[]
-  /** Kobe kubeconfigs in `~/.kube` that the state file does not list. */
-  untracked(): readonly LeaseFile[]
-}
-
-export function createLeaseFiles(env: Environment, endpoint: string): LeaseFiles {
-  const statePath = join(env.configHome, 'kobe', 'state.json')
-  const folder = join(env.home, '.kube')
-  const keyOf = (id: string) => `${endpoint}::${id}`
-  const tracked = () => filesIn(readState(statePath), `${endpoint}::`)
-  return {
-    async write({ id, pool, kubeconfig }, path) {
-      const stem = `kobe-${pool}-${shortId(id)}`
-      const target = resolve(path === undefined ? join(folder, `${stem}.yaml`) : expandHome(path, env.home))
-      const content = await renameContext(kubeconfig, stem)
-      // Record it first: an untracked file would never be removed.
-      await change(statePath, (artifacts) => {
-        artifacts[keyOf(id)] = { kubeconfig_path: target }
-      })
-      writePrivate(target, content)
-      return target
-    },
-    async remove(leaseId) {
-      const path = tracked().find((file) => file.leaseId === leaseId)?.path
-      if (path === undefined) return undefined
-      rmSync(path, { force: true })
-      await change(statePath, (artifacts) => {
-        delete artifacts[keyOf(leaseId)]
-      })
-      return path
-    },
-    tracked,
-    untracked() {
-      const known = new Set(filesIn(readState(statePath), '').map(({ path }) => path))
-      return kubeconfigsIn(folder).filter(({ path }) => !known.has(path))
-    },
-  }
-}
-
-function shortId(id: string): string {
-  return id.replace(/^lease-/, '').slice(0, 8)
-}
-
-function filesIn(state: StateFile, prefix: string): LeaseFile[] {
-  return Object.entries(state.lease_artifacts ?? {})
-    .filter(([key]) => key.startsWith(prefix))
-    .flatMap(([key, { kubeconfig_path: path }]) =>
-      path === undefined ? [] : [{ leaseId: key.slice(key.lastIndexOf('::') + 2), path }],
-    )
-}
-
-/** Matches on name and content, so that a similarly named file is left alone. */
-function kubeconfigsIn(folder: string): LeaseFile[] {
-  if (!existsSync(folder)) return []
-  return readdirSync(folder)
-    .filter((name) => /^kobe-.+-[0-9a-f]{8}\.yaml$/.test(name))
-    .flatMap((name) => {
-      const path = join(folder, name)
-      const leaseId = /\/connect\/(lease-[0-9a-z-]+)/.exec(readFileSync(path, 'utf8'))?.[1]
-      return leaseId === undefined ? [] : [{ leaseId, path }]
-    })
-}
-
-function readState(path: string): StateFile {
-  if (!existsSync(path)) return {}
+/** Adds the lease to a kubeconfig as the context `kobe-<pool>-<short id>`, and returns the path. */
+export async function writeLeaseFile(context: CommandContext, lease: UsableLease, given?: string): Promise<string> {
+  const { env, output } = context
+  const api = await context.api()
+  const stem = `kobe-${lease.profile}-${shortId(lease.id)}`
+  const path = pathOf(context, given ?? join(kubeFolder(context), `${stem}.yaml`))
+  const [identity, { addLease, markOf }] = await Promise.all([identityOf(api), writer()])
+  const record = { endpoint: api.target.endpoint, path, identity, ...markOf(lease) }
+  const isKnown = readRecords(env).some((other) => isSameFile(record, other))
+  // Record it first: a file that is not recorded would never be cleaned up.
+  await changeRecord(env, record, 'add')
   try {
-    return JSON.parse(readFileSync(path, 'utf8'))
-  } catch (cause) {
-    throw new UserError(`${path} is not valid JSON`, {
-      fix: 'repair or remove that file; it only lists kubeconfig files',
-      cause,
-    })
+    await addLease(path, lease, stem)
+  } catch (error) {
+    if (!isKnown) await changeRecord(env, record, 'forget')
+    throw error
   }
+  const exposure = exposureOf(path)
+  if (exposure !== undefined) output.note(`warning: ${exposure}`)
+  return path
 }
 
-/** Several commands may run at once: each reads, changes and writes while it holds the lock. */
-async function change(
-  path: string,
-  apply: (artifacts: Record<string, { kubeconfig_path?: string }>) => void,
-): Promise<void> {
-  const release = await lock(`${path}.lock`)
+/** Without an answer the record is treated like one of an earlier release, which is safe. */
+async function identityOf(api: KobeApi): Promise<string | undefined> {
   try {
-    const state = readState(path)
-    const artifacts = { ...state.lease_artifacts }
-    apply(artifacts)
-    writePrivate(path, `${JSON.stringify({ ...state, lease_artifacts: artifacts }, null, 2)}\n`)
-  } finally {
-    release()
+    return (await api.call('getStatus', {}, { timeoutMs: 5_000 })).auth.sessions[0]?.identity
+  } catch (error) {
+    if (error instanceof KobeError) return undefined
+    throw error
   }
 }
 
-/** The lock is held for milliseconds, so one this old belongs to a dead process. */
-const STALE_LOCK_MS = 5_000
-const LOCK_RETRY_MS = 10
+export function recordedFiles({ env }: CommandContext, { target }: KobeApi): readonly FileRecord[] {
+  return readRecords(env).filter(({ endpoint }) => endpoint === target.endpoint)
+}
 
-async function lock(path: string): Promise<() => void> {
-  while (!tryLock(path)) {
-    if (isStale(path)) rmSync(path, { force: true })
-    else await pause(LOCK_RETRY_MS)
+/** The recorded files of these leases, and those in `~/.kube` that are named after them. */
+export function filesOf(context: CommandContext, api: KobeApi, ids: readonly string[]): readonly FileRecord[] {
+  const recorded = recordedFiles(context, api).filter(({ id }) => ids.includes(id))
+  const folder = kubeFolder(context)
+  const named = (existsSync(`${folder}/`) ? readdirSync(folder) : []).flatMap((name) =>
+    ids
+      .filter((id) => name.startsWith('kobe-') && name.endsWith(`-${shortId(id)}.yaml`))
+      .map((id) => ({ endpoint: api.target.endpoint, id, path: join(folder, name) })),
+  )
+  return [...recorded, ...named.filter((file) => !recorded.some((record) => isSameFile(file, record)))]
+}
+
+/** Unauthorized, Conflict and Gone: what Kobe answers to the kubeconfig of a lease that has ended. */
+const ENDED_STATUSES = [401, 409, 410]
+
+/**
+ * Returns the caller's files whose leases have ended. IMPORTANT: read `files` before `leases`, or a lease that another
+ * command creates in between looks ended.
+ */
+export async function orphansAmong(
+  api: KobeApi,
+  files: readonly FileRecord[],
+  leases: readonly LeaseSummary[],
+): Promise<readonly FileRecord[]> {
+  const listed = new Map(leases.map((lease) => [lease.id, lease]))
+  const caller = files.some(({ id }) => !listed.has(id)) ? await identityOf(api) : undefined
+  const orphans: FileRecord[] = []
+  for (const file of files) {
+    const lease = listed.get(file.id)
+    if (lease === undefined ? await hasEnded(api, file, caller) : !isActive(lease)) orphans.push(file)
   }
-  return () => rmSync(path, { force: true })
+  return orphans
 }
 
-function tryLock(path: string): boolean {
-  try {
-    makeFolder(dirname(path))
-    closeSync(openSync(path, 'wx', 0o600))
-    return true
-  } catch (cause) {
-    if (isTaken(cause)) return false
-    const why = cause instanceof Error ? cause.message : String(cause)
-    const fix = 'make it writable, or point XDG_CONFIG_HOME or HOME to a writable directory'
-    throw new UserError(`cannot write to ${dirname(path)}`, { why, fix, cause })
+/** A lease that is missing from the caller's list may be someone else's: two policies can even know the same name. */
+async function hasEnded(api: KobeApi, file: FileRecord, caller: string | undefined): Promise<boolean> {
+  if (file.identity !== undefined && file.identity !== caller) return false
+  const token = await (await writer()).tokenIn(file.path, file).catch((error: unknown) => {
+    // Removing the lease reports a file that cannot be read, and changes nothing.
+    if (error instanceof KobeError) return undefined
+    throw error
+  })
+  if (token === undefined) return true
+  const status = await probeCluster(api.target, file.id, token)
+  // 404 comes from an ingress that does not route /connect.
+  return ENDED_STATUSES.includes(status) || (status === 404 && file.identity !== undefined)
+}
+
+export interface Cleanup {
+  /** Files that were deleted. */
+  readonly removed: readonly string[]
+  /** Files that stay, without the lease. */
+  readonly updated: readonly string[]
+  /** Files that could not be changed. They stay recorded. */
+  readonly failed: readonly string[]
+}
+
+export async function cleanUp({ env, output }: CommandContext, files: readonly FileRecord[]): Promise<Cleanup> {
+  const paths = { file: new Set<string>(), entries: new Set<string>(), nothing: new Set<string>() }
+  const failed: string[] = []
+  for (const file of files) {
+    try {
+      paths[await (await writer()).removeLease(file.path, file)].add(file.path)
+      await changeRecord(env, file, 'forget')
+    } catch (error) {
+      if (!(error instanceof KobeError)) throw error
+      failed.push(file.path)
+      const why = error.why === undefined ? '' : ` (${error.why})`
+      output.note(
+        `warning: ${error.message}${why}; after a repair, \`kobe purge --orphans-only\` removes ${file.id} from it`,
+      )
+    }
   }
-}
-
-function isTaken(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && error.code === 'EEXIST'
-}
-
-function isStale(path: string): boolean {
-  const stats = statSync(path, { throwIfNoEntry: false })
-  return stats !== undefined && Date.now() - stats.mtimeMs > STALE_LOCK_MS
-}
-
-function expandHome(path: string, home: string): string {
-  return path === '~' || path.startsWith('~/') ? join(home, path.slice(1)) : path
-}
-
-interface Kubeconfig {
-  clusters?: { name: string }[]
-  users?: { name: string }[]
-  contexts?: { name: string; context: { cluster: string; user: string } }[]
-  'current-context'?: string
-}
-
-/** Several leases can live in one merged kubeconfig only when their names differ. */
-async function renameContext(text: string, name: string): Promise<string> {
-  const { parse, stringify } = await import('yaml')
-  const config: Kubeconfig = parse(text)
-  const [cluster] = config.clusters ?? []
-  const [user] = config.users ?? []
-  const [context] = config.contexts ?? []
-  if (cluster) cluster.name = name
-  if (user) user.name = name
-  if (context) {
-    context.name = name
-    context.context = { ...context.context, cluster: name, user: name }
-  }
-  return stringify({ ...config, 'current-context': name }, { lineWidth: 0 })
+  return { removed: [...paths.file], updated: [...paths.entries].filter((path) => !paths.file.has(path)), failed }
 }

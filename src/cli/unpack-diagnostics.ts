@@ -5,8 +5,8 @@
 import { closeSync, lstatSync, openSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { isRecord } from '../base/is-record.ts'
-import { writePrivate } from '../client/kubeconfig-file.ts'
 import { makeFolder } from '../client/make-folder.ts'
+import { writePrivate } from '../client/save-file.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 interface BundleFile {

@@ -1,48 +1,107 @@
-/** Writes credential files atomically, with mode 0600 from the start. */
-import { chmodSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+/**
+ * The writer of kubeconfig files. It merges a lease into whatever the file holds and later takes back only that. Every
+ * function throws `KobeError` and leaves the file as it was if it cannot be parsed or written.
+ */
+import { rmSync, statSync } from 'node:fs'
+import { parse } from 'yaml'
+import { isRecord } from '../base/is-record.ts'
+import { decodeText } from '../base/text-encoding.ts'
+import { commentsIn, commentsOnly, editYaml } from './edit-yaml.ts'
 import { KobeError } from './errors.ts'
-import { makeFolder } from './make-folder.ts'
+import {
+  entriesOf,
+  isEmpty,
+  isMadeByKobe,
+  type Kubeconfig,
+  type LeaseMark,
+  LISTS,
+  shortId,
+  tokenHashOf,
+  withLease,
+  withoutLease,
+} from './kubeconfig-entries.ts'
+import { contentOf, linkTarget, saveFile, withLock, writing } from './save-file.ts'
+import { parseYaml, type UserFile } from './user-file.ts'
 
-/** Explains where the paths come from. */
-const WRITE_FIX =
-  'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'
-
-/** Writes a temporary file and renames it. Creates the directory with mode 0700. Throws `KobeError` `file`. */
-export function writePrivate(path: string, content: string): void {
-  const temporary = `${path}.${process.pid}.tmp`
-  try {
-    makeFolder(dirname(path))
-    writeFileSync(temporary, content, { mode: 0o600 })
-    chmodSync(temporary, 0o600)
-    renameSync(temporary, path)
-  } catch (cause) {
-    rmSync(temporary, { force: true })
-    const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KobeError('file', `cannot write ${path}`, { why, fix: WRITE_FIX, cause })
-  }
+export interface LeaseKubeconfig {
+  readonly id: string
+  readonly kubeconfig: string
 }
 
-export interface TemporaryFile {
-  readonly path: string
-  remove(): void
+export const markOf = ({ id, kubeconfig }: LeaseKubeconfig): LeaseMark => ({
+  id,
+  tokenHash: tokenHashOf(parse(kubeconfig)),
+})
+
+function read(path: string) {
+  const bytes = writing(path, () => contentOf(path))
+  return { name: path, exists: bytes !== undefined, ...decodeText(bytes ?? Buffer.alloc(0)) }
 }
 
-/** Writes into a new private temporary directory. */
-export function writeTemporary(name: string, content: string): TemporaryFile {
-  let folder: string
-  try {
-    folder = mkdtempSync(join(tmpdir(), 'kobe-'))
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
-    throw new KobeError('file', `cannot write to ${tmpdir()}`, {
-      why,
-      fix: 'set TMPDIR to a writable directory',
-      cause,
+async function configOf(file: UserFile): Promise<Kubeconfig> {
+  if (commentsOnly(file.text)) return { apiVersion: 'v1', kind: 'Config' }
+  const { value, mistake } = await parseYaml(file)
+  const keys = Object.keys(value)
+  const hasKnownField = keys.length === 0 || [...LISTS, 'current-context'].some((key) => keys.includes(key))
+  if (value['kind'] === undefined ? !hasKnownField : value['kind'] !== 'Config') {
+    throw new KobeError('config', `${file.name} is not a kubeconfig`, {
+      fix: 'choose another path, or remove the file',
     })
   }
-  const path = join(folder, name)
-  writePrivate(path, content)
-  return { path, remove: () => rmSync(folder, { recursive: true, force: true }) }
+  for (const list of LISTS) {
+    const entries = value[list] ?? []
+    if (!Array.isArray(entries) || !entries.every(isRecord)) throw mistake([list], 'must be a list of named entries')
+  }
+  return value
 }
+
+/** Throws what `addLease` would throw for the file's content, so that no cluster is leased in vain. */
+export async function checkKubeconfig(path: string): Promise<void> {
+  await configOf(read(path))
+}
+
+/** Names the lease's entries `stem`, with a number if the user has entries of that name. */
+export async function addLease(path: string, lease: LeaseKubeconfig, stem: string): Promise<void> {
+  const merge = async () => {
+    const file = read(path)
+    const config = await configOf(file)
+    const others = withoutLease(config, markOf(lease))
+    const merged = withLease(others, parse(lease.kubeconfig), stem, file.exists && !isMadeByKobe(config))
+    saveFile(path, file.encode(await editYaml(file, merged)))
+  }
+  const target = writing(path, () => linkTarget(path))
+  const isSpecial = statSync(target, { throwIfNoEntry: false })?.isFile() === false
+  await (isSpecial ? merge() : withLock(target, merge))
+}
+
+/** A damaged file is only a problem if the lease is in it. */
+const mentions = ({ text }: UserFile, { id }: LeaseMark): boolean => text.includes(shortId(id))
+
+/** Returns the lease's token, if the file has it. */
+export async function tokenIn(path: string, mark: LeaseMark): Promise<string | undefined> {
+  const file = read(path)
+  return mentions(file, mark) ? entriesOf(await configOf(file), mark).user?.user?.token : undefined
+}
+
+export type Removal = 'file' | 'entries' | 'nothing'
+
+/** Deletes the file only if Kobe created it and it holds nothing else, not even a comment. */
+export async function removeLease(path: string, mark: LeaseMark): Promise<Removal> {
+  if (!mentions(read(path), mark)) return 'nothing'
+  const target = linkTarget(path)
+  return await withLock(target, async () => {
+    const file = read(path)
+    const config = await configOf(file)
+    const rest = withoutLease(config, mark)
+    if (rest === config) return 'nothing'
+    // Deleting one name of a hard-linked file would leave the token under the others.
+    if (isMadeByKobe(config) && isEmpty(rest) && commentsIn(file.text).length === 0 && statSync(target).nlink === 1) {
+      writing(path, () => rmSync(target))
+      return 'file'
+    }
+    saveFile(path, file.encode(await editYaml(file, rest)))
+    return 'entries'
+  })
+}
+
+export { writePrivate } from './save-file.ts'

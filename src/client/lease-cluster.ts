@@ -8,10 +8,10 @@ import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { createApi, type KobeApi, type LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
 import { type KeepAlive, keepAlive } from './keep-alive.ts'
-import { writeTemporary } from './kubeconfig-file.ts'
 import { type LeaseBody, requestLease } from './lease-request.ts'
 import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
 import { resolveTarget } from './target.ts'
+import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
 
@@ -150,11 +150,16 @@ interface HeldLease {
 
 function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): LeasedCluster {
   const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
-  const file = writeTemporary(`kobe-${id}.yaml`, kubeconfig)
+  const file = writeTemporary(lease)
   const alive = keepAlive(api, { id, idleTimeoutMs, ...extensionOf(lease, options) })
+  const remove = () =>
+    file.remove().catch((error: unknown) => {
+      if (!(error instanceof KobeError)) throw error
+      options.onTrouble?.(error)
+    })
   let released: Promise<void> | undefined
   const release = () => {
-    released ??= stopAndRelease(api, { id, alive, remove: file.remove })
+    released ??= stopAndRelease(api, { id, alive, remove })
     return released
   }
   return {
@@ -188,11 +193,10 @@ export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
 
 async function stopAndRelease(
   api: KobeApi,
-  { id, alive, remove }: { readonly id: string; readonly alive: KeepAlive; readonly remove: () => void },
+  { id, alive, remove }: { readonly id: string; readonly alive: KeepAlive; readonly remove: () => Promise<void> },
 ): Promise<void> {
   await alive.stop()
-  remove()
-  await releaseLease(api, id)
+  await Promise.all([remove(), releaseLease(api, id)])
 }
 
 const RELEASE_ATTEMPTS = 5

@@ -5,10 +5,10 @@ import { requestLease } from '../../client/lease-request.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
-import { leaseVariables, writeDotenv } from '../dotenv.ts'
+import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../dotenv.ts'
 import { durationOption } from '../duration-option.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
-import { createLeaseFiles } from '../lease-files.ts'
+import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../lease-files.ts'
 import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { reportRetry } from '../report-retry.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
@@ -18,6 +18,8 @@ export const leaseCommand = defineCommand({
   details: [
     'Waits until a cluster is bound, writes a kubeconfig (mode 0600) and prints its path. While it waits, it reports the queue',
     'position, the reason, an estimate and the deadline on stderr.',
+    '',
+    'If the kubeconfig exists, the lease is added to it as the current context. `kobe release` takes back only that.',
     '',
     'Ctrl-C cancels the request, and so does a stalled pool (exit code 8). After --wait-timeout the request stays queued.',
     '',
@@ -52,13 +54,18 @@ export const leaseCommand = defineCommand({
     },
     {
       flags: '--kubeconfig <path>',
-      description: 'where to write the kubeconfig (default: ~/.kube/kobe-<pool>-<id>.yaml)',
+      description: 'kubeconfig to create or add the lease to (default: ~/.kube/kobe-<pool>-<id>.yaml)',
       complete: 'file',
     },
     {
       flags: '--dotenv <path>',
       description: 'add or update KUBECONFIG and KOBE_* variables in this file',
       complete: 'file',
+    },
+    {
+      flags: '--dotenv-format <format>',
+      description: 'shell quotes values that need it, plain never does (default: plain for $GITHUB_ENV, else shell)',
+      choices: DOTENV_FORMATS,
     },
     { flags: '--print', description: 'print the kubeconfig instead of writing a file' },
     { flags: '--no-wait', description: 'return immediately; use `kobe wait lease` later' },
@@ -67,6 +74,7 @@ export const leaseCommand = defineCommand({
   async run(context, input) {
     const flags = parseFlags(input)
     const api = await context.api()
+    await checkLeaseFile(context, flags.kubeconfig)
     const held = await findOrRequestLease(context, api, { ...flags, pool: input.args[0] })
     if (!flags.wait) {
       await showLease(context, held.lease)
@@ -91,6 +99,7 @@ interface LeaseFlags {
   readonly waitTimeoutMs: number | undefined
   readonly kubeconfig: string | undefined
   readonly dotenv: string | undefined
+  readonly dotenvFormat: string | undefined
 }
 
 const DEFAULT_IDLE_TIMEOUT = '2m'
@@ -108,6 +117,7 @@ function parseFlags(input: CommandInput): LeaseFlags {
     waitTimeoutMs: durationOption(input, 'waitTimeout'),
     kubeconfig: stringOption(input, 'kubeconfig'),
     dotenv: stringOption(input, 'dotenv'),
+    dotenvFormat: stringOption(input, 'dotenvFormat'),
   }
   for (const [holds, message, fix] of flagConflicts(flags)) {
     if (holds) throw new UserError(message, { fix, exitCode: EXIT.usage })
@@ -119,6 +129,7 @@ function flagConflicts(flags: LeaseFlags): ReadonlyArray<readonly [boolean, stri
   const { wait, ensure, keepalive, print, request, dotenv, kubeconfig, waitTimeoutMs } = flags
   return [
     [ensure && request.name === undefined, '--ensure needs --name', 'add --name <alias>'],
+    [flags.dotenvFormat !== undefined && dotenv === undefined, '--dotenv-format needs --dotenv', 'add --dotenv <path>'],
     [!wait && keepalive, '--keepalive cannot be combined with --no-wait', 'remove one of them'],
     [!wait && waitTimeoutMs !== undefined, '--wait-timeout cannot be combined with --no-wait', 'remove one of them'],
     [
@@ -194,15 +205,14 @@ async function writeLeaseFiles(
   api: KobeApi,
   { held, usable, flags }: BoundLease,
 ): Promise<void> {
-  let path: string
+  let path: string | undefined
   try {
-    path = await createLeaseFiles(context.env, api.target.endpoint).write(
-      { id: usable.id, pool: usable.profile, kubeconfig: usable.kubeconfig },
-      flags.kubeconfig,
-    )
-    if (flags.dotenv !== undefined) writeDotenv(context.cwd, flags.dotenv, leaseVariables(usable, path))
+    path = await writeLeaseFile(context, usable, flags.kubeconfig)
+    const { dotenv: file, dotenvFormat: format } = flags
+    if (file !== undefined) writeDotenv(context, { file, format }, leaseVariables(usable, path))
   } catch (error) {
     if (held.isNew) await cancelLease(context, api, usable.id)
+    if (held.isNew && path !== undefined) await cleanUp(context, filesOf(context, api, [usable.id]))
     throw error
   }
   await showLease(context, usable satisfies LeaseDetail, path)

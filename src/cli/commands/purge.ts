@@ -1,17 +1,16 @@
-import { rmSync } from 'node:fs'
 import type { KobeApi, LeaseSummary } from '../../client/api.ts'
 import { releaseLease } from '../../client/lease-cluster.ts'
 import { confirm } from '../choose.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
-import { activeLeases } from '../find-lease.ts'
-import { createLeaseFiles } from '../lease-files.ts'
+import { isActive } from '../find-lease.ts'
+import { type Cleanup, cleanUp, filesOf, orphansAmong, recordedFiles } from '../lease-files.ts'
 import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
 export const purgeCommand = defineCommand({
   details: [
-    'Releases all your bound and pending leases on this endpoint and removes the kubeconfigs that `kobe lease`',
-    'wrote for them. Files of other endpoints are kept.',
+    'Releases all your bound and pending leases on this endpoint and takes them out of their kubeconfigs, as `kobe release`',
+    'does. Files of other endpoints and identities are kept.',
   ].join('\n'),
   examples: [
     ['kobe purge', 'release everything, after confirmation'],
@@ -24,17 +23,17 @@ export const purgeCommand = defineCommand({
   ],
   async run(context, input) {
     const api = await context.api()
-    const active = await activeLeases(context)
+    const recorded = recordedFiles(context, api)
+    const leases = await api.call('listLeases', {}, { signal: context.signal })
+    const active = leases.filter(isActive)
     const orphansOnly = input.options['orphansOnly'] === true
     if (!orphansOnly && active.length > 0 && input.options['yes'] !== true) await ask(context, active)
     const released = orphansOnly ? [] : await releaseAll(context, api, active)
-    const removed = await removeFiles(context, api, {
-      living: new Set(active.map(({ id }) => id).filter((id) => !released.includes(id))),
-      released: new Set(released),
-    })
-    await show(context, released, removed)
-    warnOfStaleKubeconfig(context, removed)
-    return EXIT.ok
+    const orphans = await orphansAmong(api, recorded, leases)
+    const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])
+    await show(context, released, cleanup)
+    warnOfStaleKubeconfig(context, cleanup.removed)
+    return cleanup.failed.length === 0 ? EXIT.ok : EXIT.failure
   },
 })
 
@@ -61,36 +60,20 @@ async function releaseAll(
   return done
 }
 
-async function removeFiles(
-  { env }: CommandContext,
-  api: KobeApi,
-  { living, released }: { readonly living: ReadonlySet<string>; readonly released: ReadonlySet<string> },
-): Promise<readonly string[]> {
-  const files = createLeaseFiles(env, api.target.endpoint)
-  const removed: string[] = []
-  for (const { leaseId } of files.tracked()) {
-    if (living.has(leaseId)) continue
-    const path = await files.remove(leaseId)
-    if (path !== undefined) removed.push(path)
-  }
-  // An untracked file may belong to another endpoint, unless its lease was just released.
-  for (const { path } of files.untracked().filter(({ leaseId }) => released.has(leaseId))) {
-    rmSync(path, { force: true })
-    removed.push(path)
-  }
-  return removed
-}
-
 async function show(
   { output, format }: CommandContext,
   releasedLeases: readonly string[],
-  removedKubeconfigs: readonly string[],
+  { removed, updated, failed }: Cleanup,
 ): Promise<void> {
   if (format === 'json' || format === 'yaml') {
-    await output.data({ releasedLeases, removedKubeconfigs }, format)
+    await output.data(
+      { releasedLeases, removedKubeconfigs: removed, updatedKubeconfigs: updated.length === 0 ? undefined : updated },
+      format,
+    )
     return
   }
   for (const id of releasedLeases) output.line(`${id} released`)
-  for (const path of removedKubeconfigs) output.line(`${path} removed`)
-  if (releasedLeases.length + removedKubeconfigs.length === 0) output.hint('Nothing to do.')
+  for (const path of removed) output.line(`${path} removed`)
+  for (const path of updated) output.line(`${path} updated`)
+  if ([...releasedLeases, ...removed, ...updated, ...failed].length === 0) output.hint('Nothing to do.')
 }

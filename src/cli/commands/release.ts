@@ -1,12 +1,14 @@
 import { releaseLease } from '../../client/lease-cluster.ts'
 import { defineCommand } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
-import { createLeaseFiles } from '../lease-files.ts'
+import { cleanUp, filesOf, orphansAmong } from '../lease-files.ts'
 import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
 
 export const releaseCommand = defineCommand({
-  details:
-    'Also removes the kubeconfig that `kobe lease` wrote. Releasing a lease ID that is already gone is not an error.',
+  details: [
+    'Also takes the lease out of its kubeconfig, and deletes the file if Kobe created it and it holds nothing else.',
+    'Releasing a lease ID that is already gone is not an error.',
+  ].join('\n'),
   examples: [
     ['kobe release', 'your only lease'],
     ['kobe release dev', 'the lease named dev'],
@@ -24,19 +26,20 @@ export const releaseCommand = defineCommand({
     const api = await context.api()
     const id = await findLease(context, input.args[0])
     const status = (await releaseLease(api, id, signal)) ? 'released' : 'not_found'
-    const removed = await createLeaseFiles(context.env, api.target.endpoint).remove(id)
+    const files = filesOf(context, api, [id])
+    // Someone else's lease is not found either, and its kubeconfig is still in use.
+    const { removed, updated } = await cleanUp(
+      context,
+      status === 'released' ? files : await orphansAmong(api, files, []),
+    )
     if (format === 'json' || format === 'yaml') {
-      await output.data(
-        { leaseId: id, status, ...(removed === undefined ? {} : { removedKubeconfig: removed }) },
-        format,
-      )
+      await output.data({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, format)
       return 0
     }
     output.line(status === 'released' ? `${id} released` : `${id} was already gone`)
-    if (removed !== undefined) {
-      output.hint(`removed ${removed}`)
-      warnOfStaleKubeconfig(context, [removed])
-    }
+    for (const path of removed) output.hint(`removed ${path}`)
+    for (const path of updated) output.hint(`removed its context from ${path}`)
+    warnOfStaleKubeconfig(context, removed)
     return 0
   },
 })

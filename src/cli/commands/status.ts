@@ -3,7 +3,7 @@ import { KobeError } from '../../client/errors.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
-import { createLeaseFiles } from '../lease-files.ts'
+import { orphansAmong, recordedFiles } from '../lease-files.ts'
 import { printLeases } from '../lease-table.ts'
 import { printPools } from '../pool-table.ts'
 import { printFields } from '../show-lease.ts'
@@ -43,17 +43,16 @@ interface StatusReport {
 
 async function loadStatus(context: CommandContext, api: KobeApi, all: boolean): Promise<StatusReport> {
   const { signal } = context
+  const files = recordedFiles(context, api)
   const reads = Promise.all([api.call('listPools', {}, { signal }), api.call('listLeases', {}, { signal })])
   const [status, lists] = await Promise.all([api.call('getStatus', {}, { signal }), reads.catch(refusedOnly)])
   if (lists instanceof KobeError) return { status, pools: [], leases: [], refused: lists, orphans: [] }
   const [pools, leases] = lists
-  const living = new Set(leases.filter(isActive).map(({ id }) => id))
-  const files = createLeaseFiles(context.env, api.target.endpoint).tracked()
   return {
     status,
     pools,
     leases: all ? leases : leases.filter(isActive),
-    orphans: files.filter(({ leaseId }) => !living.has(leaseId)).map(({ path }) => path),
+    orphans: [...new Set((await orphansAmong(api, files, leases)).map(({ path }) => path))],
   }
 }
 

@@ -2,7 +2,7 @@ import { waitForLease } from '../../client/wait-for-lease.ts'
 import { type CommandContext, type CommandInput, defineCommand, listOption, stringOption } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
 import { findLease } from '../find-lease.ts'
-import { createLeaseFiles } from '../lease-files.ts'
+import { writeLeaseFile } from '../lease-files.ts'
 import { printPools } from '../pool-table.ts'
 import { reportWaiting, showLease } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -33,7 +33,7 @@ export const waitCommand = defineCommand({
   options: [
     { flags: '--for <state>', description: 'what to wait for; may be repeated', repeatable: true },
     { flags: '--timeout <duration>', description: 'give up waiting after this long (default: never)' },
-    { flags: '--kubeconfig <path>', description: "write the lease's kubeconfig to this file", complete: 'file' },
+    { flags: '--kubeconfig <path>', description: 'kubeconfig to create or add the lease to', complete: 'file' },
   ],
   async run(context, input) {
     const timeoutMs = durationOption(input, 'timeout')
@@ -85,8 +85,6 @@ async function waitLease(
   const lease = await waitForLease(api, id, { signal: context.signal, timeoutMs, onWaiting })
   context.output.progressDone()
   const path = stringOption(input, 'kubeconfig')
-  const { kubeconfig, profile: pool } = lease
-  const files = createLeaseFiles(context.env, api.target.endpoint)
-  await showLease(context, lease, path === undefined ? undefined : await files.write({ id, pool, kubeconfig }, path))
+  await showLease(context, lease, path === undefined ? undefined : await writeLeaseFile(context, lease, path))
   return EXIT.ok
 }

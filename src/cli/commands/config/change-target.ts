@@ -18,7 +18,7 @@ const GLOBAL = { flags: '--global', description: "use your user config instead o
 export const setCommand = defineCommand({
   offline: true,
   details: [
-    'Writes to the nearest .kobe.toml, or with --global to your user config, with mode 0600. Options you omit keep',
+    'Writes to the nearest .kobe.toml, or with --global to your user config; a new file gets mode 0600. Options you omit keep',
     'their values. Keep files that contain a token out of version control.',
   ].join('\n'),
   examples: [

@@ -2,9 +2,8 @@
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
-import { writePrivate } from '../../../client/kubeconfig-file.ts'
 import { parseJson, readUserFile } from '../../../client/user-file.ts'
-import { CONFIG_FIELDS, readUserConfig, writeUserConfig } from '../../config-store.ts'
+import { CONFIG_FIELDS, readUserConfig, saveConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { EXIT } from '../../user-error.ts'
 
@@ -12,7 +11,7 @@ const FILE = { name: 'path', description: 'a file, or `-`', required: false, com
 
 export const exportCommand = defineCommand({
   offline: true,
-  details: 'Tokens and CAs are included, so a file gets mode 0600. Without a path, or with `-`, it goes to stdout.',
+  details: 'Tokens and CAs are included, so a new file gets mode 0600. Without a path, or with `-`, it goes to stdout.',
   examples: [['kobe config export ./kobe.json', 'to a file']],
   args: [FILE],
   async run(context, input) {
@@ -22,7 +21,7 @@ export const exportCommand = defineCommand({
     const [path = '-'] = input.args
     if (path === '-') await context.output.data(shape, 'json')
     else {
-      writePrivate(resolve(context.cwd, path), `${JSON.stringify(shape, null, 2)}\n`)
+      saveConfig(context.output, resolve(context.cwd, path), `${JSON.stringify(shape, null, 2)}\n`, shape)
       context.output.note(`written to ${path}, tokens included`)
     }
     return EXIT.ok

@@ -1,0 +1,136 @@
+/**
+ * Adds a lease to a parsed kubeconfig and takes it back. Entries are recognized by their content, since the user may
+ * rename them or reuse their names. What a later release must know is kept in an extension of the lease's cluster entry,
+ * which kubectl preserves.
+ */
+import { createHash } from 'node:crypto'
+import { omitUndefined } from '../base/omit-undefined.ts'
+
+interface Memo {
+  /** The current context before this lease. */
+  readonly 'previous-context'?: string
+  /** Kobe did not create the file. */
+  readonly 'keep-file'?: boolean
+}
+
+interface Entry {
+  readonly name?: string
+  readonly cluster?: { readonly server?: string; readonly extensions?: readonly { name?: string; extension?: Memo }[] }
+  readonly user?: { readonly token?: string }
+  readonly context?: { readonly cluster?: string; readonly user?: string }
+}
+
+export const LISTS = ['clusters', 'users', 'contexts'] as const
+
+export type Kubeconfig = { readonly [List in (typeof LISTS)[number]]?: readonly Entry[] | null } & {
+  readonly 'current-context'?: string | null
+  readonly [other: string]: unknown
+}
+
+export interface LeaseMark {
+  readonly id: string
+  /** From `tokenHashOf`. Without it, the user entry is the one that is named like the lease's cluster. */
+  readonly tokenHash?: string | undefined
+}
+
+const EXTENSION = 'kobe'
+
+export const shortId = (id: string): string => id.replace(/^lease-/, '').slice(0, 8)
+
+const hashOf = (entry: Entry | undefined): string =>
+  createHash('sha256').update(String(entry?.user?.token)).digest('hex')
+
+export const tokenHashOf = (lease: Kubeconfig): string => hashOf(lease.users?.[0])
+
+/** Returns the entries that Kobe wrote for the lease, and none that the user derived from them. */
+export function entriesOf(config: Kubeconfig, { id, tokenHash }: LeaseMark) {
+  const isNamed = ({ name }: Entry) =>
+    name === id || (/^kobe-/.test(`${name}`) && `${name}-`.includes(`-${shortId(id)}-`))
+  const pick = (list: readonly Entry[] | null | undefined, matches: (entry: Entry) => boolean) => {
+    const found = (list ?? []).filter(matches)
+    return found.find(isNamed) ?? (found.length === 1 ? found[0] : undefined)
+  }
+  const cluster = pick(config.clusters, (entry) => String(entry.cluster?.server).endsWith(`/${id}`))
+  const user = pick(config.users, (entry) =>
+    tokenHash === undefined ? cluster !== undefined && entry.name === cluster.name : hashOf(entry) === tokenHash,
+  )
+  const context = pick(config.contexts, (entry) => {
+    const signs = [
+      isNamed(entry),
+      cluster !== undefined && entry.context?.cluster === cluster.name,
+      user !== undefined && entry.context?.user === user.name,
+    ]
+    return signs.filter(Boolean).length >= 2
+  })
+  return { cluster, user, context }
+}
+
+function memoOf(entry: Entry | undefined): Memo {
+  const extensions = entry?.cluster?.extensions
+  return (Array.isArray(extensions) ? extensions.find((one) => one?.name === EXTENSION)?.extension : undefined) ?? {}
+}
+
+function withMemo(entry: Entry, memo: Memo): Entry {
+  const { extensions = [], ...cluster } = entry.cluster ?? {}
+  const own = Object.keys(memo).length === 0 ? [] : [{ name: EXTENSION, extension: memo }]
+  const all = [...extensions.filter(({ name }) => name !== EXTENSION), ...own]
+  return { ...entry, cluster: all.length === 0 ? cluster : { ...cluster, extensions: all } }
+}
+
+/** Kobe created the file if a lease in it does not say otherwise. Earlier releases replaced the file and said nothing. */
+export const isMadeByKobe = ({ clusters }: Kubeconfig): boolean =>
+  (clusters ?? []).some(
+    (entry) =>
+      /^(kobe|pool)-/.test(`${entry.name}`) &&
+      /\/connect\/lease-/.test(`${entry.cluster?.server}`) &&
+      memoOf(entry)['keep-file'] !== true,
+  )
+
+/** Adds the cluster, user and context of `lease` under a free name, and makes the context current. */
+export function withLease(config: Kubeconfig, lease: Kubeconfig, stem: string, keepFile: boolean): Kubeconfig {
+  const taken = new Set(LISTS.flatMap((list) => config[list] ?? []).map(({ name }) => name))
+  let name = stem
+  for (let n = 2; taken.has(name); n += 1) name = `${stem}-${n}`
+  const memo = omitUndefined<Memo>({
+    'previous-context': config['current-context'] || undefined,
+    'keep-file': keepFile || undefined,
+  })
+  const context = { ...lease.contexts?.[0]?.context, cluster: name, user: name }
+  return {
+    ...config,
+    clusters: [...(config.clusters ?? []), withMemo({ ...lease.clusters?.[0], name }, memo)],
+    users: [...(config.users ?? []), { ...lease.users?.[0], name }],
+    contexts: [...(config.contexts ?? []), { name, context }],
+    'current-context': name,
+  }
+}
+
+/** Returns `config` itself if nothing of the lease is in it. */
+export function withoutLease(config: Kubeconfig, mark: LeaseMark): Kubeconfig {
+  const { cluster, user, context } = entriesOf(config, mark)
+  if ((cluster ?? user ?? context) === undefined) return config
+  const previous = memoOf(cluster)['previous-context']
+  // `kubectl config delete-context` leaves the name behind in current-context.
+  const gone =
+    context?.name ?? (config.contexts?.some(({ name }) => name === cluster?.name) ? undefined : cluster?.name)
+  const isGone = (name: unknown) => gone !== undefined && name === gone
+  // A lease that was added on top of this one inherits its way back.
+  const heirs = (config.clusters ?? []).filter(
+    (entry) => entry !== cluster && isGone(memoOf(entry)['previous-context']),
+  )
+  const inherit = (entry: Entry) => withMemo(entry, omitUndefined({ ...memoOf(entry), 'previous-context': previous }))
+  return omitUndefined({
+    ...config,
+    clusters: config.clusters && [
+      ...config.clusters.filter((entry) => entry !== cluster && !heirs.includes(entry)),
+      ...heirs.map(inherit),
+    ],
+    users: config.users?.filter((entry) => entry !== user) ?? config.users,
+    contexts: config.contexts?.filter((entry) => entry !== context) ?? config.contexts,
+    'current-context': isGone(config['current-context']) ? (previous ?? '') : config['current-context'],
+  })
+}
+
+/** Whether nothing is left but the empty fields that Kobe and kubectl write. */
+export const isEmpty = ({ apiVersion: _, kind: __, ...fields }: Kubeconfig): boolean =>
+  Object.values(fields).every((value) => ['null', '""', '[]', '{}'].includes(JSON.stringify(value)))

@@ -1,0 +1,140 @@
+/** Changes files that belong to the user. Links, owner and mode stay, and a failed write leaves the old content. */
+import { randomUUID } from 'node:crypto'
+import * as fs from 'node:fs'
+import { dirname, resolve } from 'node:path'
+import { setTimeout as pause } from 'node:timers/promises'
+import { KobeError } from './errors.ts'
+import { codeOf, makeFolder } from './make-folder.ts'
+
+const WRITE_FIX =
+  'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'
+
+/** Turns the system errors of `action` into `KobeError` `file`. */
+export function writing<T>(what: string, action: () => T): T {
+  try {
+    return action()
+  } catch (cause) {
+    if (cause instanceof KobeError || !(cause instanceof Error)) throw cause
+    const fix = ['ENOSPC', 'EDQUOT'].includes(codeOf(cause)) ? 'free some disk space and try again' : WRITE_FIX
+    throw new KobeError('file', `cannot write ${what}`, { why: cause.message, fix, cause })
+  }
+}
+
+/** Follows symbolic links, also one whose target does not exist yet. */
+export function linkTarget(path: string): string {
+  const stats = fs.statSync(path, { throwIfNoEntry: false })
+  if (stats !== undefined) return stats.isFile() ? fs.realpathSync(path) : path
+  if (fs.lstatSync(path, { throwIfNoEntry: false }) === undefined) return path
+  return linkTarget(resolve(fs.realpathSync(dirname(path)), fs.readlinkSync(path)))
+}
+
+/** Returns undefined unless the path is a regular file: reading a pipe or a terminal would block. */
+export function contentOf(path: string): Buffer | undefined {
+  try {
+    return fs.statSync(path).isFile() ? fs.readFileSync(path) : undefined
+  } catch (error) {
+    if (['ENOENT', 'ENOTDIR'].includes(codeOf(error))) return undefined
+    throw error
+  }
+}
+
+/** A new file gets mode 0600 and its directories 0700. Throws `KobeError` `file`. */
+export function saveFile(path: string, content: Buffer | string): void {
+  writing(path, () => {
+    const [target, after] = [linkTarget(path), Buffer.from(content)]
+    const stats = fs.statSync(target, { throwIfNoEntry: false })
+    if (stats === undefined) replaceFile(target, after)
+    else if (stats.isFile()) changeFile(target, stats, after)
+    else fs.writeFileSync(target, after)
+  })
+}
+
+/** Writes atomically and ignores what is at the path, so it is for Kobe's own files. Throws `KobeError` `file`. */
+export function writePrivate(path: string, content: string): void {
+  writing(path, () => replaceFile(path, Buffer.from(content)))
+}
+
+function replaceFile(path: string, content: Buffer, like?: fs.Stats): void {
+  makeFolder(dirname(path))
+  const temporary = `${path}.${randomUUID().slice(0, 8)}.tmp`
+  const file = fs.openSync(temporary, 'wx', 0o600)
+  try {
+    fs.writeFileSync(file, content)
+    fs.fchmodSync(file, like?.mode ?? 0o600)
+    if (like !== undefined) {
+      fs.fchownSync(file, like.uid, like.gid)
+      fs.fsyncSync(file)
+    }
+    fs.renameSync(temporary, path)
+  } finally {
+    fs.closeSync(file)
+    fs.rmSync(temporary, { force: true })
+  }
+}
+
+/** A rename is safe against crashes and concurrent readers, but would drop hard links and access control lists. */
+function changeFile(path: string, stats: fs.Stats, after: Buffer): void {
+  fs.accessSync(path, fs.constants.W_OK)
+  const before = fs.readFileSync(path)
+  const appends = after.subarray(0, before.length).equals(before)
+  // An access control list that grants anything shows in the group's bits.
+  if (!appends && stats.nlink === 1 && (stats.mode & 0o070) === 0) {
+    try {
+      replaceFile(path, after, stats)
+      return
+    } catch {
+      // The directory is read-only, the disk is full, or the file is a mount point or someone else's.
+    }
+  }
+  try {
+    // Grow first, so that a full disk is noticed before any byte is overwritten.
+    fs.appendFileSync(path, after.subarray(before.length))
+  } catch (error) {
+    fs.truncateSync(path, before.length)
+    throw error
+  }
+  if (appends) return
+  fs.writeFileSync(path, after, { flag: 'r+' })
+  fs.truncateSync(path, after.length)
+}
+
+/** Returns a warning for a file with a token in it, if its mode lets others read it. */
+export function exposureOf(path: string): string | undefined {
+  const stats = fs.statSync(path)
+  if (process.platform === 'win32' || !stats.isFile() || (stats.mode & 0o044) === 0) return undefined
+  return `${path} holds a token, and other users can read it; \`chmod 600\` makes it private`
+}
+
+/** A lock is held for milliseconds, so one this old belongs to a dead process. */
+const STALE_LOCK_MS = 5_000
+const LOCK_RETRY_MS = 10
+
+/** Runs `action` while holding `<path>.lock`, the empty file that kubectl and kind also take to change a kubeconfig. */
+export async function withLock<T>(path: string, action: () => T | Promise<T>): Promise<T> {
+  const lock = `${path}.lock`
+  while (!writing(`to ${dirname(path)}`, () => tryLock(path, lock))) await pause(LOCK_RETRY_MS)
+  try {
+    return await action()
+  } finally {
+    if (fs.existsSync(lock)) fs.rmSync(lock, { force: true })
+  }
+}
+
+function tryLock(path: string, lock: string): boolean {
+  makeFolder(dirname(lock))
+  try {
+    fs.closeSync(fs.openSync(lock, 'wx', 0o600))
+    return true
+  } catch (error) {
+    // Nobody can lock a file in a read-only or full directory, but the file itself may still be writable.
+    if (codeOf(error) !== 'EEXIST' && fs.existsSync(path)) return true
+    if (codeOf(error) !== 'EEXIST') throw error
+  }
+  const held = fs.lstatSync(lock, { throwIfNoEntry: false })
+  if (held === undefined || Math.abs(Date.now() - held.mtimeMs) < STALE_LOCK_MS) return false
+  if (held.size > 0 || !held.isFile()) {
+    throw new KobeError('file', `cannot lock ${path}`, { why: `${lock} exists and is not a lock`, fix: 'rename it' })
+  }
+  fs.rmSync(lock, { force: true })
+  return false
+}
