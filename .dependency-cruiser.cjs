@@ -53,9 +53,9 @@ module.exports = {
     ),
     only(
       'simulated-world',
-      'the simulated world is a client like any other: api, kube and the controller engine, nothing of Kobe.',
+      'the simulated world is a client like any other: api, kube, the controller engine and the scheduling filters, nothing else of Kobe.',
       '^src/simulated-world/',
-      ['^src/api/', '^src/kube/', '^src/controllers/engine/'],
+      ['^src/api/', '^src/kube/', '^src/controllers/engine/', '^src/core/placement/'],
     ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',

@@ -34,8 +34,16 @@ rules:
   - apiGroups: [storage.k8s.io]
     resources: [volumeattachments]
     verbs: [list]
+  # No machine is terminated with the only copy of a volume. Without this right, none is terminated at all.
   - apiGroups: [""]
     resources: [persistentvolumes]
+    verbs: [list]
+  # Where evicted pods fit, and whether a load balancer needs time to let go of a node. The plan names those that are missing.
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims, namespaces, services]
+    verbs: [list]
+  - apiGroups: [storage.k8s.io]
+    resources: [csinodes]
     verbs: [list]
   # Health checks that are Jobs; leave it out where there are none.
   - apiGroups: [batch]

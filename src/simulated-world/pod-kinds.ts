@@ -1,18 +1,10 @@
 /** Pods and nodes, with the fields that the simulated world reads or writes. */
 import type { CoreCondition } from '../api/core-resources.ts'
 import type { KubeObject } from '../api/resource.ts'
+import type { Affinity, SpreadConstraint } from '../core/placement/model.ts'
 
-export interface LabelSelectorRequirement {
-  readonly key: string
-  /** In, NotIn, Exists, DoesNotExist; for nodes also Gt and Lt. */
-  readonly operator: string
-  readonly values?: readonly string[]
-}
-
-export interface LabelSelector {
-  readonly matchLabels?: Readonly<Record<string, string>>
-  readonly matchExpressions?: readonly LabelSelectorRequirement[]
-}
+export type { LabelSelector } from '../api/label-selector.ts'
+export type { Affinity, NodeSelectorTerm } from '../core/placement/model.ts'
 
 export interface Toleration {
   readonly key?: string
@@ -37,34 +29,6 @@ export interface Container {
   readonly ports?: ReadonlyArray<{ readonly name?: string; readonly containerPort: number; readonly protocol?: string }>
 }
 
-export interface NodeSelectorTerm {
-  readonly matchExpressions?: readonly LabelSelectorRequirement[]
-  readonly matchFields?: readonly LabelSelectorRequirement[]
-}
-
-export interface PodAffinityTerm {
-  readonly labelSelector?: LabelSelector
-  readonly topologyKey: string
-  readonly namespaces?: readonly string[]
-}
-
-export interface Affinity {
-  readonly nodeAffinity?: {
-    readonly requiredDuringSchedulingIgnoredDuringExecution?: {
-      readonly nodeSelectorTerms: readonly NodeSelectorTerm[]
-    }
-  }
-  readonly podAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly PodAffinityTerm[] }
-  readonly podAntiAffinity?: { readonly requiredDuringSchedulingIgnoredDuringExecution?: readonly PodAffinityTerm[] }
-}
-
-interface TopologySpreadConstraint {
-  readonly maxSkew: number
-  readonly topologyKey: string
-  readonly whenUnsatisfiable: string
-  readonly labelSelector?: LabelSelector
-}
-
 export interface Volume {
   readonly name: string
   readonly persistentVolumeClaim?: { readonly claimName: string }
@@ -85,7 +49,7 @@ export interface PodSpec {
   readonly nodeSelector?: Readonly<Record<string, string>>
   readonly affinity?: Affinity
   readonly tolerations?: readonly Toleration[]
-  readonly topologySpreadConstraints?: readonly TopologySpreadConstraint[]
+  readonly topologySpreadConstraints?: readonly SpreadConstraint[]
   readonly volumes?: readonly Volume[]
 }
 

@@ -17,6 +17,7 @@ import { createOwnWrites } from '../../src/kube/own-writes.ts'
 import { FakeClock } from './fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from './memory-kube.ts'
 import { aMember } from './objects/node-builders.ts'
+import { schedulingFacts } from './placement.ts'
 
 export const NAMESPACE = 'kobe-system'
 
@@ -86,6 +87,7 @@ export function createHealthWorld(): HealthWorld {
       pods: cache('pods'),
       budgets: cache('poddisruptionbudgets'),
       daemonSets: cache('daemonsets'),
+      scheduling: async () => schedulingFacts(),
       workloads: () => workloads as ReturnType<ClusterSession['workloads']>,
       ownNodes: createOwnWrites(),
       lastError: () => undefined,

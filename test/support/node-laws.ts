@@ -10,7 +10,7 @@ import { CONFIG_MAPS, NODES, type Node } from '../../src/api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import { Annotation } from '../../src/api/v1alpha1/labels.ts'
 import { DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
-import type { RoomPod } from '../../src/core/drain/room.ts'
+import type { PlacementPod } from '../../src/core/placement/model.ts'
 import type { KubeClient } from '../../src/kube/client.ts'
 import { recordsOf } from '../../src/providers/simulated/machine-map.ts'
 import { NODE_ANNOTATIONS } from '../../src/simulated-world/annotations.ts'
@@ -115,7 +115,7 @@ function judgeNodes(seen: Seen, allowed: Allowed, nodes: readonly Node[]): void 
   if (control.length > allowed.control) note(seen, `control nodes unavailable: ${control.join(', ')}`)
 }
 
-function judgePods(seen: Seen, allowed: Allowed, pods: readonly RoomPod[]): void {
+function judgePods(seen: Seen, allowed: Allowed, pods: readonly PlacementPod[]): void {
   for (const [app, least] of Object.entries(allowed.pods)) {
     const ready = pods.filter((pod) => pod.metadata.labels?.['app'] === app && isHealthy(pod)).length
     seen.fewest.set(app, Math.min(seen.fewest.get(app) ?? ready, ready))
@@ -137,7 +137,7 @@ const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? ''
 const isReady = (conditions: readonly { readonly type: string; readonly status: string }[] | undefined): boolean =>
   conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
 
-const isHealthy = ({ metadata, status }: RoomPod): boolean =>
+const isHealthy = ({ metadata, status }: PlacementPod): boolean =>
   metadata.deletionTimestamp === undefined && isReady(status?.conditions)
 
 /** By its machine, which tells at once what its conditions tell after a while. */

@@ -178,11 +178,7 @@ async function withDrains(
       return member === undefined ? [] : [member]
     }),
   )
-  const { findings, notes } = await previewDrains(
-    deps,
-    { cluster, session, members, request, removesNodes: request.type === 'Scale' },
-    tryAll,
-  )
+  const { findings, notes } = await previewDrains(deps, { cluster, session, members, request }, tryAll)
   return withFindings(found, findings, notes)
 }
 

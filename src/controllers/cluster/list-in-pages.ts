@@ -1,6 +1,7 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient, ListOptions, ListResult } from '../../kube/client.ts'
+import { isKubeError } from '../../kube/errors.ts'
 
 const PAGE_SIZE = 500
 
@@ -21,4 +22,18 @@ export async function listInPages<T extends KubeObject, R>(
     next = page.continue
   } while (next !== undefined)
   return kept
+}
+
+/** A cluster that does not serve the kind has no such objects. */
+export async function listIfServed<T extends KubeObject, R>(
+  client: KubeClient,
+  type: ResourceType<T>,
+  keep: (object: T) => R,
+): Promise<R[]> {
+  try {
+    return await listInPages(client, type, keep)
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return []
+    throw error
+  }
 }

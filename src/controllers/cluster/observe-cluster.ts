@@ -8,6 +8,7 @@ import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import type { ClusterFacts, EtcdFacts, Member } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
+import type { SchedulingFacts } from '../../core/placement/model.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
@@ -40,10 +41,12 @@ export const capabilitiesOf = ({ link, target }: ObservedCluster): Capabilities 
 export interface ObserveOptions {
   readonly freshNodes?: boolean
   readonly freshMachines?: boolean
-  /** etcd and the API servers. */
+  /** etcd, the API servers and the volumes. */
   readonly freshControlPlane?: boolean
   /** How long to wait for each fresh read from the provider. */
   readonly timeoutMs?: number
+  /** For callers that move no pods. */
+  readonly withoutScheduling?: boolean
 }
 
 export async function observeCluster(
@@ -53,13 +56,18 @@ export async function observeCluster(
 ): Promise<ObservedCluster> {
   const seen = await observeMembers(deps, cluster, options)
   const freshWithinMs = options.freshControlPlane ? (options.timeoutMs ?? CALL_TIMEOUT_MS) : undefined
-  const [etcd, serving] = await Promise.all([readEtcd(seen, freshWithinMs), readServing(seen, freshWithinMs)])
+  const [etcd, serving, scheduling] = await Promise.all([
+    readEtcd(seen, freshWithinMs),
+    readServing(seen, freshWithinMs),
+    readScheduling(cluster, seen, options),
+  ])
   const facts = {
     ...seen.facts,
     members: withWorkloads(cluster, seen),
     etcd: etcd?.value,
     etcdError: etcd?.error?.message,
     serving,
+    scheduling,
     duplicates: duplicatesOf(deps, cluster),
   }
   const health = deps.health.results({ cluster, facts, session: seen.session })
@@ -81,6 +89,7 @@ function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedMemb
 interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {
   readonly facts: Omit<ClusterFacts, 'etcd' | 'serving' | 'health'>
   readonly machines: readonly MachineFacts[]
+  readonly nodes: readonly Node[] | undefined
 }
 
 /** Only its nodes and machines. */
@@ -114,7 +123,7 @@ export async function observeMembers(
     providerMissing:
       link === undefined ? unavailableMessage('provider', target.config.type, [...deps.providers.keys()]) : undefined,
   })
-  return { facts, machines, link, target, session }
+  return { facts, machines, nodes, link, target, session }
 }
 
 export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
@@ -156,6 +165,15 @@ async function readNodes(
     if (isKubeError(error)) return { error: error.message }
     throw error
   }
+}
+
+async function readScheduling(
+  cluster: ManagedCluster,
+  { session, nodes }: ObservedMembers,
+  { freshControlPlane: fresh = false, withoutScheduling }: ObserveOptions,
+): Promise<SchedulingFacts | undefined> {
+  if (session === undefined || nodes === undefined || withoutScheduling) return undefined
+  return { ...(await session.scheduling({ fresh, isHeld: holderOf(cluster) !== undefined })), nodes }
 }
 
 async function readEtcd(

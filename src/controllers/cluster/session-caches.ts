@@ -1,8 +1,10 @@
 /** The watch caches of one managed cluster, and which of their events are worth a reconcile. */
 import { NODES, type Node } from '../../api/core-resources.ts'
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { DisruptionBudget } from '../../core/drain/model.ts'
-import type { RoomPod } from '../../core/drain/room.ts'
+import { controllerOf } from '../../core/drain/pod.ts'
+import type { DaemonSet, PlacementPod, SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -12,6 +14,7 @@ import type { OwnWrites } from '../../kube/own-writes.ts'
 import { createOwnWrites } from '../../kube/own-writes.ts'
 import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../node-operation/drain/kinds.ts'
 import type { FollowedClient } from './followed-client.ts'
+import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
 import { DEPLOYMENTS, STATEFUL_SETS, type StatefulSet, type Workload } from './workload-kinds.ts'
 
@@ -23,14 +26,23 @@ interface WorkloadCaches {
   readonly statefulSets: Informer<StatefulSet>
 }
 
+interface SchedulingOptions {
+  /** Lists the volumes again. */
+  readonly fresh: boolean
+  /** An operation holds the cluster. Until a call says otherwise, pods that it may wait for trigger a reconcile. */
+  readonly isHeld: boolean
+}
+
 export interface SessionCaches {
   readonly nodes: Informer<Node>
   /** Our writes to nodes, which the watch may not have delivered yet. */
   readonly ownNodes: OwnWrites<Node>
   /** Indexed by `BY_NODE`. */
-  readonly pods: Informer<RoomPod>
+  readonly pods: Informer<PlacementPod>
   readonly budgets: Informer<DisruptionBudget>
-  readonly daemonSets: Informer<KubeObject>
+  readonly daemonSets: Informer<DaemonSet>
+  /** What decides where pods can run, except for the nodes. What cannot be read is named in the result. */
+  scheduling(options: SchedulingOptions): Promise<Omit<SchedulingFacts, 'nodes'>>
   /** Watched from the first call on; undefined while those caches are not in sync. */
   workloads(): WorkloadCaches | undefined
   /** The caches are filled and their watches are open. */
@@ -80,13 +92,21 @@ export function startSessionCaches({
   }
   const required: readonly Informer<KubeObject>[] = Object.values(watched)
   const ownNodes = createOwnWrites<Node>()
-  subscribe({ ...watched, ownNodes }, notify)
+  let isHeld = false
+  subscribe({ ...watched, ownNodes }, notify, () => isHeld)
+  const readListed = createSchedulingReader(followed.client, clock, () => watched.pods.list())
   let workloads: WorkloadCaches | undefined
   return {
     ...watched,
     ownNodes,
     isCurrent: () => required.every(inSync),
     lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
+    async scheduling(options) {
+      isHeld = options.isHeld
+      const listed = await readListed(options.fresh)
+      const { pods, budgets, daemonSets } = watched
+      return { ...listed, pods: pods.list(), budgets: budgets.list(), daemonSets: daemonSets.list() }
+    },
     workloads() {
       workloads ??= { deployments: cache(DEPLOYMENTS), statefulSets: cache(STATEFUL_SETS) }
       return inSync(workloads.deployments) && inSync(workloads.statefulSets) ? workloads : undefined
@@ -98,18 +118,26 @@ export function startSessionCaches({
   }
 }
 
-/** A large cluster never stops changing. Heartbeats, and pods on nodes that are not being drained, trigger no reconcile. */
+/** A large cluster never stops changing. Heartbeats, and pods that no operation waits for, trigger no reconcile. */
 function subscribe(
   { nodes, pods, ownNodes }: Pick<SessionCaches, 'nodes' | 'pods' | 'ownNodes'>,
   notify: () => void,
+  isHeld: () => boolean,
 ): void {
   nodes.on((change) => {
     if (change.type === 'DELETED') ownNodes.forget(change.object.metadata)
     if (!isHeartbeat(change)) notify()
   })
-  pods.on(({ object: { spec } }) => {
-    if (spec?.nodeName !== undefined && nodes.get(undefined, spec.nodeName)?.spec?.unschedulable) notify()
+  pods.on((change) => {
+    const node = nodes.get(undefined, change.object.spec?.nodeName ?? '')
+    if (node?.spec?.unschedulable || (isHeld() && isAwaited(change))) notify()
   })
+}
+
+/** The next batch waits for pods to get a node, and for the daemons of a new node to become Ready. */
+function isAwaited({ object, old = object }: Change<PlacementPod>): boolean {
+  if (!old.spec?.nodeName) return true
+  return controllerOf(object)?.kind === 'DaemonSet' && hasReadyCondition(object) !== hasReadyCondition(old)
 }
 
 function isHeartbeat({ type, object, old }: Change<Node>): boolean {

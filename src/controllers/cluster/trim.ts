@@ -1,10 +1,16 @@
-/** Reduces pods and nodes to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
+/** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
 import type { Node } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { isRecord } from '../../base/is-record.ts'
-import type { RoomPod } from '../../core/drain/room.ts'
+import { DISRUPTION_ANNOTATIONS } from '../../core/drain/do-not-disrupt.ts'
+import { controllerOf } from '../../core/drain/pod.ts'
+import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
+import { type CsiNode, INLINE_DISKS, type PersistentVolume, type PlacementPod } from '../../core/placement/model.ts'
+import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
+import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
+import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
 import type { KubeClient, ListOptions, WatchOptions } from '../../kube/client.ts'
 
 /** `true` keeps a field whole. A list is trimmed item by item. */
@@ -12,6 +18,16 @@ interface Fields {
   readonly [field: string]: true | Fields
 }
 
+const each = (fields: readonly string[], inner: true | Fields = true): Fields =>
+  Object.fromEntries(fields.map((field) => [field, inner]))
+
+const REQUIRED = { requiredDuringSchedulingIgnoredDuringExecution: true } as const
+const CONTAINER = {
+  restartPolicy: true,
+  resources: { requests: true },
+  ports: { hostPort: true, hostIP: true, protocol: true },
+} as const
+const VOLUME_SOURCES: Fields = { ...each(['emptyDir', 'ephemeral', ...INLINE_DISKS], {}), persistentVolumeClaim: true }
 const CONTAINER_STATUS = { state: { waiting: { reason: true } } } as const
 
 const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
@@ -22,7 +38,7 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     resourceVersion: true,
     deletionTimestamp: true,
     labels: true,
-    annotations: { 'kubernetes.io/config.mirror': true },
+    annotations: each(['kubernetes.io/config.mirror', ...DISRUPTION_ANNOTATIONS]),
     ownerReferences: true,
   },
   spec: {
@@ -31,8 +47,18 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     terminationGracePeriodSeconds: true,
     nodeSelector: true,
     tolerations: true,
-    volumes: { name: true, emptyDir: {}, ephemeral: {}, persistentVolumeClaim: true },
-    containers: { resources: { requests: true } },
+    volumes: { name: true, ...VOLUME_SOURCES },
+    containers: CONTAINER,
+    initContainers: CONTAINER,
+    resources: { requests: true },
+    overhead: true,
+    affinity: each(['nodeAffinity', 'podAffinity', 'podAntiAffinity'], REQUIRED),
+    topologySpreadConstraints: true,
+    schedulerName: true,
+    schedulingGates: true,
+    priority: true,
+    preemptionPolicy: true,
+    resourceClaims: {},
   },
   status: {
     phase: true,
@@ -40,6 +66,13 @@ const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
     containerStatuses: CONTAINER_STATUS,
     initContainerStatuses: CONTAINER_STATUS,
   },
+}
+
+/** A pod without a node also keeps since when it waits, and why. */
+const PENDING_POD_FIELDS: typeof POD_FIELDS = {
+  ...POD_FIELDS,
+  metadata: { ...POD_FIELDS.metadata, creationTimestamp: true },
+  status: { phase: true, conditions: each(['type', 'status', 'reason', 'message']) },
 }
 
 const NODE_FIELDS: Fields = {
@@ -75,7 +108,24 @@ function select(value: unknown, fields: true | Fields, finish: Share = (kept) =>
   return kept
 }
 
-export const trimNode = (node: Node): Node => select(node, NODE_FIELDS) as Node
+const trimmer =
+  <T>(fields: Fields) =>
+  (object: T): T =>
+    select(object, fields) as T
+
+const IDENTITY = { name: true, namespace: true, uid: true } as const
+
+export const trimNode = trimmer<Node>(NODE_FIELDS)
+export const trimVolume = trimmer<PersistentVolume>({
+  metadata: { ...IDENTITY, labels: each(Object.keys(ZONE_LABELS)) },
+  spec: { claimRef: IDENTITY, nodeAffinity: true, local: {}, hostPath: {}, csi: { driver: true } },
+  status: { phase: true },
+})
+export const trimClaim = trimmer<KubeObject>({
+  metadata: { ...IDENTITY, ownerReferences: true, annotations: each([SELECTED_NODE]) },
+})
+export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
+export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true } })
 
 const MAX_SHARED = 20_000
 
@@ -92,19 +142,33 @@ function createSharing(): Share {
   }
 }
 
-export function createPodTrimmer(): (pod: RoomPod) => RoomPod {
+export function createPodTrimmer(): (pod: PlacementPod) => PlacementPod {
   const share = createSharing()
   return (pod) => {
     const { labels = {} } = pod.metadata
     // Providers read these in full: see `ClusterApi`.
     if (labels[Label.managedBy] === OPERATOR_NAME || labels['tier'] === 'control-plane') return pod
-    // Other volumes do not affect a drain, and the service account's has a different name in every pod.
-    const volumes = pod.spec?.volumes?.filter((one) => one.emptyDir ?? one.ephemeral ?? one.persistentVolumeClaim)
+    const fields = pod.spec?.nodeName ? POD_FIELDS : PENDING_POD_FIELDS
     return {
-      metadata: select(pod.metadata, POD_FIELDS.metadata, share),
-      spec: select({ ...pod.spec, volumes }, POD_FIELDS.spec, share),
-      status: share(select(pod.status, POD_FIELDS.status)),
-    } as RoomPod
+      metadata: select(pod.metadata, fields.metadata, share),
+      spec: select(withoutRoutine(pod), fields.spec, share),
+      status: share(select(pod.status, fields.status)),
+    } as PlacementPod
+  }
+}
+
+/** The spec without what nearly every pod has and nothing reads. Strings, and values that differ in each pod, cannot be shared. */
+function withoutRoutine(pod: PlacementPod): object {
+  const { volumes, schedulerName, preemptionPolicy, affinity, nodeName } = pod.spec ?? {}
+  const isBoundDaemon = nodeName !== undefined && controllerOf(pod)?.kind === 'DaemonSet'
+  const spread = hardSpreadOf(pod)
+  return {
+    ...pod.spec,
+    volumes: volumes?.filter((volume) => Object.keys(volume).some((source) => source in VOLUME_SOURCES)),
+    schedulerName: schedulerName === DEFAULT_SCHEDULER ? undefined : schedulerName,
+    preemptionPolicy: preemptionPolicy === 'Never' ? preemptionPolicy : undefined,
+    affinity: isBoundDaemon ? { ...affinity, nodeAffinity: undefined } : affinity,
+    topologySpreadConstraints: spread.length === 0 ? undefined : spread,
   }
 }
 

@@ -2,12 +2,10 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
-import type { DrainPolicy } from '../../core/drain/model.ts'
-import { type Finding, type FindingKind, type NodePreview, previewDrain } from '../../core/drain/preview.ts'
+import { type Finding, type FindingKind, previewDrain } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
-import { allowsSurge } from '../../core/nodes/replace/strategy.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { isStopped, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
@@ -35,13 +33,12 @@ interface PreviewSubject {
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
   readonly members: readonly Member[]
-  readonly removesNodes?: boolean
-  readonly request?: Pick<NodeOperationSpec, 'strategy' | 'maxSurge' | 'drainTimeout'>
+  readonly request?: Pick<NodeOperationSpec, 'drainTimeout'>
 }
 
 export async function previewDrains(
   { clock }: Pick<NodeDeps, 'clock'>,
-  { cluster, session, members, removesNodes = false, request = {} }: PreviewSubject,
+  { cluster, session, members, request = {} }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
@@ -49,16 +46,17 @@ export async function previewDrains(
   const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
   const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
   const notes = nodes.length < drained.length ? [info(part)] : []
-  const previews = previewFromCaches({ ...drainPolicyOf(cluster), ...forcedAfter(request) }, session, {
-    nodes,
-    removesNodes,
-    now: clock.now(),
-  })
-  // A replacement that joins first brings the room for the pods.
-  const bringsRoom = request.strategy === 'Replace' && allowsSurge(request)
-  const findings = previews
-    .flatMap((preview) => preview.findings)
-    .filter(({ kind }) => !bringsRoom || kind !== 'NoRoom')
+  const previews = previewDrain(
+    {
+      nodes,
+      pods: session.pods.list(),
+      budgets: session.budgets.list(),
+      daemonSets: namesOf(session.daemonSets.list()),
+      policy: { ...drainPolicyOf(cluster), ...forcedAfter(request) },
+    },
+    clock.now(),
+  )
+  const findings = previews.flatMap((preview) => preview.findings)
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
   const answers = await tryAll(session.client, pods)
@@ -66,29 +64,6 @@ export async function previewDrains(
     findings: [...findings, ...trialFindings(previews, answers)],
     notes: [...notes, info(describeTrials(previews, answers))],
   }
-}
-
-function previewFromCaches(
-  policy: DrainPolicy,
-  session: ClusterSession,
-  {
-    nodes,
-    removesNodes,
-    now,
-  }: { readonly removesNodes: boolean; readonly nodes: readonly string[]; readonly now: number },
-): readonly NodePreview[] {
-  return previewDrain(
-    {
-      nodes,
-      removesNodes,
-      allNodes: session.nodes.list(),
-      pods: session.pods.list(),
-      budgets: session.budgets.list(),
-      daemonSets: namesOf(session.daemonSets.list()),
-      policy,
-    },
-    now,
-  )
 }
 
 interface Previews {
@@ -127,8 +102,7 @@ function subjectOf({ observed, session }: OperationView, now: number): PreviewSu
   const isNew = holder.batch === undefined && holder.done === undefined && holder.outcome === undefined
   if (!isNew) return undefined
   const facts = runFacts(observed, holder, now)
-  if (holder.scale !== undefined)
-    return { cluster, session, members: leavingMembers(facts, holder.scale), removesNodes: true }
+  if (holder.scale !== undefined) return { cluster, session, members: leavingMembers(facts, holder.scale) }
   if (holder.wanted === undefined && holder.type !== 'Upgrade') return undefined
   const { queue } = workOf(facts)
   return { cluster, session, request: operation.spec, members: queue.flatMap(({ candidates }) => candidates) }

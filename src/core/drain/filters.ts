@@ -8,15 +8,17 @@
  *    5. finished                                     -> evict
  *    6. came back after eviction                     -> skip, if its budgets allow that
  *    7. label `wait-completed`                       -> wait until it has finished, or its deadline
- *    8. emptyDir data that must not be lost          -> block
- *    9. no controller                                -> block
- *   10. any other                                    -> evict
+ *    8. annotated `do-not-disrupt`                   -> wait, unless the kubelet is unreachable
+ *    9. emptyDir data that must not be lost          -> block
+ *   10. no controller                                -> block
+ *   11. any other                                    -> evict
  *
- * Rules 1, 2, 5, 8 and 9 are those of `kubectl drain`.
+ * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`.
  */
 
 import { labelsMatch } from '../../api/label-selector.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
+import { isProtected } from './do-not-disrupt.ts'
 import type { DrainObserved, DrainPod, DrainPolicy } from './model.ts'
 import { controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
@@ -26,7 +28,7 @@ export type PodVerdict =
       readonly kind: 'skip'
       readonly why: 'Mirror' | 'DaemonSet' | 'Label' | 'Returned' | 'Unreachable' | 'MachineOff'
     }
-  | { readonly kind: 'wait'; readonly cause: 'Terminating' | 'LongJob' }
+  | { readonly kind: 'wait'; readonly cause: 'Terminating' | 'LongJob' | 'DoNotDisrupt' }
   | { readonly kind: 'evict' }
   | { readonly kind: 'block'; readonly cause: 'DaemonSetUnknown' | 'EmptyDir' | 'Unmanaged' }
 
@@ -46,6 +48,7 @@ const FILTERS: readonly Filter[] = [
   finished,
   returned,
   labelledWait,
+  doNotDisrupt,
   emptyDirData,
   unmanaged,
 ]
@@ -56,6 +59,13 @@ export function verdictOf(pod: DrainPod, context: FilterContext): PodVerdict {
     if (verdict !== undefined) return whenOff(verdict, context)
   }
   return { kind: 'evict' }
+}
+
+/** Whether the pod's controller starts another pod for it when its node is drained. Long jobs are expected to finish. */
+export function needsNewPlace(pod: DrainPod): boolean {
+  const owner = controllerOf(pod)
+  if (owner === undefined || owner.kind === 'DaemonSet' || isMirror(pod)) return false
+  return !isFinished(pod) && !isTerminating(pod) && !labelled(pod, 'skip') && !isLongJob(pod)
 }
 
 /** On a machine that is off nothing runs: there is no data to lose and nothing to wait for. */
@@ -114,6 +124,10 @@ export function isLongJob(pod: DrainPod, labels: DrainPolicy['longJobLabels'] = 
 function labelledWait(pod: DrainPod, { policy, now }: FilterContext): PodVerdict | undefined {
   if (policy.longJobsUntil !== undefined && now >= policy.longJobsUntil) return undefined
   return isLongJob(pod, policy.longJobLabels) ? { kind: 'wait', cause: 'LongJob' } : undefined
+}
+
+function doNotDisrupt(pod: DrainPod, { node }: FilterContext): PodVerdict | undefined {
+  return node.reachable && isProtected(pod) ? { kind: 'wait', cause: 'DoNotDisrupt' } : undefined
 }
 
 function emptyDirData(pod: DrainPod, { policy }: FilterContext): PodVerdict | undefined {

@@ -32,7 +32,7 @@ export interface Toleration {
   readonly effect?: string
 }
 
-interface DrainVolume {
+export interface DrainVolume {
   readonly name?: string
   readonly emptyDir?: object
   readonly persistentVolumeClaim?: { readonly claimName: string }
@@ -190,6 +190,7 @@ const BLOCK_CAUSES = {
   Conflict: 'Conflict',
   Terminating: 'Terminating',
   LongJob: 'LongJob',
+  DoNotDisrupt: 'DoNotDisrupt',
   VolumeAttached: 'VolumeAttached',
   SuccessorNotReady: 'SuccessorNotReady',
   NotTried: 'NotTried',

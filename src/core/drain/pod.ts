@@ -1,7 +1,8 @@
 /** What a drain asks about a pod. */
 import type { OwnerReference } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
-import type { DrainPod, PodRef, Toleration } from './model.ts'
+import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
+import type { DrainPod, PodRef } from './model.ts'
 
 const CRITICAL_CLASSES: ReadonlySet<string> = new Set(['system-cluster-critical', 'system-node-critical'])
 
@@ -45,23 +46,20 @@ export function hasEmptyDir({ spec }: DrainPod): boolean {
 }
 
 /** `namespace/claim` of each volume that has to be detached from one node before it can be attached to another. */
-export function claimsOf({ metadata, spec }: DrainPod): readonly string[] {
-  return (spec?.volumes ?? []).flatMap(({ name, persistentVolumeClaim, ephemeral }) => {
-    if (persistentVolumeClaim !== undefined) return [`${metadata.namespace}/${persistentVolumeClaim.claimName}`]
-    return ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`]
-  })
+export const claimsOf = (pod: DrainPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
+
+/** `namespace/claim` of the claims that the pod's successor mounts again. */
+export function lastingClaimsOf({ metadata, spec }: DrainPod): readonly string[] {
+  return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
+    claim === undefined ? [] : [`${metadata.namespace}/${claim.claimName}`],
+  )
 }
 
-export function tolerates(
-  { key, operator = 'Equal', value = '', effect }: Toleration,
-  taint: { key: string; value?: string; effect: string },
-): boolean {
-  if (effect !== undefined && effect !== '' && effect !== taint.effect) return false
-  if (operator === 'Exists') return key === undefined || key === '' || key === taint.key
-  return key === taint.key && value === (taint.value ?? '')
+/** `namespace/claim` of the claims that are created for this pod and deleted with it. */
+export function ephemeralClaimsOf({ metadata, spec }: DrainPod): readonly string[] {
+  return (spec?.volumes ?? []).flatMap(({ name, ephemeral }) =>
+    ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`],
+  )
 }
 
-const CORDON_TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' }
-
-export const toleratesCordon = ({ spec }: DrainPod): boolean =>
-  spec?.tolerations?.some((one) => tolerates(one, CORDON_TAINT)) ?? false
+export const toleratesCordon = ({ spec }: DrainPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)

@@ -1,16 +1,10 @@
 import { expect, test } from 'vitest'
 import { podOf } from '../../../test/support/drain-grid.ts'
+import type { PlacementPod } from '../placement/model.ts'
 import { DEFAULT_DRAIN_POLICY, type DisruptionBudget } from './model.ts'
 import { type PreviewInput, previewDrain } from './preview.ts'
-import type { RoomNode, RoomPod } from './room.ts'
 
-const node = (name: string, spec: RoomNode['spec'] = {}, cpu = '4'): RoomNode => ({
-  metadata: { uid: `uid-${name}`, name, labels: { disk: name === 'n2' ? 'ssd' : 'hdd' } },
-  spec,
-  status: { allocatable: { cpu, memory: '8Gi', pods: '10' }, conditions: [{ type: 'Ready', status: 'True' }] },
-})
-
-const sized = (name: string, cpu: string, more: object = {}): RoomPod => {
+const sized = (name: string, cpu: string, more: object = {}): PlacementPod => {
   const pod = podOf('managed', name, name)
   return { ...pod, spec: { ...pod.spec, containers: [{ resources: { requests: { cpu } } }], ...more } }
 }
@@ -25,7 +19,6 @@ const preview = (changes: Partial<PreviewInput>) =>
   previewDrain(
     {
       nodes: ['n1'],
-      allNodes: [node('n1'), node('n2')],
       pods: [],
       budgets: [],
       daemonSets: new Set(['default/agent']),
@@ -79,22 +72,11 @@ test('emptyDir data is told, and blocks only when it must be kept; with Force no
   expect(of({ onTimeout: 'Force' })).toEqual(['Unmanaged false', 'EmptyDir false'])
 })
 
-test('pods that would find no room are told: size, selector, taints and cordons count', () => {
-  const pods = [
-    sized('fits', '1'),
-    sized('large', '3.5'),
-    sized('picky', '100m', { nodeSelector: { disk: 'hdd' } }),
-    { ...sized('there', '500m'), spec: { ...sized('there', '500m').spec, nodeName: 'n2' } },
-  ]
-  expect(preview({ pods })[0]?.findings).toMatchObject([{ kind: 'NoRoom', pods: ['default/fits', 'default/picky'] }])
-  const tainted = [node('n1'), node('n2', { taints: [{ key: 'k', effect: 'NoSchedule' }] })]
+test('a pod that tolerates the cordon may come back', () => {
   const tolerant = sized('tolerant', '1', { tolerations: [{ operator: 'Exists' }] })
-  expect(preview({ pods: [sized('a', '1'), tolerant], allNodes: tainted })[0]?.findings).toMatchObject([
+  expect(preview({ pods: [sized('a', '1'), tolerant] })[0]?.findings).toMatchObject([
     { kind: 'ToleratesCordon', pods: ['default/tolerant'], blocks: false },
-    { pods: ['default/a'] },
   ])
-  const cordoned = [node('n1'), node('n2', { unschedulable: true })]
-  expect(preview({ pods: [sized('a', '1')], allNodes: cordoned })[0]?.findings).toMatchObject([{ kind: 'NoRoom' }])
 })
 
 test.each(['Succeeded', 'Failed', 'Pending'])('no budget blocks a pod that is %s', (phase) => {
@@ -102,15 +84,4 @@ test.each(['Succeeded', 'Failed', 'Pending'])('no budget blocks a pod that is %s
   const pods = [{ ...sized('a', '1'), status: { phase } }]
   expect(preview({ pods, budgets: [budget('one', closed)] })[0]?.findings).toEqual([])
   expect(preview({ pods, budgets: [budget('one', closed), budget('two', closed)] })[0]?.findings).toEqual([])
-})
-
-test('nodes that are removed share the room of those that stay', () => {
-  const both = {
-    nodes: ['n1', 'n2'],
-    allNodes: [node('n1', {}, '8'), node('n2', {}, '8'), node('n3')],
-    pods: [sized('a', '3'), sized('b', '3', { nodeName: 'n2' })],
-  }
-  expect(preview(both).flatMap(({ findings }) => findings)).toEqual([])
-  const removed = preview({ ...both, removesNodes: true })
-  expect(removed.flatMap(({ findings }) => findings)).toMatchObject([{ kind: 'NoRoom', pods: ['default/b'] }])
 })

@@ -4,9 +4,8 @@ import { hasReadyCondition } from '../../api/node-facts.ts'
 import { someOf } from './blockers.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
-import type { DisruptionBudget, DrainPolicy } from './model.ts'
-import { hasEmptyDir, isCritical, isFinished, podName, toleratesCordon } from './pod.ts'
-import { podsWithoutRoom, type RoomNode, type RoomPod, type Rooms, roomsOf } from './room.ts'
+import type { DisruptionBudget, DrainPod, DrainPolicy } from './model.ts'
+import { hasEmptyDir, isFinished, podName, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
   /** The budget can never allow an eviction of this pod. */
@@ -20,7 +19,9 @@ export const FINDINGS = {
   DaemonSetUnknown: 'DaemonSetUnknown',
   /** Its end is awaited. */
   LongJob: 'LongJob',
-  /** No other node has room for it now. */
+  /** It asks not to be disrupted. */
+  DoNotDisrupt: 'DoNotDisrupt',
+  /** No node would have room for it. */
   NoRoom: 'NoRoom',
   /** Its replacement may be scheduled on the cordoned node again. */
   ToleratesCordon: 'ToleratesCordon',
@@ -32,6 +33,8 @@ export const FINDINGS = {
   ServerError: 'ServerError',
 } as const
 export type FindingKind = keyof typeof FINDINGS
+
+type DrainFindingKind = Exclude<FindingKind, 'NoRoom'>
 
 export interface Finding {
   readonly kind: FindingKind
@@ -47,11 +50,8 @@ export interface Finding {
 export interface PreviewInput {
   /** Nodes to be drained. */
   readonly nodes: readonly string[]
-  /** They do not come back, so all of their pods must fit on the other nodes at once. */
-  readonly removesNodes?: boolean
-  readonly allNodes: readonly RoomNode[]
   /** Of the whole cluster. */
-  readonly pods: readonly RoomPod[]
+  readonly pods: readonly DrainPod[]
   readonly budgets: readonly DisruptionBudget[]
   readonly daemonSets: ReadonlySet<string> | undefined
   readonly policy: DrainPolicy
@@ -60,7 +60,7 @@ export interface PreviewInput {
 export interface NodePreview {
   readonly node: string
   /** Pods that would be evicted. */
-  readonly evicts: readonly RoomPod[]
+  readonly evicts: readonly DrainPod[]
   /** Pods that stay: mirror pods, daemons, labelled ones. */
   readonly stays: number
   readonly findings: readonly Finding[]
@@ -69,47 +69,41 @@ export interface NodePreview {
 export function previewDrain(input: PreviewInput, now: number): readonly NodePreview[] {
   const byNode = Map.groupBy(input.pods, ({ spec }) => spec?.nodeName ?? '')
   const budgetsByNamespace = Map.groupBy(input.budgets, ({ metadata }) => metadata.namespace ?? '')
-  const staying = input.allNodes.filter(({ metadata }) => !input.removesNodes || !input.nodes.includes(metadata.name))
-  const rooms = { ...roomsOf(staying, byNode), taken: input.removesNodes ? new Map() : undefined }
-  const cluster = { ...input, rooms, budgetsByNamespace, now }
+  const cluster = { ...input, budgetsByNamespace, now }
   return input.nodes.map((node) => previewNode(cluster, node, byNode.get(node) ?? []))
 }
 
 /** What all nodes share. */
 interface PreviewContext extends PreviewInput {
-  readonly rooms: Rooms
   readonly budgetsByNamespace: ReadonlyMap<string, readonly DisruptionBudget[]>
   readonly now: number
 }
 
-function previewNode(input: PreviewContext, node: string, pods: readonly RoomPod[]): NodePreview {
+function previewNode(input: PreviewContext, node: string, pods: readonly DrainPod[]): NodePreview {
   const context = { ...input, node: { name: node, reachable: true, machineOff: false } }
   const judged = pods.map((pod) => ({ pod, verdict: verdictOf(pod, context) }))
   const evicted = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
   const found: PodsByFinding = new Map()
   for (const { pod, verdict } of judged) {
     if (verdict.kind === 'block') note(found, verdict.cause, pod)
-    if (verdict.kind === 'wait' && verdict.cause === 'LongJob') note(found, 'LongJob', pod)
+    if (verdict.kind === 'wait' && verdict.cause !== 'Terminating') note(found, verdict.cause, pod)
   }
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
   const findings = [...found].map(([kind, group]) => finding(input, { kind, node, group }))
-  const movable = running.filter((pod) => !isCritical(pod))
-  const lost = podsWithoutRoom(movable, node, input.rooms)
-  const room = lost.length === 0 ? [] : [noRoom(node, lost)]
-  return { node, evicts: evicted, stays: judged.length - evicted.length, findings: [...findings, ...room] }
+  return { node, evicts: evicted, stays: judged.length - evicted.length, findings }
 }
 
-const budgetsNear = ({ metadata }: RoomPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
+const budgetsNear = ({ metadata }: DrainPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
   budgetsByNamespace.get(metadata.namespace ?? '') ?? []
 
-type PodsByFinding = Map<FindingKind, RoomPod[]>
+type PodsByFinding = Map<DrainFindingKind, DrainPod[]>
 
-function note(found: PodsByFinding, kind: FindingKind, pod: RoomPod): void {
+function note(found: PodsByFinding, kind: DrainFindingKind, pod: DrainPod): void {
   found.set(kind, [...(found.get(kind) ?? []), pod])
 }
 
-function noteEviction(found: PodsByFinding, pod: RoomPod, input: PreviewContext): void {
+function noteEviction(found: PodsByFinding, pod: DrainPod, input: PreviewContext): void {
   const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
   if (blocker !== undefined) note(found, blocker, pod)
   if (hasEmptyDir(pod)) note(found, 'EmptyDir', pod)
@@ -117,7 +111,7 @@ function noteEviction(found: PodsByFinding, pod: RoomPod, input: PreviewContext)
 }
 
 /** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */
-function budgetFinding(pod: RoomPod, [budget, ...more]: readonly DisruptionBudget[]): FindingKind | undefined {
+function budgetFinding(pod: DrainPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
   if (budget === undefined || pod.status?.phase === 'Pending') return undefined
   if (more.length > 0) return 'SeveralBudgets'
   if (!hasReadyCondition(pod) && allowsUnready(budget)) return undefined
@@ -131,7 +125,7 @@ function allowsUnready({ spec, status }: DisruptionBudget): boolean {
   return spec?.unhealthyPodEvictionPolicy === 'AlwaysAllow' || (desiredHealthy > 0 && currentHealthy >= desiredHealthy)
 }
 
-const WHY: Readonly<Record<FindingKind, string>> = {
+const WHY: Readonly<Record<DrainFindingKind, string>> = {
   ZeroBudget: 'never allows an eviction: raise the replicas or relax it',
   ClosedBudget: 'allows no eviction now: its pods are not all healthy',
   SeveralBudgets: 'more than one PodDisruptionBudget covers it, which the eviction API refuses: leave one',
@@ -139,14 +133,14 @@ const WHY: Readonly<Record<FindingKind, string>> = {
   EmptyDir: 'its emptyDir data will be lost',
   DaemonSetUnknown: 'its DaemonSet could not be read',
   LongJob: 'the drain waits for it to finish',
-  NoRoom: 'no other node has room for it now',
+  DoNotDisrupt: 'asks not to be disrupted: the drain waits until it ends or its annotation is removed',
   ToleratesCordon: 'tolerates the cordon: if it is recreated on this node, it stays and goes down with the node',
   Denied: 'a dry-run eviction was denied',
   Forbidden: 'the operator may not evict it',
   ServerError: 'the API server returned an error for its eviction',
 }
 
-const ALWAYS_BLOCKS: ReadonlySet<FindingKind> = new Set([
+const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
   'ZeroBudget',
   'SeveralBudgets',
   'Unmanaged',
@@ -156,7 +150,7 @@ const ALWAYS_BLOCKS: ReadonlySet<FindingKind> = new Set([
 
 function finding(
   input: PreviewContext,
-  { kind, node, group }: { kind: FindingKind; node: string; group: readonly RoomPod[] },
+  { kind, node, group }: { kind: DrainFindingKind; node: string; group: readonly DrainPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, budgetsNear(pod, input))).map(budgetName))].toSorted()
@@ -166,8 +160,4 @@ function finding(
   const ofBudget = kind === 'ZeroBudget' || kind === 'ClosedBudget' || kind === 'SeveralBudgets'
   const subject = ofBudget ? `${someOf(pods)} (PodDisruptionBudget ${names.join(', ')})` : someOf(pods)
   return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message: `${subject}: ${WHY[kind]}` }
-}
-
-function noRoom(node: string, pods: readonly string[]): Finding {
-  return { kind: 'NoRoom', node, pods, budgets: [], blocks: false, message: `${someOf(pods)}: ${WHY.NoRoom}` }
 }

@@ -2,17 +2,17 @@
 
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { DrainObserved, DrainPod } from './model.ts'
-import { controllerOf, isTerminating } from './pod.ts'
+import { controllerOf, isTerminating, lastingClaimsOf } from './pod.ts'
 
 /** Other controllers, such as Jobs, may never start a successor. */
 const RECREATING: ReadonlySet<string | undefined> = new Set(['StatefulSet', 'ReplicaSet'])
 
 /** `namespace/claim` of the volumes that a successor takes over. Empty unless the pod is serving now. */
-export function servedClaims(pod: DrainPod): string[] {
-  const claims = pod.spec?.volumes?.flatMap(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName ?? []) ?? []
+export function servedClaims(pod: DrainPod): readonly string[] {
+  const claims = lastingClaimsOf(pod)
   if (claims.length === 0 || !RECREATING.has(controllerOf(pod)?.kind) || !hasReadyCondition(pod) || isTerminating(pod))
     return []
-  return claims.map((claim) => `${pod.metadata.namespace}/${claim}`)
+  return claims
 }
 
 /** `pods` are those from before a pass, `memory` has its answers. */

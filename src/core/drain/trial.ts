@@ -3,10 +3,9 @@
  * responses into findings.
  */
 import { someOf } from './blockers.ts'
-import type { Answer, EvictionAnswer, PodRef } from './model.ts'
+import type { Answer, DrainPod, EvictionAnswer, PodRef } from './model.ts'
 import { controllerOf, podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'
-import type { RoomPod } from './room.ts'
 
 /** Most questions for one preview. */
 const MOST_TRIALS = 50
@@ -19,8 +18,8 @@ export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
  * the rest.
  */
 export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS): readonly PodRef[] {
-  const first: RoomPod[] = []
-  const rest: RoomPod[] = []
+  const first: DrainPod[] = []
+  const rest: DrainPod[] = []
   const seen = new Set<string>()
   for (const pod of previews.flatMap(({ evicts }) => evicts)) {
     const workload = controllerOf(pod)?.uid ?? podName(pod)

@@ -1,14 +1,14 @@
 /** Which nodes a DaemonSet's template fits, and the pod that it makes for one. */
 
 import type { Draft } from '../../api/resource.ts'
+import { daemonRunsOn } from '../../core/placement/daemons.ts'
+import { NAME_FIELD, nodeMatches } from '../../core/placement/node-affinity.ts'
+import { DAEMON_TOLERATIONS, isTolerated, NO_EXECUTE } from '../../core/placement/taints.ts'
 import { DAEMON_SETS, type DaemonSet, type Node, type NodeSelectorTerm, type Pod } from '../kinds.ts'
-import { nodeMatches } from '../objects/node-affinity.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
-import { DAEMON_TOLERATIONS, isTolerated, NO_EXECUTE, untolerated } from '../objects/taints.ts'
 import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
 
 const GENERATION_LABEL = 'pod-template-generation'
-const NAME_FIELD = 'metadata.name'
 
 interface Fit {
   readonly shouldRun: boolean
@@ -22,7 +22,7 @@ export function fitOf({ spec }: DaemonSet, node: Node): Fit {
   const tolerations = [...(template.spec.tolerations ?? []), ...DAEMON_TOLERATIONS]
   const taints = node.spec?.taints ?? []
   const drivenAway = taints.some((taint) => taint.effect === NO_EXECUTE && !isTolerated(taint, tolerations))
-  return { shouldRun: untolerated(taints, tolerations) === undefined, shouldContinue: !drivenAway }
+  return { shouldRun: daemonRunsOn(template.spec, node), shouldContinue: !drivenAway }
 }
 
 /** The node that a pod of a DaemonSet is made for; the scheduler binds it there. */

@@ -10,10 +10,6 @@
 import { isDeepStrictEqual } from 'node:util'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
-import type { Action, Note, Plan } from '../engine/plan.ts'
-import { type Condition, NODES, type Node, PODS, type Pod, type Taint } from '../kinds.ts'
-import { withCondition } from '../objects/conditions.ts'
-import { conditionOf, isFinished, isReady, isTerminating } from '../objects/pods.ts'
 import {
   NO_EXECUTE,
   NO_SCHEDULE,
@@ -21,7 +17,11 @@ import {
   tolerates,
   UNREACHABLE_TAINT,
   UNSCHEDULABLE_TAINT,
-} from '../objects/taints.ts'
+} from '../../core/placement/taints.ts'
+import type { Action, Note, Plan } from '../engine/plan.ts'
+import { type Condition, NODES, type Node, PODS, type Pod, type Taint } from '../kinds.ts'
+import { withCondition } from '../objects/conditions.ts'
+import { conditionOf, isFinished, isReady, isTerminating } from '../objects/pods.ts'
 
 export interface ObservedNode {
   readonly node: Node

@@ -3,31 +3,25 @@
  * again when a node changes in a way that matters, or when a pod leaves room.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, type Source, type WorldController } from '../engine/planned-controller.ts'
 import type { Node, Pod } from '../kinds.ts'
 import { conditionOf, isFinished } from '../objects/pods.ts'
-import type { NodeLoad } from './filters.ts'
-import { DEFAULT_SCHEDULER, isPending, type ObservedPending, planBinding } from './plan-binding.ts'
+import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 
 export function createScheduler(deps: WorldDeps): WorldController {
-  const { pods, nodes } = deps.caches
+  const { pods, nodes, volumes } = deps.caches
   /** Pods that were bound here and that the cache does not show as bound yet, by key. */
   const assumed = new Map<string, { readonly pod: Pod; readonly node: string }>()
 
   function observe(pod: Pod): ObservedPending | undefined {
     dropSeen()
     if (!isPending(pod) || assumed.has(objectKey(pod))) return undefined
-    const waiting = [...assumed.values()]
-    const loads = nodes.list().map((node): NodeLoad => {
-      const name = node.metadata.name
-      const bound = pods.byIndex(BY_NODE, name).filter((other) => !isFinished(other))
-      const coming = waiting.filter((one) => one.node === name).map((one) => one.pod)
-      return { node, pods: [...bound, ...coming] }
-    })
-    return { pod, nodes: loads }
+    const coming = [...assumed.values()].map((one) => ({ ...one.pod, spec: { ...one.pod.spec, nodeName: one.node } }))
+    return { pod, nodes: nodes.list(), pods: [...pods.list(), ...coming], volumes: volumes.list() }
   }
 
   /** The cache shows the binding, or the pod has gone. */
@@ -75,7 +69,7 @@ export function createScheduler(deps: WorldDeps): WorldController {
           if (action.kind === 'Bind') assumed.set(objectKey(pod), { pod, node: action.node })
       },
     },
-    [nodes],
+    [nodes, volumes],
   )
 }
 

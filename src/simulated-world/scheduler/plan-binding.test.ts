@@ -1,9 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { conditionIn, meta, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
-import type { Affinity, Pod, PodSpec } from '../kinds.ts'
+import type { Affinity, Node, Pod, PodSpec } from '../kinds.ts'
 import { REPLICA_SETS } from '../kinds.ts'
-import type { NodeLoad } from './filters.ts'
 import { planBinding } from './plan-binding.ts'
+
+interface NodeLoad {
+  readonly node: Node
+  readonly pods: readonly Pod[]
+}
 
 const OWNER = [REPLICA_SETS, { metadata: meta('rs') }] as const
 
@@ -14,9 +18,13 @@ function waiting(spec: Partial<PodSpec> = {}): Pod {
 const requests = (cpu: string) => ({ containers: [{ name: 'main', resources: { requests: { cpu } } }] })
 const on = (name: string, input: Parameters<typeof node>[1] = {}, pods: Pod[] = []): NodeLoad => ({
   node: node(name, input),
-  pods,
+  pods: pods.map((one) => ({ ...one, spec: { ...one.spec, nodeName: name } })),
 })
-const plan = (subject: Pod, ...nodes: NodeLoad[]) => planBinding({ pod: subject, nodes }, NOW)
+const plan = (subject: Pod, ...loads: NodeLoad[]) =>
+  planBinding(
+    { pod: subject, nodes: loads.map((one) => one.node), pods: loads.flatMap(({ pods }) => pods), volumes: [] },
+    NOW,
+  )
 
 function messageOf(subject: Pod, ...nodes: NodeLoad[]): string {
   return plan(subject, ...nodes).notes[0]?.message ?? ''

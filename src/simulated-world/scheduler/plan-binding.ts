@@ -3,20 +3,19 @@
  * PreferNoSchedule taint marks, with the fewest pods of the same controller, the most room, and the lowest name.
  * No node: the pod says why, counted over all nodes.
  */
+
+import { checkFor, DEFAULT_SCHEDULER, describeRejections } from '../../core/placement/filters.ts'
+import { addQuantities } from '../../core/placement/requests.ts'
+import { freeOn, type Host, Snapshot, type SnapshotFacts, tally } from '../../core/placement/snapshot.ts'
+import { isTolerated } from '../../core/placement/taints.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { PODS, type Pod } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
-import { quantityOf } from '../objects/numbers.ts'
 import { conditionOf, controllerRef, isTerminating } from '../objects/pods.ts'
-import { isTolerated } from '../objects/taints.ts'
-import { freeOn, guardsOf, type NodeLoad, whyNot } from './filters.ts'
 
-export interface ObservedPending {
+export interface ObservedPending extends SnapshotFacts {
   readonly pod: Pod
-  readonly nodes: readonly NodeLoad[]
 }
-
-export const DEFAULT_SCHEDULER = 'default-scheduler'
 
 /** Waits for this scheduler. */
 export function isPending({ spec, metadata, status }: Pod): boolean {
@@ -26,13 +25,13 @@ export function isPending({ spec, metadata, status }: Pod): boolean {
   return mine && open && !ended && metadata.deletionTimestamp === undefined && (spec.schedulingGates ?? []).length === 0
 }
 
-export function planBinding({ pod, nodes }: ObservedPending, now: number): Plan {
+export function planBinding(observed: ObservedPending, now: number): Plan {
+  const { pod } = observed
   if (!isPending(pod)) return { actions: [], notes: [] }
-  const guards = guardsOf(nodes)
-  const verdicts = nodes.map((load) => ({ load, reasons: whyNot({ pod, load, all: nodes, guards }) }))
-  const fitting = verdicts.filter(({ reasons }) => reasons.length === 0).map(({ load }) => load)
-  const [best] = fitting.toSorted(byPreference(pod))
-  if (best === undefined) return unschedulable(pod, unschedulableMessage(verdicts.map(({ reasons }) => reasons)), now)
+  const snapshot = new Snapshot(observed)
+  const reasons = snapshot.hosts.map(checkFor(pod, snapshot))
+  const [best] = snapshot.hosts.filter(({ at }) => reasons[at] === undefined).toSorted(byPreference(pod))
+  if (best === undefined) return unschedulable(pod, unschedulableMessage(reasons), now)
   const node = best.node.metadata.name
   const { namespace, name } = pod.metadata
   const message = `Successfully assigned ${namespace}/${name} to ${node}`
@@ -51,28 +50,27 @@ function unschedulable(pod: Pod, message: string, now: number): Plan {
 }
 
 /** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...` */
-function unschedulableMessage(reasons: ReadonlyArray<readonly string[]>): string {
+function unschedulableMessage(reasons: ReadonlyArray<readonly string[] | undefined>): string {
   const total = reasons.length
-  if (total === 0) return 'no nodes available to schedule pods'
   const counts = new Map<string, number>()
-  for (const reason of reasons.flat()) counts.set(reason, (counts.get(reason) ?? 0) + 1)
-  const texts = [...counts].map(([reason, count]) => `${count} ${reason}`).toSorted()
-  const none = `0/${total} nodes are available`
-  return `${none}: ${texts.join(', ')}. preemption: ${none}: ${total} Preemption is not helpful for scheduling.`
+  for (const reason of reasons.flat()) tally(counts, reason, 1)
+  const preemption = describeRejections(total, new Map([['Preemption is not helpful for scheduling', total]]))
+  return `${describeRejections(total, counts)}${total === 0 ? '' : `. preemption: ${preemption}.`}`
 }
 
-function byPreference(pod: Pod): (a: NodeLoad, b: NodeLoad) => number {
+function byPreference(pod: Pod): (a: Host, b: Host) => number {
   const owner = controllerRef(pod)?.uid
-  const ranks: ReadonlyArray<(load: NodeLoad) => number> = [
+  const ranks: ReadonlyArray<(host: Host) => number> = [
     ({ node }) =>
       (node.spec?.taints ?? []).filter(
         (taint) => taint.effect === 'PreferNoSchedule' && !isTolerated(taint, pod.spec.tolerations),
       ).length,
-    ({ pods }) =>
-      pods.filter((other) => owner !== undefined && controllerRef(other)?.uid === owner && !isTerminating(other))
-        .length,
+    ({ residents }) =>
+      residents.filter(
+        ({ pod: other }) => owner !== undefined && controllerRef(other)?.uid === owner && !isTerminating(other),
+      ).length,
     usedShare,
-    ({ pods }) => pods.length,
+    ({ residents }) => residents.length,
   ]
   return (a, b) => {
     for (const rank of ranks) {
@@ -84,10 +82,11 @@ function byPreference(pod: Pod): (a: NodeLoad, b: NodeLoad) => number {
 }
 
 /** The larger of the used shares of CPU and memory, in tenths: smaller differences do not matter. */
-function usedShare(load: NodeLoad): number {
+function usedShare(host: Host): number {
+  const allocatable = addQuantities(new Map(), host.node.status?.allocatable)
   const shares = ['cpu', 'memory'].map((resource) => {
-    const all = quantityOf(load.node.status?.allocatable?.[resource])
-    return all === 0 ? 0 : 1 - freeOn(load, resource) / all
+    const all = allocatable.get(resource) ?? 0
+    return all === 0 ? 0 : 1 - (freeOn(host).get(resource) ?? 0) / all
   })
   return Math.round(Math.max(...shares) * 10)
 }

@@ -73,6 +73,20 @@ rules:
     verbs:
       - list
   - apiGroups:
+      - ""
+    resources:
+      - persistentvolumeclaims
+      - namespaces
+      - services
+    verbs:
+      - list
+  - apiGroups:
+      - storage.k8s.io
+    resources:
+      - csinodes
+    verbs:
+      - list
+  - apiGroups:
       - batch
     resources:
       - jobs

@@ -11,7 +11,7 @@ import type {
 } from '../../../core/drain/model.ts'
 import { planDrain } from '../../../core/drain/plan-drain.ts'
 import { recordEvictions } from '../../../core/drain/returning-pods.ts'
-import type { RoomPod } from '../../../core/drain/room.ts'
+import type { PlacementPod } from '../../../core/placement/model.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { endPod } from './evict.ts'
@@ -51,6 +51,6 @@ export async function drainPass(
 export const namesOf = (objects: readonly KubeObject[]): ReadonlySet<string> => new Set(objects.map(objectKey))
 
 /** @throws KubeError */
-export async function listPodsOn(client: KubeClient, node: string): Promise<readonly RoomPod[]> {
+export async function listPodsOn(client: KubeClient, node: string): Promise<readonly PlacementPod[]> {
   return (await client.list(DRAIN_PODS, { fieldSelector: `spec.nodeName=${node}` })).items
 }

@@ -1,9 +1,9 @@
-/** The resource kinds that a drain reads. */
+/** The resource kinds that a drain and the placement of its pods read. */
 import type { KubeObject, ResourceType } from '../../../api/resource.ts'
 import type { DisruptionBudget } from '../../../core/drain/model.ts'
-import type { RoomPod } from '../../../core/drain/room.ts'
+import type { CsiNode, DaemonSet, PersistentVolume, PlacementPod } from '../../../core/placement/model.ts'
 
-export const DRAIN_PODS: ResourceType<RoomPod> = {
+export const DRAIN_PODS: ResourceType<PlacementPod> = {
   group: '',
   version: 'v1',
   plural: 'pods',
@@ -19,7 +19,7 @@ export const DISRUPTION_BUDGETS: ResourceType<DisruptionBudget> = {
   namespaced: true,
 }
 
-export const DAEMON_SETS: ResourceType = {
+export const DAEMON_SETS: ResourceType<DaemonSet> = {
   group: 'apps',
   version: 'v1',
   plural: 'daemonsets',
@@ -39,14 +39,26 @@ export const VOLUME_ATTACHMENTS: ResourceType<VolumeAttachment> = {
   namespaced: false,
 }
 
-export interface PersistentVolume extends KubeObject {
-  readonly spec?: { readonly claimRef?: { readonly namespace?: string; readonly name?: string } }
-}
-
 export const PERSISTENT_VOLUMES: ResourceType<PersistentVolume> = {
   group: '',
   version: 'v1',
   plural: 'persistentvolumes',
   kind: 'PersistentVolume',
+  namespaced: false,
+}
+
+export const VOLUME_CLAIMS: ResourceType = {
+  group: '',
+  version: 'v1',
+  plural: 'persistentvolumeclaims',
+  kind: 'PersistentVolumeClaim',
+  namespaced: true,
+}
+
+export const CSI_NODES: ResourceType<CsiNode> = {
+  group: 'storage.k8s.io',
+  version: 'v1',
+  plural: 'csinodes',
+  kind: 'CSINode',
   namespaced: false,
 }

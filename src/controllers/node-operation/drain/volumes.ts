@@ -1,9 +1,8 @@
 /** Which claims are attached to the nodes of a batch. One read serves the whole batch. */
 
+import type { PersistentVolume } from '../../../core/placement/model.ts'
 import type { KubeClient } from '../../../kube/client.ts'
-import { isKubeError } from '../../../kube/errors.ts'
-import { listInPages } from '../../cluster/list-in-pages.ts'
-import type { PersistentVolume } from './kinds.ts'
+import { listIfServed } from '../../cluster/list-in-pages.ts'
 import { PERSISTENT_VOLUMES, VOLUME_ATTACHMENTS } from './kinds.ts'
 
 export class AttachedVolumes {
@@ -18,14 +17,14 @@ export class AttachedVolumes {
 
   /** @throws KubeError */
   async refresh(client: KubeClient, nodes: ReadonlySet<string>): Promise<void> {
-    const specs = await ifServed(listInPages(client, VOLUME_ATTACHMENTS, ({ spec }) => spec))
+    const specs = await listIfServed(client, VOLUME_ATTACHMENTS, ({ spec }) => spec)
     const attached = specs.flatMap(({ nodeName: node, source } = {}) => {
       const volume = source?.persistentVolumeName
       return node !== undefined && volume !== undefined && nodes.has(node) ? { node, volume } : []
     })
     const unknown = attached.filter(({ volume }) => !this.#claims.has(volume))
     if (unknown.length > 0) {
-      const claims = new Map(await ifServed(listInPages(client, PERSISTENT_VOLUMES, claimOf)))
+      const claims = new Map(await listIfServed(client, PERSISTENT_VOLUMES, claimOf))
       for (const { volume } of unknown) this.#claims.set(volume, claims.get(volume))
     }
     const byNode = [...Map.groupBy(attached, ({ node }) => node)]
@@ -37,13 +36,3 @@ export class AttachedVolumes {
 
 const claimOf = ({ metadata, spec }: PersistentVolume) =>
   [metadata.name, spec?.claimRef && `${spec.claimRef.namespace}/${spec.claimRef.name}`] as const
-
-/** A cluster that does not serve the kind has no such objects. */
-async function ifServed<T>(listing: Promise<T[]>): Promise<T[]> {
-  try {
-    return await listing
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return []
-    throw error
-  }
-}

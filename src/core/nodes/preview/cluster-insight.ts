@@ -28,10 +28,15 @@ export type SettingsChanges = Readonly<Record<string, { readonly [K in keyof Nod
 
 export interface RolloutRequest
   extends Pick<NodeOperationSpec, 'strategy' | 'version' | keyof typeof REPLACE_FIELDS>,
-    Pick<NodeOperationSpec, 'allowApiDowntime' | 'allowRemovedApis' | 'allowNewTarget' | 'group' | 'size' | 'nodes'> {
+    Pick<
+      NodeOperationSpec,
+      'overrides' | 'allowApiDowntime' | 'allowRemovedApis' | 'allowNewTarget' | 'group' | 'size' | 'nodes'
+    > {
   /** Default `Rollout`. */
   readonly type?: 'Rollout' | 'Upgrade' | 'Scale'
   readonly settings?: SettingsChanges
+  /** Names or types of the groups that are rolled. Default: all. */
+  readonly groups?: readonly string[]
   /** Instead of what the groups say. */
   readonly maxUnavailable?: number | string
   /** Default false. */
@@ -41,7 +46,10 @@ export interface RolloutRequest
 }
 
 export interface RotateRequest
-  extends Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | keyof typeof REPLACE_FIELDS> {
+  extends Pick<
+    RolloutRequest,
+    'maxUnavailable' | 'allowLastWorker' | 'selector' | 'overrides' | keyof typeof REPLACE_FIELDS
+  > {
   readonly image?: string
   /** Names or types of the groups that get the image. Default: those with a selected node. */
   readonly groups?: readonly string[]

@@ -22,6 +22,7 @@ import type { Capabilities, ProviderProblems, Settings } from '../provider-facts
 import { describeLedger, notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { LeftOut } from '../run/left-out.ts'
+import { overrideNotes } from '../run/overrides.ts'
 import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
 import {
@@ -126,11 +127,11 @@ function factsOf(
 
 function operationFor(
   { name, namespace }: RolloutObserved['cluster']['metadata'],
-  { settings: _storedInCluster, ...request }: RolloutRequest,
+  { settings: _storedInCluster, groups, ...request }: RolloutRequest,
 ): NodesObserved['operation'] {
   return withNodeOperationDefaults({
     metadata: omitUndefined<StoredMeta>({ name: '', uid: '', namespace }),
-    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, ...request }),
+    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, groups: groups && [...groups], ...request }),
   })
 }
 
@@ -222,6 +223,7 @@ function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly P
     ...freezesOf(facts).map(({ reason }) =>
       note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
     ),
+    ...overrideNotes(facts.observed),
     ...imageNotes(facts),
     ...assumedHealthNotes(facts.observed.health),
     ...back.map(({ name, node }) => {

@@ -1,11 +1,14 @@
-/** Taints and what tolerates them [k8s Toleration]. */
-import type { Taint, Toleration } from '../kinds.ts'
+/** Taints and the tolerations that match them. */
+import type { Toleration } from '../drain/model.ts'
+import type { Taint } from './model.ts'
 
 export const NO_SCHEDULE = 'NoSchedule'
 export const NO_EXECUTE = 'NoExecute'
 export const UNSCHEDULABLE_TAINT = 'node.kubernetes.io/unschedulable'
 export const NOT_READY_TAINT = 'node.kubernetes.io/not-ready'
 export const UNREACHABLE_TAINT = 'node.kubernetes.io/unreachable'
+
+export const CORDON_TAINT: Taint = { key: UNSCHEDULABLE_TAINT, effect: NO_SCHEDULE }
 
 export function tolerates(
   { key = '', operator = 'Equal', value = '', effect = '' }: Toleration,

@@ -1,0 +1,31 @@
+/** Requests not to be disrupted, in the spellings of Kobe, Karpenter and the cluster autoscaler. */
+import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import type { DrainPod } from './model.ts'
+import { controllerOf, isFinished, isMirror, isTerminating, podName } from './pod.ts'
+
+const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
+const DO_NOT_DISRUPT = [Annotation.doNotDisrupt, 'karpenter.sh/do-not-disrupt', 'karpenter.sh/do-not-evict']
+
+export const DISRUPTION_ANNOTATIONS: readonly string[] = [...DO_NOT_DISRUPT, SAFE_TO_EVICT]
+
+const isFalse = (value: string | undefined): boolean => value?.toLowerCase() === 'false'
+
+/** For pods and Nodes. Any value but `false` counts, so that the annotation can carry a reason. */
+export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> = {}): boolean {
+  return DO_NOT_DISRUPT.some((key) => annotations[key] !== undefined && !isFalse(annotations[key]))
+}
+
+/** A pod that a drain does not evict, or that has ended, protects nothing. */
+export function isProtected(pod: DrainPod): boolean {
+  const { annotations, labels } = pod.metadata
+  if (annotations === undefined || isFinished(pod) || isTerminating(pod)) return false
+  if (isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet') return false
+  // Kobe's own `false` lets a pod that other tools must leave alone take part in node operations.
+  if (isFalse(annotations[Annotation.doNotDisrupt])) return false
+  // Pool members keep the autoscaler away all their life. While they are leased, their disruption budget protects them.
+  const isPinned = isFalse(annotations[SAFE_TO_EVICT]) && labels?.[Label.managedBy] !== OPERATOR_NAME
+  return isPinned || saysDoNotDisrupt(annotations)
+}
+
+/** `namespace/name`, sorted. */
+export const protectedPods = (pods: readonly DrainPod[]): string[] => pods.filter(isProtected).map(podName).toSorted()

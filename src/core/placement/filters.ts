@@ -1,0 +1,103 @@
+/**
+ * Why a pod cannot run on a node. The filters, their order and their words are those of the default kube-scheduler, and the
+ * first one that rejects a node counts. Node operations, their preview and the simulated scheduler all use them.
+ */
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { type Filter, type NodeCheck, rejectUnless } from './filter.ts'
+import type { PlacementPod } from './model.ts'
+import { nodeMatches } from './node-affinity.ts'
+import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
+import { hostPortsOf, portsCollide, requestsOf } from './requests.ts'
+import { freeOn, type Snapshot } from './snapshot.ts'
+import { CORDON_TAINT, isTolerated, NO_SCHEDULE, NOT_READY_TAINT, untolerated } from './taints.ts'
+import { topologySpread } from './topology-spread.ts'
+import { volumeAffinity, volumeLimits, volumeZone } from './volume-filters.ts'
+
+export const DEFAULT_SCHEDULER = 'default-scheduler'
+export const UNSCHEDULABLE = 'node(s) were unschedulable'
+export const NOT_READY = 'node(s) were not ready'
+
+const unschedulable: Filter = ({ spec }) =>
+  isTolerated(CORDON_TAINT, spec?.tolerations)
+    ? undefined
+    : rejectUnless(({ node }) => node.spec?.unschedulable !== true, UNSCHEDULABLE)
+
+/** The scheduler only sees the taint, which follows the condition a moment later. */
+const notReady: Filter = ({ spec }) =>
+  isTolerated({ key: NOT_READY_TAINT, effect: NO_SCHEDULE }, spec?.tolerations)
+    ? undefined
+    : rejectUnless(({ node }) => hasReadyCondition(node), NOT_READY)
+
+const taints: Filter =
+  ({ spec }) =>
+  ({ node }) => {
+    const taint = node.spec?.taints && untolerated(node.spec.taints, spec?.tolerations)
+    return taint && [`node(s) had untolerated taint {${taint.key}: ${taint.value ?? ''}}`]
+  }
+
+const nodeAffinity: Filter = ({ spec }) =>
+  spec?.nodeSelector === undefined && spec?.affinity?.nodeAffinity === undefined
+    ? undefined
+    : rejectUnless(({ node }) => nodeMatches(spec, node), "node(s) didn't match Pod's node affinity/selector")
+
+const hostPorts: Filter = (pod) => {
+  const wanted = hostPortsOf(pod)
+  if (wanted.length === 0) return undefined
+  const collides = (other: PlacementPod): boolean =>
+    hostPortsOf(other).some((taken) => wanted.some((port) => portsCollide(port, taken)))
+  return rejectUnless(
+    ({ residents }) => !residents.some((resident) => collides(resident.pod)),
+    "node(s) didn't have free ports for the requested pod ports",
+  )
+}
+
+/** Unlike the other filters, it reports everything that is missing. */
+const resources: Filter = (pod) => {
+  const wanted = [...requestsOf(pod)].flatMap(([resource, amount]) =>
+    amount > 0
+      ? { resource, amount, reasons: [resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`] }
+      : [],
+  )
+  return (host) => {
+    const free = freeOn(host)
+    let missing: readonly string[] | undefined
+    for (const { resource, amount, reasons } of wanted)
+      if (amount > (free.get(resource) ?? 0)) missing = missing?.concat(reasons) ?? reasons
+    return missing
+  }
+}
+
+const FILTERS: readonly Filter[] = [
+  unschedulable,
+  notReady,
+  taints,
+  nodeAffinity,
+  hostPorts,
+  resources,
+  volumeLimits,
+  volumeAffinity,
+  volumeZone,
+  topologySpread,
+  podAffinity,
+  podAntiAffinity,
+  existingAntiAffinity,
+]
+
+/** The result is valid until the snapshot changes. */
+export function checkFor(pod: PlacementPod, snapshot: Snapshot): NodeCheck {
+  const checks = FILTERS.flatMap((filter) => filter(pod, snapshot) ?? [])
+  return (host) => {
+    for (const check of checks) {
+      const reasons = check(host)
+      if (reasons !== undefined) return reasons
+    }
+    return undefined
+  }
+}
+
+/** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu` */
+export function describeRejections(nodes: number, counts: ReadonlyMap<string, number>): string {
+  if (nodes === 0) return 'no nodes available to schedule pods'
+  const texts = [...counts].map(([reason, count]) => `${count} ${reason}`)
+  return `0/${nodes} nodes are available: ${texts.toSorted().join(', ')}`
+}

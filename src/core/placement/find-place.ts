@@ -1,0 +1,91 @@
+/** Looks for a node for one pod, and says how far the result can be trusted. */
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
+import type { NodeCheck } from './filter.ts'
+import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY } from './filters.ts'
+import { INLINE_DISKS, type Judgement, type PlacementPod } from './model.ts'
+import { dependsOnNamespaces } from './pod-affinity.ts'
+import { type Host, type Snapshot, tally } from './snapshot.ts'
+import { volumesOf } from './volume-filters.ts'
+
+export interface Search {
+  /** Names of nodes that take no pods whatever the filters say, each with the reason. */
+  readonly closed: ReadonlyMap<string, readonly string[]>
+  /** Tried first. */
+  readonly preferred: readonly Host[]
+  /** The other nodes are tried backwards from this position, as those before a batch have usually been renewed. */
+  readonly before: number
+}
+
+export interface Found {
+  readonly judgement: Judgement
+  readonly host?: Host
+}
+
+export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search): Found {
+  const filters = checkFor(pod, snapshot)
+  // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
+  const check: NodeCheck = (host) =>
+    search.closed.get(host.node.metadata.name) ??
+    filters(host) ??
+    (hasReadyCondition(host.node) ? undefined : [NOT_READY])
+  const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search.before)
+  const unknown = whyUnknown(pod, snapshot)
+  if (typeof found === 'string') {
+    const reason = unknown ?? whyItMayPreempt(pod, snapshot, check)
+    return { judgement: { verdict: reason === undefined ? 'DoesNotFit' : 'Unknown', reason: reason ?? found } }
+  }
+  const reason = unknown ?? whyItMayNotFit(pod, snapshot)
+  const judgement: Judgement =
+    reason === undefined ? { verdict: 'Fits', to: found.node.metadata.name } : { verdict: 'Unknown', reason }
+  return { judgement, host: found }
+}
+
+/** The first node that passes, or why none does. */
+function scan({ hosts }: Snapshot, check: NodeCheck, before: number): Host | string {
+  const counts = new Map<string, number>()
+  let nodes = 0
+  for (let step = 1; step <= hosts.length; step++) {
+    const host = hosts.at(before - step)
+    if (!host?.exists) continue
+    const reasons = check(host)
+    if (reasons === undefined) return host
+    nodes++
+    for (const reason of reasons) tally(counts, reason, 1)
+  }
+  return describeRejections(nodes, counts)
+}
+
+/** The filters may be wrong either way. */
+function whyUnknown(pod: PlacementPod, snapshot: Snapshot): string | undefined {
+  const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
+  if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
+  if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
+    return 'its place depends on a namespace selector, and namespaces could not be listed'
+  return undefined
+}
+
+/** The scheduler may reject nodes that the filters accept, but it accepts none that they reject. */
+function whyItMayNotFit(pod: PlacementPod, snapshot: Snapshot): string | undefined {
+  const { resourceClaims = [], volumes = [] } = pod.spec ?? {}
+  if (resourceClaims.length > 0) return 'it claims dynamic resources'
+  if (ephemeralClaimsOf(pod).length > 0) return 'its ephemeral volume has yet to be provisioned'
+  if (volumes.some((volume) => INLINE_DISKS.some((disk) => disk in volume))) return 'it mounts a disk without a claim'
+  const unbound = lastingClaimsOf(pod).find((claim) => !snapshot.volumes?.has(claim))
+  if (unbound !== undefined)
+    return snapshot.volumes ? `its claim ${unbound} is not bound` : 'PersistentVolumes could not be listed'
+  if (snapshot.csiNodes === undefined && volumesOf(pod, snapshot).some(({ spec }) => spec?.csi))
+    return 'it mounts a CSI volume, and the attach limits in CSINodes could not be listed'
+  return undefined
+}
+
+/** Whether a node would have room without its pods of lower priority. Which of them the scheduler evicts is not modeled. */
+function whyItMayPreempt({ spec }: PlacementPod, snapshot: Snapshot, check: NodeCheck): string | undefined {
+  const priority = spec?.priority ?? 0
+  if (spec?.preemptionPolicy === 'Never' || priority <= snapshot.lowestPriority) return undefined
+  const hasRoom = snapshot.hosts.some((host) => {
+    const residents = host.residents.filter(({ pod }) => (pod.spec?.priority ?? 0) >= priority)
+    return residents.length < host.residents.length && check({ ...host, residents, free: undefined }) === undefined
+  })
+  return hasRoom ? 'it fits only if the scheduler preempts pods of lower priority' : undefined
+}

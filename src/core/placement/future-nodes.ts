@@ -1,0 +1,58 @@
+/** Nodes as they are expected to be later in an operation. */
+import type { PlacementNode, SchedulingFacts, Taint } from './model.ts'
+import { HOSTNAME_LABEL } from './node-affinity.ts'
+import { snapshotOf } from './snapshot.ts'
+import { CORDON_TAINT, UNSCHEDULABLE_TAINT } from './taints.ts'
+
+export const nodeOf = (facts: SchedulingFacts, name: string): PlacementNode | undefined =>
+  snapshotOf(facts).host(name)?.node
+
+export function cordonedNode(node: PlacementNode): PlacementNode {
+  return { ...node, spec: { ...node.spec, unschedulable: true, taints: [...(node.spec?.taints ?? []), CORDON_TAINT] } }
+}
+
+export function uncordonedNode(node: PlacementNode): PlacementNode {
+  const taints = node.spec?.taints?.filter(({ key }) => key !== UNSCHEDULABLE_TAINT) ?? []
+  return { ...node, spec: { ...node.spec, unschedulable: false, taints } }
+}
+
+/** Kubernetes sets these for the state of a node: cordoned, not ready, shut down, or under pressure. */
+const isStateTaint = ({ key }: Taint): boolean =>
+  key.startsWith('node.kubernetes.io/') || key.startsWith('node.cloudprovider.kubernetes.io/')
+
+/** The node when it is back: Ready and not cordoned. */
+export function restartedNode(node: PlacementNode): PlacementNode {
+  const taints = node.spec?.taints?.filter((taint) => !isStateTaint(taint)) ?? []
+  return {
+    ...node,
+    spec: { ...node.spec, unschedulable: false, taints },
+    status: { ...node.status, conditions: [{ type: 'Ready', status: 'True' }] },
+  }
+}
+
+/** The node that replaces this one. It has the same size, and by default the same labels and taints. */
+export function successorOf(
+  node: PlacementNode,
+  changed: { readonly labels?: Readonly<Record<string, string>>; readonly taints?: readonly Taint[] } = {},
+): PlacementNode {
+  const { labels = node.metadata.labels ?? {}, taints = node.spec?.taints ?? [] } = changed
+  const name = `successor of ${node.metadata.name}`
+  const renamed = Object.entries(labels).map(([key, value]) => [key, identifies(node, key) ? name : value])
+  return restartedNode({
+    ...node,
+    metadata: { name, uid: '', labels: Object.fromEntries(renamed) },
+    spec: { taints },
+    predecessor: node.predecessor ?? node.metadata.name,
+  })
+}
+
+/** For example `topology.topolvm.io/node` and `openebs.io/nodeid`. */
+const IDENTITY_KEY = /[/.](node|host|instance|machine)[-_.]?(name|id)$|\/node$/i
+
+/** Whether the label holds this node's name or ID, so that no other node will ever have its value. */
+export function identifies({ metadata, spec }: PlacementNode, key: string): boolean {
+  const value = metadata.labels?.[key]
+  if (key === HOSTNAME_LABEL || IDENTITY_KEY.test(key)) return true
+  const names = [metadata.name, metadata.labels?.[HOSTNAME_LABEL], spec?.providerID?.split('/').at(-1)]
+  return Boolean(value) && names.includes(value)
+}

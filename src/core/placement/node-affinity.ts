@@ -1,0 +1,24 @@
+/** Whether a node is one that a pod asks for: `nodeSelector` and required node affinity. */
+import { isMet, labelsMatch } from '../../api/label-selector.ts'
+import type { NodeConstraints, NodeSelectorTerm, PlacementNode } from './model.ts'
+
+export const HOSTNAME_LABEL = 'kubernetes.io/hostname'
+export const NAME_FIELD = 'metadata.name'
+
+export function nodeMatches({ nodeSelector, affinity }: NodeConstraints, node: PlacementNode): boolean {
+  if (nodeSelector !== undefined && !labelsMatch(nodeSelector, node.metadata.labels)) return false
+  const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
+  return required === undefined || required.nodeSelectorTerms.some((term) => termMatches(term, node))
+}
+
+/** A term without any requirement matches nothing. */
+export function termMatches(
+  { matchExpressions = [], matchFields = [] }: NodeSelectorTerm,
+  { metadata }: PlacementNode,
+): boolean {
+  return (
+    matchExpressions.length + matchFields.length > 0 &&
+    matchExpressions.every((one) => isMet(one, metadata.labels ?? {})) &&
+    matchFields.every((one) => isMet(one, { [NAME_FIELD]: metadata.name }))
+  )
+}

@@ -1,0 +1,157 @@
+/**
+ * Bound volumes whose data is on one machine:
+ *
+ *   `local` or `hostPath`  -> the node that its affinity selects; if that leaves a choice, the node where it is or was used
+ *   any other kind         -> the node whose name or ID its affinity requires, unless the affinity also names another node
+ *
+ * The volume of a pod's ephemeral claim is deleted with the pod anyway, so it does not count.
+ */
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { someOf } from '../drain/blockers.ts'
+import { claimsOf, controllerOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
+import { identifies } from './future-nodes.ts'
+import type { NodeSelectorTerm, PersistentVolume, PlacementNode, PlacementPod, SchedulingFacts } from './model.ts'
+import { HOSTNAME_LABEL, NAME_FIELD, termMatches } from './node-affinity.ts'
+import { append } from './pod-index.ts'
+import { boundClaimOf } from './snapshot.ts'
+
+/** The scheduler puts it on a claim that is provisioned for a pod. */
+export const SELECTED_NODE = 'volume.kubernetes.io/selected-node'
+
+export interface OnlyCopy {
+  /** `namespace/name`. */
+  readonly claim: string
+  readonly volume: string
+  readonly node: string
+  /** `namespace/name` of a pod that mounts it. */
+  readonly pod?: string
+}
+
+interface Located extends Omit<OnlyCopy, 'node'> {
+  /** Empty if nothing tells where the data is. */
+  readonly nodes: readonly string[]
+  /** Each of the nodes has a copy. Otherwise any of them may have the only one. */
+  readonly replicated: boolean
+}
+
+/**
+ * What would be lost with the node, or with it and the nodes that go at the same time. Undefined if the volumes could not be
+ * listed.
+ */
+export function onlyCopiesOn(
+  facts: SchedulingFacts,
+  node: string,
+  alsoLeaving: readonly string[] = [],
+): OnlyCopy[] | undefined {
+  if (facts.volumes === undefined) return undefined
+  return (locationsOf(facts).get(node) ?? [])
+    .filter(({ nodes, replicated }) => !replicated || nodes.every((one) => one === node || alsoLeaving.includes(one)))
+    .map(({ claim, volume, pod }) => omitUndefined<OnlyCopy>({ claim, volume, node, pod }))
+}
+
+/** Names of bound `hostPath` volumes that have no node affinity and no pod, so that no node can be protected for them. */
+export const unlocatedVolumes = (facts: SchedulingFacts): string[] =>
+  (locationsOf(facts).get(undefined) ?? []).map(({ volume }) => volume)
+
+export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
+  const one = ({ claim, volume, pod }: OnlyCopy): string =>
+    `volume ${volume} (claim ${claim}${pod === undefined ? '' : `, pod ${pod}`})`
+  return [...Map.groupBy(copies, ({ node }) => node)]
+    .map(([node, own]) => `${node} holds the only copy of ${someOf(own.map(one))}`)
+    .join('; ')
+}
+
+/** By node name. */
+type Locations = ReadonlyMap<string | undefined, readonly Located[]>
+
+const locations = new WeakMap<SchedulingFacts, Locations>()
+
+function locationsOf(facts: SchedulingFacts): Locations {
+  const known = locations.get(facts) ?? locateAll(facts)
+  locations.set(facts, known)
+  return known
+}
+
+function locateAll(facts: SchedulingFacts): Locations {
+  const byNode = new Map<string | undefined, Located[]>()
+  const candidates = (facts.volumes ?? []).filter(({ spec }) => spec?.local ?? spec?.hostPath ?? spec?.nodeAffinity)
+  if (candidates.length === 0) return byNode
+  const locate = createLocator(facts)
+  for (const volume of candidates.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) {
+    const located = locate(volume)
+    if (located === undefined) continue
+    for (const node of located.nodes.length === 0 ? [undefined] : located.nodes) append(byNode, node, located)
+  }
+  return byNode
+}
+
+function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Located | undefined {
+  const users = new Map<string, PlacementPod[]>()
+  for (const pod of facts.pods) for (const claim of claimsOf(pod)) append(users, claim, pod)
+  const claims = new Map(facts.claims?.map((claim) => [podName(claim), claim]))
+  const nodesOf = createNodeFinder(facts.nodes)
+  return (volume) => {
+    const claim = boundClaimOf(volume)
+    if (claim === undefined) return undefined
+    const pods = users.get(claim) ?? []
+    const object = claims.get(claim)
+    if (pods.flatMap(ephemeralClaimsOf).includes(claim) || (object && controllerOf(object)?.kind === 'Pod'))
+      return undefined
+    const used = [...pods.map(({ spec }) => spec?.nodeName), object?.metadata.annotations?.[SELECTED_NODE]]
+    const place = placeOf(volume, nodesOf, used)
+    const [pod] = pods.map(podName).toSorted()
+    return place && omitUndefined<Located>({ ...place, claim, volume: volume.metadata.name, pod })
+  }
+}
+
+function placeOf(
+  { spec }: PersistentVolume,
+  nodesOf: NodeFinder,
+  used: readonly (string | undefined)[],
+): Pick<Located, 'nodes' | 'replicated'> | undefined {
+  const terms = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? []
+  const isOnDisk = (spec?.local ?? spec?.hostPath) !== undefined
+  const existing = terms.flatMap((term) => nodesOf(term, !isOnDisk))
+  // A machine can outlive its Node.
+  const selected = [...new Set(existing.length > 0 ? existing : terms.flatMap(namesIn))]
+  if (!isOnDisk) return selected.length === 0 ? undefined : { nodes: selected, replicated: true }
+  const usedOn = [...new Set(used.flatMap((node) => node || []))]
+  return { nodes: selected.length === 1 || usedOn.length === 0 ? selected : usedOn, replicated: false }
+}
+
+const namesIn = ({ matchExpressions = [], matchFields = [] }: NodeSelectorTerm): readonly string[] =>
+  [...matchFields, ...matchExpressions].find(
+    ({ key, operator }) => operator === 'In' && (key === NAME_FIELD || key === HOSTNAME_LABEL),
+  )?.values ?? []
+
+/** Names of the nodes that match the term; with `byIdentity`, only if it asks for their name or ID. */
+type NodeFinder = (term: NodeSelectorTerm, byIdentity: boolean) => readonly string[]
+
+/** Many volumes share a term, such as that of a zone, and a term that names a node needs no scan. */
+function createNodeFinder(nodes: readonly PlacementNode[]): NodeFinder {
+  const byKey = new Map<string, Map<string | undefined, PlacementNode[]>>()
+  const withValues = (key: string, values: readonly string[] = []): PlacementNode[] => {
+    const byValue =
+      byKey.get(key) ??
+      Map.groupBy(nodes, ({ metadata }) => (key === NAME_FIELD ? metadata.name : metadata.labels?.[key]))
+    byKey.set(key, byValue)
+    return values.flatMap((value) => byValue.get(value) ?? [])
+  }
+  const find: NodeFinder = (term, byIdentity) => {
+    const listed = [...(term.matchFields ?? []), ...(term.matchExpressions ?? [])].filter(
+      (one) => one.operator === 'In',
+    )
+    const isNamed = (node: PlacementNode): boolean =>
+      listed.some(({ key }) => key === NAME_FIELD || identifies(node, key))
+    return (listed[0] === undefined ? nodes : withValues(listed[0].key, listed[0].values))
+      .filter((node) => termMatches(term, node) && (!byIdentity || isNamed(node)))
+      .map(({ metadata }) => metadata.name)
+  }
+  const found = new Map<string, readonly string[]>()
+  return (term, byIdentity) => {
+    const key = JSON.stringify([term, byIdentity])
+    const names = found.get(key) ?? find(term, byIdentity)
+    found.set(key, names)
+    return names
+  }
+}

@@ -1,0 +1,189 @@
+/**
+ * Where the pods of a batch would go:
+ *
+ *   1. the leaving nodes are cordoned and their pods evicted; a pod that finds a node now `Fits`
+ *   2. the leaving nodes are gone, or back, or replaced; a pod that finds a node only now `Waits`, if its budget allows that
+ *
+ * Pods with fewer choices go first, then the largest. Like the scheduler, this does not search for the best packing.
+ */
+import { hasReadyCondition } from '../../api/node-facts.ts'
+import { someOf } from '../drain/blockers.ts'
+import { budgetName, budgetsOf } from '../drain/budgets.ts'
+import { needsNewPlace } from '../drain/filters.ts'
+import type { DisruptionBudget } from '../drain/model.ts'
+import { controllerOf, isMirror, lastingClaimsOf, podName } from '../drain/pod.ts'
+import { UNSCHEDULABLE } from './filters.ts'
+import { type Found, findPlace, type Search } from './find-place.ts'
+import { cordonedNode, uncordonedNode } from './future-nodes.ts'
+import type { Judgement, PlacementNode, PlacementPod, PodPlacement, SchedulingFacts } from './model.ts'
+import { affinityOf } from './pod-affinity.ts'
+import { append } from './pod-index.ts'
+import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf } from './snapshot.ts'
+import { hardSpreadOf } from './topology-spread.ts'
+
+export interface PlacementRequest {
+  /** Nodes whose pods are evicted. */
+  readonly leaving: readonly string[]
+  /** Nodes that do not exist yet, but will take pods before the first eviction. */
+  readonly coming?: readonly PlacementNode[] | undefined
+  /** Nodes that take pods once the batch is done: the leaving nodes after a restart, or their successors. */
+  readonly afterwards?: readonly PlacementNode[] | undefined
+  /** Nodes that do not count as room. */
+  readonly notInService?: ReadonlySet<string> | undefined
+  /** Nodes that count as room although they are cordoned. */
+  readonly uncordoned?: ReadonlySet<string> | undefined
+}
+
+/** One entry for each pod that its controller would recreate elsewhere, sorted by name. */
+export function placePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
+  return snapshotOf(facts).trial(() => movePods(facts, request))
+}
+
+export interface PlacementProjection {
+  /** For the functions of this folder, the cluster after the batches so far. Its lists still show the start. */
+  readonly facts: SchedulingFacts
+  apply(request: PlacementRequest): PodPlacement[]
+}
+
+/** Plays batch after batch on a private copy, for a preview. */
+export function projectPlacement(start: SchedulingFacts): PlacementProjection {
+  const facts = { ...start }
+  return { facts, apply: (request) => movePods(facts, request) }
+}
+
+interface Mover {
+  readonly resident: Resident
+  readonly from: Host
+  judgement: Judgement
+}
+
+function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlacement[] {
+  const snapshot = snapshotOf(facts)
+  const leaving = request.leaving.flatMap((name) => snapshot.host(name) ?? [])
+  const { coming = [], afterwards = [], notInService = [] } = request
+  uncordon(snapshot, request.uncordoned)
+  const closed = new Map([...notInService].map((name) => [name, ['node(s) were not in service']]))
+  const before = leaving[0]?.at ?? 0
+  const joined = coming.map((node) => addNode(snapshot, node))
+  const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
+  const duringDrain = new Map([
+    ...closed,
+    ...request.leaving.map((name): [string, string[]] => [name, [UNSCHEDULABLE]]),
+  ])
+  const unplaced = placeAll(snapshot, movers, { closed: duringDrain, preferred: joined, before })
+
+  const back = afterwards.map((node) => addNode(snapshot, node))
+  for (const host of leaving) if (!back.includes(host)) snapshot.removeNode(host)
+  for (const { node } of back) closed.delete(node.metadata.name)
+  letWait(snapshot, unplaced, { closed, preferred: back, before })
+  enforceBudgets(unplaced, facts.budgets)
+  return movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
+}
+
+export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void {
+  for (const name of names) {
+    const host = snapshot.host(name)
+    if (host !== undefined) snapshot.setNode(uncordonedNode(host.node))
+  }
+}
+
+const belongsToNode = (pod: PlacementPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
+
+/** A new node starts with the daemons of its predecessor. */
+function addNode(snapshot: Snapshot, node: PlacementNode): Host {
+  const isNew = snapshot.host(node.metadata.name) === undefined
+  const host = snapshot.setNode(node)
+  const model = isNew ? snapshot.host(node.predecessor ?? '') : undefined
+  for (const { pod } of model?.residents ?? []) if (belongsToNode(pod)) snapshot.addPod(pod, host)
+  return host
+}
+
+function evict(snapshot: Snapshot, from: Host): Mover[] {
+  snapshot.setNode(cordonedNode(from.node))
+  const evicted = from.residents.filter(({ pod }) => !belongsToNode(pod))
+  for (const resident of evicted) snapshot.move(resident, undefined)
+  return evicted
+    .filter(({ pod }) => needsNewPlace(pod))
+    .map((resident) => ({ resident, from, judgement: { verdict: 'DoesNotFit' } }))
+}
+
+function hardestFirst({ resident: a }: Mover, { resident: b }: Mover): number {
+  const isPicky = ({ pod }: Resident): number =>
+    Number(Boolean(pod.spec?.nodeSelector ?? pod.spec?.affinity ?? lastingClaimsOf(pod)[0]))
+  const more = (resource: string): number =>
+    (requestsOfResident(b).get(resource) ?? 0) - (requestsOfResident(a).get(resource) ?? 0)
+  return isPicky(b) - isPicky(a) || more('memory') || more('cpu') || (podName(a.pod) < podName(b.pod) ? -1 : 1)
+}
+
+/** Returns those without a node. A pod that depends on other pods is tried again as long as some pod finds a node. */
+function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search): Mover[] {
+  const isUnplaced = ({ resident }: Mover): boolean => resident.host === undefined
+  const dependsOnOthers = ({ resident: { pod } }: Mover): boolean =>
+    affinityOf(pod).length + hardSpreadOf(pod).length > 0
+  for (let round = movers; round.length > 0; ) {
+    placeEach(snapshot, round, search)
+    const left = round.filter(isUnplaced)
+    round = left.length === round.length ? [] : left.filter(dependsOnOthers)
+  }
+  return movers.filter(isUnplaced)
+}
+
+/** Everything about a pod that the filters read. */
+const shapeOf = ({ metadata, spec }: PlacementPod): string =>
+  JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
+
+function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
+  let { before } = search
+  // A failure costs a look at every node, so replicas share one until the snapshot changes.
+  const failures = new Map<string, Found>()
+  for (const mover of movers) {
+    const { pod } = mover.resident
+    const known = failures.size === 0 ? undefined : failures.get(shapeOf(pod))
+    const found = known ?? findPlace(snapshot, pod, { ...search, before })
+    mover.judgement = found.judgement
+    if (found.host === undefined) failures.set(shapeOf(pod), found)
+    else {
+      snapshot.move(mover.resident, found.host)
+      before = found.host.at
+      failures.clear()
+    }
+  }
+}
+
+/** A pod that waits keeps the reason why it found no node during the drain. */
+function letWait(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
+  const during = new Map(movers.map((mover) => [mover, mover.judgement]))
+  placeAll(snapshot, movers, search)
+  for (const [mover, earlier] of during)
+    if (mover.judgement.verdict === 'Fits') mover.judgement = { ...earlier, ...mover.judgement, verdict: 'Waits' }
+}
+
+/** Waiting pods are down at the same time. A budget that allows no eviction at all is left to the drain. */
+function enforceBudgets(movers: readonly Mover[], budgets: readonly DisruptionBudget[]): void {
+  const waiting = new Map<DisruptionBudget, Mover[]>()
+  for (const mover of movers) {
+    if (mover.judgement.verdict !== 'Waits' || !hasReadyCondition(mover.resident.pod)) continue
+    for (const budget of budgetsOf(mover.resident.pod, budgets)) append(waiting, budget, mover)
+  }
+  for (const [budget, covered] of waiting) {
+    const { expectedPods = 0, desiredHealthy = 0 } = budget.status ?? {}
+    const allowed = Math.max(1, expectedPods - desiredHealthy)
+    const limit = `PodDisruptionBudget ${budgetName(budget)} does not let ${covered.length} pods wait for the batch`
+    for (const mover of covered.slice(allowed))
+      mover.judgement = { verdict: 'DoesNotFit', reason: `${mover.judgement.reason}; ${limit}` }
+  }
+}
+
+function placementOf({ resident: { pod }, from, judgement }: Mover): PodPlacement {
+  return { pod: podName(pod), controllerUid: controllerOf(pod)?.uid ?? '', from: from.node.metadata.name, ...judgement }
+}
+
+/** Names the pods that do not fit, with the reason of the first. Undefined if there are none. */
+export function describeUnplaced(placements: readonly PodPlacement[]): string | undefined {
+  const unplaced = placements.filter(({ verdict }) => verdict === 'DoesNotFit')
+  const [first] = unplaced
+  if (first === undefined) return undefined
+  const nodes = someOf([...new Set(unplaced.map(({ from }) => from))])
+  const whose = unplaced.some(({ reason }) => reason !== first.reason) ? `${first.pod}: ` : ''
+  return `${someOf(unplaced.map(({ pod }) => pod))} of ${nodes} would have no place (${whose}${first.reason})`
+}

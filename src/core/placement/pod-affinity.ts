@@ -1,0 +1,97 @@
+/** Required affinity and anti-affinity between pods. */
+import { selectorMatches } from '../../api/label-selector.ts'
+import { type Filter, rejectUnless } from './filter.ts'
+import type { PlacementPod, PodAffinityTerm } from './model.ts'
+import { antiAffinityOf } from './pod-index.ts'
+import type { Host, Resident, Snapshot } from './snapshot.ts'
+
+export const affinityOf = ({ spec }: PlacementPod): readonly PodAffinityTerm[] =>
+  spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
+
+/** Undefined if a selector chooses the namespaces. */
+function listedNamespaces(term: PodAffinityTerm, owner: PlacementPod): readonly string[] | undefined {
+  if (term.namespaceSelector !== undefined) return undefined
+  return term.namespaces?.length ? term.namespaces : [owner.metadata.namespace ?? '']
+}
+
+/** Whether the term of `owner` refers to `other`. */
+function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: PlacementPod, other: PlacementPod): boolean {
+  const { namespace = '', labels } = other.metadata
+  const isInScope =
+    (listedNamespaces(term, owner) ?? term.namespaces)?.includes(namespace) ||
+    selectorMatches(term.namespaceSelector, snapshot.namespaces?.get(namespace)?.metadata.labels)
+  return isInScope && selectorMatches(term.labelSelector, labels)
+}
+
+function podsOf(snapshot: Snapshot, term: PodAffinityTerm, owner: PlacementPod): Resident[] {
+  return snapshot.index
+    .candidates(term.labelSelector, listedNamespaces(term, owner))
+    .filter(({ pod, host }) => host !== undefined && refersTo(snapshot, term, owner, pod))
+}
+
+const domainOf = (host: Host | undefined, key: string): string | undefined => host?.node.metadata.labels?.[key]
+
+/** Domains by topology key. */
+type Domains = Map<string, Set<string | undefined>>
+
+function addDomain(domains: Domains, key: string, { host }: Resident): void {
+  const domain = domainOf(host, key)
+  if (domain !== undefined) domains.set(key, (domains.get(key) ?? new Set()).add(domain))
+}
+
+/** Only a pod that matches all terms counts, for any of them. */
+export const podAffinity: Filter = (pod, snapshot) => {
+  const terms = affinityOf(pod)
+  if (terms[0] === undefined) return undefined
+  const matchesAll = (other: PlacementPod): boolean => terms.every((term) => refersTo(snapshot, term, pod, other))
+  const domains: Domains = new Map()
+  for (const other of podsOf(snapshot, terms[0], pod).filter((one) => matchesAll(one.pod)))
+    for (const { topologyKey } of terms) addDomain(domains, topologyKey, other)
+  // The first of a group of pods that ask for each other may go to any domain.
+  const isFirst = domains.size === 0 && matchesAll(pod)
+  const isMet = (host: Host, { topologyKey }: PodAffinityTerm): boolean => {
+    const domain = domainOf(host, topologyKey)
+    return domain !== undefined && (isFirst || domains.get(topologyKey)?.has(domain) === true)
+  }
+  return rejectUnless((host) => terms.every((term) => isMet(host, term)), "node(s) didn't match pod affinity rules")
+}
+
+function keepOutOf(domains: Domains, reason: string): ReturnType<Filter> {
+  const taken = [...domains]
+  if (taken.length === 0) return undefined
+  return rejectUnless((host) => !taken.some(([key, values]) => values.has(domainOf(host, key))), reason)
+}
+
+export const podAntiAffinity: Filter = (pod, snapshot) => {
+  const domains: Domains = new Map()
+  for (const term of antiAffinityOf(pod))
+    for (const other of podsOf(snapshot, term, pod)) addDomain(domains, term.topologyKey, other)
+  return keepOutOf(domains, "node(s) didn't match pod anti-affinity rules")
+}
+
+export const existingAntiAffinity: Filter = (pod, snapshot) => {
+  const domains: Domains = new Map()
+  for (const { owner, term } of snapshot.index.repelling(pod))
+    if (refersTo(snapshot, term, owner.pod, pod)) addDomain(domains, term.topologyKey, owner)
+  return keepOutOf(domains, "node(s) didn't satisfy existing pods anti-affinity rules")
+}
+
+/** An empty selector matches every namespace, whatever its labels. */
+function readsNamespaceLabels({ namespaceSelector }: PodAffinityTerm): boolean {
+  return (
+    namespaceSelector !== undefined && Object.values(namespaceSelector).some((part) => Object.keys(part).length > 0)
+  )
+}
+
+export const selectsNamespaces = (pod: PlacementPod): boolean =>
+  affinityOf(pod).some(readsNamespaceLabels) || antiAffinityOf(pod).some(readsNamespaceLabels)
+
+/** Whether the pod's place depends on the labels of namespaces, by its own terms or by those of other pods. */
+export function dependsOnNamespaces(pod: PlacementPod, { index }: Snapshot): boolean {
+  return (
+    selectsNamespaces(pod) ||
+    index
+      .repelling(pod)
+      .some(({ term }) => readsNamespaceLabels(term) && selectorMatches(term.labelSelector, pod.metadata.labels))
+  )
+}

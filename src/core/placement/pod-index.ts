@@ -1,0 +1,73 @@
+/** Finds the pods that a selector may match, and the pods whose anti-affinity may match a pod, without a scan of the cluster. */
+import type { LabelSelector } from '../../api/label-selector.ts'
+import type { PlacementPod, PodAffinityTerm } from './model.ts'
+
+export const antiAffinityOf = ({ spec }: PlacementPod): readonly PodAffinityTerm[] =>
+  spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
+
+interface Anchor {
+  readonly key: string
+  readonly values: readonly string[]
+}
+
+/** Labels of which every matching pod has one of the values. */
+function anchorsOf({ matchLabels = {}, matchExpressions = [] }: LabelSelector): Anchor[] {
+  return [
+    ...Object.entries(matchLabels).map(([key, value]) => ({ key, values: [value] })),
+    ...matchExpressions.flatMap(({ key, operator, values }) =>
+      operator === 'In' ? { key, values: [...new Set(values)] } : [],
+    ),
+  ]
+}
+
+export function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
+  const list = lists.get(key)
+  if (list === undefined) lists.set(key, [value])
+  else list.push(value)
+}
+
+/** Not a valid label key: the index under it is by namespace. */
+const NAMESPACE = '/'
+const UNANCHORED = ''
+
+const indexedValue = ({ metadata }: PlacementPod, key: string): string | undefined =>
+  key === NAMESPACE ? metadata.namespace : metadata.labels?.[key]
+
+/** Results may hold more than what matches, but never less. A label is indexed when a selector first asks for it. */
+export class PodIndex<T extends { readonly pod: PlacementPod }> {
+  readonly #all: T[] = []
+  readonly #byLabel = new Map<string, Map<string | undefined, T[]>>()
+  /** By `key=value`. */
+  readonly #repelling = new Map<string, { readonly owner: T; readonly term: PodAffinityTerm }[]>()
+
+  add(owner: T): void {
+    this.#all.push(owner)
+    for (const [key, byValue] of this.#byLabel) append(byValue, indexedValue(owner.pod, key), owner)
+    for (const term of antiAffinityOf(owner.pod)) {
+      const [anchor] = anchorsOf(term.labelSelector ?? {})
+      for (const label of anchor?.values.map((value) => `${anchor.key}=${value}`) ?? [UNANCHORED])
+        append(this.#repelling, label, { owner, term })
+    }
+  }
+
+  /** `namespaces` is undefined if pods of any namespace may match. */
+  candidates(selector: LabelSelector | undefined, namespaces: readonly string[] | undefined): readonly T[] {
+    if (selector === undefined) return []
+    const anchors = [...anchorsOf(selector), ...(namespaces ? [{ key: NAMESPACE, values: namespaces }] : [])]
+    const choices = anchors.map(({ key, values }) => values.map((value) => this.#withLabel(key).get(value) ?? []))
+    const sizeOf = (lists: readonly T[][]): number => lists.reduce((sum, list) => sum + list.length, 0)
+    const [fewest = [this.#all]] = choices.toSorted((a, b) => sizeOf(a) - sizeOf(b))
+    return fewest.length === 1 ? (fewest[0] ?? []) : fewest.flat()
+  }
+
+  repelling({ metadata }: PlacementPod): readonly { readonly owner: T; readonly term: PodAffinityTerm }[] {
+    const labels = Object.entries(metadata.labels ?? {}).map(([key, value]) => `${key}=${value}`)
+    return [UNANCHORED, ...labels].flatMap((label) => this.#repelling.get(label) ?? [])
+  }
+
+  #withLabel(key: string): Map<string | undefined, T[]> {
+    const byValue = this.#byLabel.get(key) ?? Map.groupBy(this.#all, ({ pod }) => indexedValue(pod, key))
+    this.#byLabel.set(key, byValue)
+    return byValue
+  }
+}

@@ -1,0 +1,48 @@
+/** What a pod takes from its node: resources and host ports. */
+import { quantityOf } from '../../api/quantity.ts'
+import type { ContainerPort, PlacementContainer, PlacementPod, Quantities } from './model.ts'
+
+/** By resource name, in whole numbers: CPU in thousandths, everything else in its own unit. */
+export type Amounts = Map<string, number>
+
+/** The scheduler rounds up. The margin keeps `0.1` from becoming 101 thousandths. */
+const amountOf = (resource: string, quantity: string | undefined): number =>
+  Math.ceil(quantityOf(quantity) * (resource === 'cpu' ? 1000 : 1) - 1e-6)
+
+export function addQuantities(to: Amounts, quantities: Quantities = {}): Amounts {
+  for (const resource in quantities)
+    to.set(resource, (to.get(resource) ?? 0) + amountOf(resource, quantities[resource]))
+  return to
+}
+
+const isSidecar = ({ restartPolicy }: PlacementContainer): boolean => restartPolicy === 'Always'
+
+/**
+ * The peak of the pod's life, plus its overhead. An init container runs beside the sidecars that are listed before it, and the
+ * containers run beside all sidecars. Requests of the pod as a whole replace those of its containers.
+ */
+export function requestsOf({ spec = {} }: PlacementPod): Amounts {
+  const total: Amounts = new Map()
+  const initPeaks = (spec.initContainers ?? []).map((container) =>
+    addQuantities(isSidecar(container) ? total : new Map(total), container.resources?.requests),
+  )
+  for (const { resources } of spec.containers ?? []) addQuantities(total, resources?.requests)
+  for (const peak of initPeaks)
+    for (const [resource, amount] of peak) total.set(resource, Math.max(amount, total.get(resource) ?? 0))
+  for (const resource in spec.resources?.requests) total.delete(resource)
+  addQuantities(total, spec.resources?.requests)
+  return addQuantities(total, spec.overhead).set('pods', 1)
+}
+
+export function hostPortsOf({ spec = {} }: PlacementPod): ContainerPort[] {
+  const running = [...(spec.initContainers?.filter(isSidecar) ?? []), ...(spec.containers ?? [])]
+  return running.flatMap(({ ports = [] }) => ports.filter(({ hostPort = 0 }) => hostPort > 0))
+}
+
+const ANY_ADDRESS = '0.0.0.0'
+
+export function portsCollide(a: ContainerPort, b: ContainerPort): boolean {
+  if (a.hostPort !== b.hostPort || (a.protocol || 'TCP') !== (b.protocol || 'TCP')) return false
+  const addresses = [a.hostIP || ANY_ADDRESS, b.hostIP || ANY_ADDRESS]
+  return addresses.includes(ANY_ADDRESS) || addresses[0] === addresses[1]
+}

@@ -1,0 +1,179 @@
+/** A working copy of a cluster in which pods can be moved and nodes exchanged, and in which a trial can be undone. */
+import type { KubeObject } from '../../api/resource.ts'
+import { isFinished } from '../drain/pod.ts'
+import type { CsiNode, PersistentVolume, PlacementNode, PlacementPod, SchedulingFacts } from './model.ts'
+import { PodIndex } from './pod-index.ts'
+import { type Amounts, addQuantities, requestsOf } from './requests.ts'
+
+/** A node with its pods. Only the snapshot changes it. */
+export interface Host {
+  /** Position in `Snapshot.hosts`. */
+  readonly at: number
+  node: PlacementNode
+  /** False once the node has been removed. */
+  exists: boolean
+  residents: Resident[]
+  free: Amounts | undefined
+}
+
+/** A pod that takes room. Only the snapshot changes it. */
+export interface Resident {
+  readonly pod: PlacementPod
+  host: Host | undefined
+  requests: Amounts | undefined
+}
+
+export type SnapshotFacts = Pick<SchedulingFacts, 'nodes' | 'pods' | 'volumes' | 'csiNodes' | 'namespaces'>
+
+/** The topology domain that a node counts for, if any. */
+type DomainOf = (node: PlacementNode) => string | undefined
+
+export function requestsOfResident(resident: Resident): Amounts {
+  resident.requests ??= requestsOf(resident.pod)
+  return resident.requests
+}
+
+/** What the node would have left if only these pods ran on it. */
+export function roomBeside({ status }: PlacementNode, residents: readonly Resident[]): Amounts {
+  const free = addQuantities(new Map(), { pods: '110', ...status?.allocatable })
+  for (const resident of residents)
+    for (const [resource, amount] of requestsOfResident(resident))
+      free.set(resource, (free.get(resource) ?? 0) - amount)
+  return free
+}
+
+export function freeOn(host: Host): Amounts {
+  host.free ??= roomBeside(host.node, host.residents)
+  return host.free
+}
+
+/** `namespace/name` of the claim that the volume is bound to. */
+export function boundClaimOf({ spec, status }: PersistentVolume): string | undefined {
+  const claim = spec?.claimRef
+  // The reference is written before the phase, and it outlives the claim.
+  const isBound =
+    status?.phase === 'Bound' || (claim?.uid && status?.phase !== 'Released' && status?.phase !== 'Failed')
+  return claim !== undefined && isBound ? `${claim.namespace}/${claim.name}` : undefined
+}
+
+const byName = <T extends KubeObject>(objects: readonly T[] | undefined): Map<string, T> | undefined =>
+  objects && new Map(objects.map((object) => [object.metadata.name, object]))
+
+export class Snapshot {
+  /** By name, so that every replica finds the same places. Nodes that are added later come last. */
+  readonly hosts: Host[] = []
+  readonly index = new PodIndex<Resident>()
+  /** By `namespace/name` of their claims. */
+  readonly volumes: ReadonlyMap<string | undefined, PersistentVolume> | undefined
+  readonly csiNodes: ReadonlyMap<string, CsiNode> | undefined
+  readonly namespaces: ReadonlyMap<string, KubeObject> | undefined
+  readonly lowestPriority: number = Number.POSITIVE_INFINITY
+  readonly #byName = new Map<string, Host>()
+  readonly #domains = new Map<string, { readonly domainOf: DomainOf; readonly sizes: Map<string, number> }>()
+  #undo: (() => void)[] | undefined
+
+  constructor({ nodes, pods, volumes, csiNodes, namespaces }: SnapshotFacts) {
+    for (const node of nodes.toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))) this.setNode(node)
+    for (const pod of pods) {
+      const host = this.#byName.get(pod.spec?.nodeName ?? '')
+      if (host === undefined || isFinished(pod)) continue
+      const resident = { pod, host, requests: undefined }
+      host.residents.push(resident)
+      this.index.add(resident)
+      this.lowestPriority = Math.min(this.lowestPriority, pod.spec?.priority ?? 0)
+    }
+    this.volumes = volumes && new Map(volumes.map((volume) => [boundClaimOf(volume), volume]))
+    this.csiNodes = byName(csiNodes)
+    this.namespaces = byName(namespaces)
+  }
+
+  host(name: string): Host | undefined {
+    const host = this.#byName.get(name)
+    return host?.exists ? host : undefined
+  }
+
+  /** Runs `change` and then restores the snapshot. */
+  trial<T>(change: () => T): T {
+    const outer = this.#undo
+    const steps: (() => void)[] = []
+    this.#undo = steps
+    try {
+      return change()
+    } finally {
+      this.#undo = undefined
+      for (const step of steps.toReversed()) step()
+      this.#undo = outer
+    }
+  }
+
+  /** Adds the node, or replaces the one of its name. */
+  setNode(node: PlacementNode): Host {
+    const { name } = node.metadata
+    const known = this.#byName.get(name)
+    const host = known ?? { at: this.hosts.length, node, exists: false, residents: [], free: undefined }
+    if (known === undefined) {
+      this.hosts.push(host)
+      this.#byName.set(name, host)
+      this.#undo?.push(() => this.#byName.delete(name) && this.hosts.pop())
+    }
+    this.#change(host, node, true)
+    return host
+  }
+
+  removeNode(host: Host): void {
+    for (const resident of host.residents) this.move(resident, undefined)
+    this.#change(host, host.node, false)
+  }
+
+  addPod(pod: PlacementPod, host: Host): void {
+    const resident = { pod, host: undefined, requests: undefined }
+    this.index.add(resident)
+    this.move(resident, host)
+  }
+
+  move(resident: Resident, to: Host | undefined): void {
+    const from = resident.host
+    if (from !== undefined)
+      Object.assign(from, { residents: from.residents.filter((one) => one !== resident), free: undefined })
+    if (to !== undefined) Object.assign(to, { residents: [...to.residents, resident], free: undefined })
+    resident.host = to
+    this.#undo?.push(() => this.move(resident, from))
+  }
+
+  /** The number of domains that have a node. Callers with the same `key` must pass equivalent functions. */
+  countDomains(key: string, domainOf: DomainOf): number {
+    const known = this.#domains.get(key)
+    if (known !== undefined) return known.sizes.size
+    const sizes = new Map<string, number>()
+    for (const { node, exists } of this.hosts) if (exists) tally(sizes, domainOf(node), 1)
+    this.#domains.set(key, { domainOf, sizes })
+    return sizes.size
+  }
+
+  #change(host: Host, node: PlacementNode, exists: boolean): void {
+    const { node: former, exists: existed } = host
+    for (const { domainOf, sizes } of this.#domains.values()) {
+      if (existed) tally(sizes, domainOf(former), -1)
+      if (exists) tally(sizes, domainOf(node), 1)
+    }
+    Object.assign(host, { node, exists, free: undefined })
+    this.#undo?.push(() => this.#change(host, former, existed))
+  }
+}
+
+/** A key whose count falls to 0 is removed. */
+export function tally(counts: Map<string, number>, key: string | undefined, change: number): void {
+  if (key === undefined) return
+  const count = (counts.get(key) ?? 0) + change
+  if (count === 0) counts.delete(key)
+  else counts.set(key, count)
+}
+
+const snapshots = new WeakMap<SnapshotFacts, Snapshot>()
+
+/** Built once for each observation, however many questions a planner asks. */
+export function snapshotOf(facts: SnapshotFacts): Snapshot {
+  const snapshot = snapshots.get(facts) ?? new Snapshot(facts)
+  snapshots.set(facts, snapshot)
+  return snapshot
+}

@@ -1,0 +1,73 @@
+/** Topology spread constraints with `DoNotSchedule`. A cordoned node still counts as a domain, unless taints are honored. */
+import { type LabelSelector, selectorMatches } from '../../api/label-selector.ts'
+import { isTerminating } from '../drain/pod.ts'
+import type { Filter, NodeCheck } from './filter.ts'
+import type { PlacementNode, PlacementPod, SpreadConstraint } from './model.ts'
+import { nodeMatches } from './node-affinity.ts'
+import { type Snapshot, tally } from './snapshot.ts'
+import { untolerated } from './taints.ts'
+
+const SKEWED = ["node(s) didn't match pod topology spread constraints"]
+const UNLABELLED = [`${SKEWED[0]} (missing required label)`]
+
+export const hardSpreadOf = ({ spec }: PlacementPod): readonly SpreadConstraint[] =>
+  spec?.topologySpreadConstraints?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ?? []
+
+export const topologySpread: Filter = (pod, snapshot) => {
+  const checks = hardSpreadOf(pod).map((constraint) => checkOf(constraint, pod, snapshot))
+  if (checks.length === 0) return undefined
+  return (host) => checks.reduce<ReturnType<NodeCheck>>((reasons, check) => reasons ?? check(host), undefined)
+}
+
+function checkOf(constraint: SpreadConstraint, pod: PlacementPod, snapshot: Snapshot): NodeCheck {
+  const { topologyKey, maxSkew, minDomains = 1 } = constraint
+  const { namespace = '', labels } = pod.metadata
+  const selector = selectorOf(constraint, pod)
+  const { key, domainOf } = eligibility(constraint, pod)
+  const counts = new Map<string, number>()
+  for (const { pod: other, host } of isEmpty(selector) ? [] : snapshot.index.candidates(selector, [namespace])) {
+    const isPeer = other.metadata.namespace === namespace && selectorMatches(selector, other.metadata.labels)
+    if (host !== undefined && isPeer && !isTerminating(other)) tally(counts, domainOf(host.node), 1)
+  }
+  const domains = snapshot.countDomains(key, domainOf)
+  const fewest = domains < minDomains || counts.size < domains ? 0 : Math.min(...counts.values())
+  const most = fewest + maxSkew - Number(selectorMatches(selector, labels))
+  return ({ node }) => {
+    const domain = node.metadata.labels?.[topologyKey]
+    if (domain === undefined) return UNLABELLED
+    return (counts.get(domain) ?? 0) > most ? SKEWED : undefined
+  }
+}
+
+/** Unlike everywhere else, an empty selector counts no pods. */
+const isEmpty = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}): boolean =>
+  Object.keys(matchLabels).length + matchExpressions.length === 0
+
+function selectorOf(
+  { labelSelector, matchLabelKeys = [] }: SpreadConstraint,
+  { metadata }: PlacementPod,
+): LabelSelector | undefined {
+  const own = matchLabelKeys.flatMap((key) => {
+    const value = metadata.labels?.[key]
+    return value === undefined ? [] : { key, operator: 'In', values: [value] }
+  })
+  return labelSelector && { ...labelSelector, matchExpressions: [...(labelSelector.matchExpressions ?? []), ...own] }
+}
+
+/** The nodes that count for the constraint. `key` is equal for all pods that count the same nodes. */
+function eligibility(
+  { topologyKey, nodeAffinityPolicy, nodeTaintsPolicy }: SpreadConstraint,
+  pod: PlacementPod,
+): { readonly key: string; readonly domainOf: (node: PlacementNode) => string | undefined } {
+  const keys = hardSpreadOf(pod).map((one) => one.topologyKey)
+  const asked = nodeAffinityPolicy === 'Ignore' ? {} : (pod.spec ?? {})
+  const tolerations = nodeTaintsPolicy === 'Honor' ? (pod.spec?.tolerations ?? []) : undefined
+  const counts = (node: PlacementNode): boolean =>
+    keys.every((key) => node.metadata.labels?.[key] !== undefined) &&
+    nodeMatches(asked, node) &&
+    (tolerations === undefined || untolerated(node.spec?.taints, tolerations) === undefined)
+  return {
+    key: JSON.stringify([topologyKey, keys, asked.nodeSelector, asked.affinity?.nodeAffinity, tolerations]),
+    domainOf: (node) => (counts(node) ? node.metadata.labels?.[topologyKey] : undefined),
+  }
+}
