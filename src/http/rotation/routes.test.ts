@@ -66,7 +66,7 @@ test.each([
   ).toBe(status)
 })
 
-test('unfreeze deletes the freezes of that cluster only, and respects policy.freeze', async () => {
+test('unfreezing all deletes the freezes of that cluster only, and respects policy.freeze', async () => {
   for (const [name, clusterName] of [
     ['one', 'prod'],
     ['two', 'prod'],
@@ -78,7 +78,7 @@ test('unfreeze deletes the freezes of that cluster only, and respects policy.fre
     } = aTrigger('freeze', { clusterName }, { name })
     await world.kube.create(CONFIG_MAPS, { metadata, data })
   }
-  expect((await world.call('DELETE', '/v1/clusters/prod/freeze')).status).toBe(200)
+  expect((await world.call('DELETE', '/v1/clusters/prod/freeze?all=true')).status).toBe(200)
   expect((await world.call('DELETE', '/v1/clusters/held/freeze')).status).toBe(409)
   expect((await world.kube.replica().list(CONFIG_MAPS)).items.map(({ metadata }) => metadata.name)).toEqual(['other'])
 })

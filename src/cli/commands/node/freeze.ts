@@ -2,7 +2,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import type { ClusterView } from '../../nodes/cluster-table.ts'
+import { type ClusterView, type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
 import { EXIT, UserError } from '../../user-error.ts'
 
 export const freezeCommand = defineCommand({
@@ -26,33 +26,44 @@ export const freezeCommand = defineCommand({
   },
 })
 
+const describe = (freeze: FreezeView): string => `${freeze.reason} (${freezeOrigin(freeze)})`
+
 export const unfreezeCommand = defineCommand({
   details: [
-    'Deletes every freeze object of the cluster, including one that Kobe created after a failure. A frozen operation',
-    'continues where it stopped. spec.policy.freeze must be removed from the ManagedCluster instead.',
+    'Lifts your own freeze and the one that Kobe set after a failure, and lists those of others, which stay unless you',
+    'add --all. A frozen operation continues where it stopped once none is left. spec.policy.freeze must be removed',
+    'from the ManagedCluster instead.',
   ].join('\n'),
   examples: [['kobe node unfreeze prod-1', 'resume']],
   args: [CLUSTER_ARGUMENT],
-  async run(context, { args: [name = ''] }) {
+  options: [{ flags: '--all', description: 'also lift the freezes of other people and programs' }],
+  async run(context, input) {
+    const [name = ''] = input.args
+    const all = input.options['all'] === true
     const api = await context.api()
     const cluster = await aboutCluster(
       name,
-      api.call('unfreezeCluster', { params: { name } }, { signal: context.signal }),
+      api.call(
+        'unfreezeCluster',
+        { params: { name }, ...(all && { query: { all: 'true' } }) },
+        { signal: context.signal },
+      ),
     )
+    const lifted = (cluster.lifted ?? []).map((freeze) => `lifted: ${describe(freeze)}`)
     if (cluster.frozen !== undefined) {
-      const fix = 'it was frozen again, or a finalizer keeps a freeze ConfigMap: `kobe cluster show` tells the reason'
-      throw new UserError(`${name} is still frozen`, { why: cluster.frozen, fix })
+      const holding = cluster.freezes?.map((freeze) => `holds: ${describe(freeze)}`) ?? [cluster.frozen]
+      const fix = all
+        ? 'it was frozen again, or a finalizer keeps a freeze ConfigMap'
+        : `ask whoever froze it, or lift every freeze with \`kobe node unfreeze ${name} --all\``
+      throw new UserError(`${name} is still frozen`, { why: [...lifted, ...holding].join('; '), fix })
     }
-    return await report(
-      context,
-      cluster,
-      `${name} is not frozen${cluster.operation ? `; ${cluster.operation.name} continues` : ''}`,
-    )
+    const continues = cluster.operation ? `; ${cluster.operation.name} continues` : ''
+    return await report(context, cluster, ...lifted, `${name} is not frozen${continues}`)
   },
 })
 
-async function report({ output, format }: CommandContext, cluster: ClusterView, line: string): Promise<number> {
+async function report({ output, format }: CommandContext, cluster: ClusterView, ...lines: string[]): Promise<number> {
   if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-  else output.line(line)
+  else for (const line of lines) output.line(line)
   return EXIT.ok
 }
