@@ -48,7 +48,7 @@ const plan = (
 ): RolloutPlan => planRollout(observed(members, spec, over), request, T0)
 
 describe('the batches', () => {
-  it('come in the order etcd, control, workers: stopped ones first, then marked ones, then by name', () => {
+  it('begin with stopped machines, then come in the order etcd, control, workers: marked ones first, then by name', () => {
     const members = [
       ...named(['e1', 'e2', 'e3']),
       ...control,
@@ -57,10 +57,10 @@ describe('the batches', () => {
       aMember('w5', stopped),
     ]
     expect(orderOf(plan(members, { maxUnavailable: 2 }))).toEqual([
+      ['w5'],
       ...['e1', 'e2', 'e3', 'c1', 'c2', 'c3'].map((name) => [name]),
-      ['w5', 'w4'],
-      ['w1', 'w2'],
-      ['w3'],
+      ['w4', 'w1'],
+      ['w2', 'w3'],
     ])
   })
 
