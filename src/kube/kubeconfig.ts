@@ -51,7 +51,8 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   try {
-    return fieldsOf(parse(source.text))
+    // Merge keys work in kubectl too. Comparing keys, and keys that are collections, would take quadratic time.
+    return fieldsOf(parse(source.text, { merge: true, uniqueKeys: false, stringKeys: true, logLevel: 'error' }))
   } catch (cause) {
     // The parser's message quotes the offending line, which may contain a key.
     const line = cause instanceof YAMLError && cause.linePos ? ` (line ${cause.linePos[0].line})` : ''
@@ -125,7 +126,7 @@ function plainCredentials(user: Fields, reader: Reader, clock: Clock): () => Pro
 
 /** Exec plugins, `auth-provider` (OIDC, clouds) and proxies are not the plain cases. */
 function needsPlugin(user: Fields, cluster: Fields): boolean {
-  return user['exec'] !== undefined || user['auth-provider'] !== undefined || cluster['proxy-url'] !== undefined
+  return Boolean(user['exec'] || user['auth-provider'] || cluster['proxy-url'])
 }
 
 /** @throws KubeconfigError naming the field that is missing or wrong. */
@@ -145,7 +146,8 @@ export function kubeconfigConnection(source: KubeconfigSource, clock: Clock): Co
     namespace,
     trust: trustOf(cluster, reader),
     ...(needsPlugin(user, cluster)
-      ? pluginCredentials(source)
+      ? // client-node has another YAML parser, which must not find fields that ours did not.
+        pluginCredentials({ ...source, text: JSON.stringify(config) })
       : { credentials: plainCredentials(user, reader, clock) }),
   })
 }
