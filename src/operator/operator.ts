@@ -67,6 +67,8 @@ export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
   readonly caches: ControllerCaches
+  /** What `/metrics` serves. */
+  readonly registry: Registry
   isLeader(): boolean
   /** Applies to new connections and kubeconfigs. */
   setTls(tls: ServingTls): void
@@ -115,6 +117,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
     httpsUrl: http.httpsUrl,
     httpUrl: http.httpUrl ?? '',
     caches,
+    registry,
     isLeader: () => role.isLeader,
     setTls: http.setTls,
     done: leading,

@@ -11,15 +11,16 @@ import type { Log } from '../kube/log.ts'
 import { type RunningOperator, startOperator } from '../operator/operator.ts'
 import { replicaIdentity } from '../operator/replica-identity.ts'
 import { KOBE_VERSION } from '../version.ts'
+import type { TlsContext } from './authority/ensure-authority.ts'
 import { type OpenBackends, openBackends } from './backends.ts'
 import { listenError } from './listen-error.ts'
-import type { ListenerOptions } from './listener-tls.ts'
+import { type ListenerOptions, openFileTls } from './listener-tls.ts'
 import { createOperatorLog } from './operator-log.ts'
 import { readServing } from './serving-config.ts'
 import { openStateDir } from './state-dir.ts'
 import type { StatelessFlags } from './stateless/exposure.ts'
 import { openStatelessTls } from './stateless/stateless-tls.ts'
-import { openFileTls, refreshTls, type TlsSource } from './tls-refresh.ts'
+import { createTlsContext, refreshTls, type TlsSource } from './tls-refresh.ts'
 
 interface OperatorCommandOptions extends ListenerOptions {
   readonly kubeconfig?: readonly string[]
@@ -42,11 +43,12 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   const { namespace, stateDir, stateless } = options
   const clock = systemClock
   const client = connect(options)
+  const context = createTlsContext(clock, (message) => log.warn({}, message))
   let backends: OpenBackends | undefined
   try {
     const tls = await (stateless === undefined
-      ? openFileTls(options, openStateDir(stateDir).tls, clock)
-      : openStatelessTls({ ...options, ...stateless, client, clock }, log, signal))
+      ? openFileTls(options, openStateDir(stateDir).tls, context)
+      : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
     backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
     const operator = await startOperator(
       omitUndefined({
@@ -68,7 +70,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         ownNode: options.nodeName,
       }),
     )
-    await serve(operator, tls, log, signal)
+    await serve(operator, tls, { ...context, log }, signal)
   } catch (error) {
     throw listenError(error, options)
   } finally {
@@ -78,14 +80,19 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
   }
 }
 
-async function serve(operator: RunningOperator, tls: TlsSource, log: Log, signal: AbortSignal): Promise<void> {
+async function serve(
+  operator: RunningOperator,
+  tls: TlsSource,
+  context: TlsContext & { readonly log: Log },
+  signal: AbortSignal,
+): Promise<void> {
   const { caFile, publicUrl } = tls.initial
-  log.info({ http: operator.httpUrl, https: operator.httpsUrl, publicUrl, caFile }, 'serving')
+  context.log.info({ http: operator.httpUrl, https: operator.httpsUrl, publicUrl, caFile }, 'serving')
   const interrupted = Promise.withResolvers<void>()
   if (signal.aborted) interrupted.resolve()
   signal.addEventListener('abort', () => interrupted.resolve(), { once: true })
   const stopped = new AbortController()
-  const refreshing = refreshTls(tls, operator, { clock: systemClock, log, signal: stopped.signal })
+  const refreshing = refreshTls(tls, operator, { ...context, signal: stopped.signal })
   try {
     await Promise.race([interrupted.promise, operator.done, refreshing])
   } finally {

@@ -7,12 +7,14 @@ import { processEnv } from '../config.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { RunningOperator } from '../operator/operator.ts'
+import { endOf } from './authority/authority.ts'
 import type { Storage } from './host.ts'
 import { printScreen } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
 import { shellSetup } from './shell-setup.ts'
 import type { StateDir } from './state-dir.ts'
+import { refreshTls } from './tls-refresh.ts'
 import { EMBEDDED_VERSION, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
@@ -25,20 +27,45 @@ export interface RunningServices {
 }
 
 export async function seedAndServe(up: UpContext, served: RunningServices): Promise<void> {
-  const { options, context, dir, startedAt } = up
+  const { options, dir, tls } = up
   const { client, operator, host } = served
-  const { namespace } = options
-  const token = await ensureLocalAdmin(client, namespace)
+  const token = await ensureLocalAdmin(client, options.namespace)
+  const httpsEndpoint = options.publicUrl?.replace(/\/+$/, '') ?? operator.httpsUrl
+  const writeClientFile = (ca: string | undefined): void =>
+    writePrivate(
+      dir.clientFile,
+      `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca }, null, 2)}\n`,
+    )
   const seedsPool = options.firstPool && served.settings.seeded !== true
   if (seedsPool) {
-    await ensureFirstPool(client, { namespace, storage: served.storage, version: EMBEDDED_VERSION })
+    await ensureFirstPool(client, { namespace: options.namespace, storage: served.storage, version: EMBEDDED_VERSION })
   }
-  const httpsEndpoint = options.publicUrl?.replace(/\/+$/, '') ?? operator.httpsUrl
-  writePrivate(
-    dir.clientFile,
-    `${JSON.stringify({ endpoint: operator.httpUrl, token, httpsEndpoint, ca: up.tls.ca }, null, 2)}\n`,
-  )
+  writeClientFile(tls.initial.ca)
   rememberChoices(dir, served)
+  const stopped = new AbortController()
+  const refreshing = refreshTls(tls, operator, {
+    ...up.tlsContext,
+    log: up.operatorLog.log,
+    signal: stopped.signal,
+    hostEnds: host.caCert === '' ? {} : { host: endOf(host.caCert) },
+    onCaChange: writeClientFile,
+  })
+  try {
+    await Promise.race([refreshing, announceAndWait(up, served, { httpsEndpoint, seedsPool })])
+  } finally {
+    stopped.abort()
+    await refreshing
+  }
+  rmSync(dir.clientFile, { force: true })
+}
+
+async function announceAndWait(
+  up: UpContext,
+  { operator, host }: RunningServices,
+  { httpsEndpoint, seedsPool }: { readonly httpsEndpoint: string; readonly seedsPool: boolean },
+): Promise<void> {
+  const { options, context, dir, startedAt } = up
+  const { namespace } = options
   const pools = await warmUp(operator, up, seedsPool)
   if (!context.signal.aborted) {
     printScreen(context.output, {
@@ -50,7 +77,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
       hostKubeconfig: dir.hostKubeconfig,
       httpUrl: operator.httpUrl,
       httpsUrl: httpsEndpoint,
-      caFile: up.tls.caFile,
+      caFile: up.tls.initial.caFile,
       shell: shellSetup(processEnv(), context.cwd, dir.path),
       statePath: dir.path,
       logPath: dir.operatorLog,
@@ -61,7 +88,6 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
     })
   }
   await untilInterrupted(context.signal, operator)
-  rmSync(dir.clientFile, { force: true })
 }
 
 function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServices): void {

@@ -1,33 +1,54 @@
-/** The self-issued certificate of the HTTPS listener. It is reissued from the same CA, so that clients keep trusting it. */
+/** The self-issued certificate of the HTTPS listener. Each replica has its own, from the CA that they share. */
 import { createPrivateKey, X509Certificate } from 'node:crypto'
-import { existsSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
 import { writePrivate } from '../client/kubeconfig-file.ts'
+import { isRenewalDue, SERVING_LIFETIME_MS } from '../core/certificates/plan-certificates.ts'
+import { type AuthorityStore, endOf, trustBundle } from './authority/authority.ts'
+import { directoryStore, readEntry } from './authority/directory-store.ts'
+import { ensureAuthority, type TlsContext, type UsableAuthority } from './authority/ensure-authority.ts'
 
 export interface ServingCertificate {
-  /** PEM of the CA; goes into every kubeconfig. */
+  /** PEM of the CAs that go into every kubeconfig. The first one has signed `cert`. */
   readonly ca: string
   readonly cert: string
   readonly key: string
 }
 
-export const CA_FILE = 'ca.crt'
-const DAY_MS = 86_400_000
-const VALID_MS = 365 * DAY_MS
-/** Reissued when less than this is left, so that no lease outlives it. */
-const MIN_REMAINING_MS = 30 * DAY_MS
+export interface SelfIssued extends ServingCertificate {
+  readonly authority: UsableAuthority
+}
 
+type Previous = Pick<SelfIssued, 'cert' | 'key'> & Partial<Pick<SelfIssued, 'authority'>>
+
+/** Keeps the previous certificate for as long as it fits the hosts and the CA, and is not due for renewal. */
+export async function ensureSelfIssued(
+  store: AuthorityStore,
+  hosts: readonly string[],
+  context: TlsContext,
+  previous?: Previous,
+): Promise<SelfIssued> {
+  const now = context.clock.now()
+  const fits = (ca: string): boolean => previous !== undefined && isUsable({ ...previous, ca }, hosts, now)
+  const use = { known: previous?.authority, hasCertificateFrom: fits }
+  const authority = await ensureAuthority(store, context, use)
+  const { cert: caCert, key: caKey = '' } = authority.current
+  const { cert, key } = previous && fits(caCert) ? previous : await issueFrom({ caCert, caKey }, hosts, now)
+  return { authority, ca: trustBundle(authority, now), cert, key }
+}
+
+/** The stored certificate is read only at startup, because replicas may share the directory under different names. */
 export async function ensureServingCertificate(
   dir: string,
   hosts: readonly string[],
-  now: number,
-): Promise<ServingCertificate> {
-  const stored = { ca: read(dir, CA_FILE), cert: read(dir, 'serving.crt'), key: read(dir, 'serving.key') }
-  if (isUsable(stored, hosts, now)) return stored
-  const issued = await issueFrom(await ensureAuthority(dir, now), hosts, now)
-  writePrivate(join(dir, 'serving.key'), issued.key)
-  writePrivate(join(dir, 'serving.crt'), issued.cert)
+  context: TlsContext,
+  previous: Previous = { cert: readEntry(dir, 'serving.crt') ?? '', key: readEntry(dir, 'serving.key') ?? '' },
+): Promise<SelfIssued> {
+  const issued = await ensureSelfIssued(directoryStore(dir), hosts, context, previous)
+  if (issued.cert !== previous.cert) {
+    writePrivate(join(dir, 'serving.key'), issued.key)
+    writePrivate(join(dir, 'serving.crt'), issued.cert)
+  }
   return issued
 }
 
@@ -37,22 +58,10 @@ export async function issueFrom(
   now: number,
 ): Promise<ServingCertificate> {
   const { issueServingCertificate } = await import('../control-plane/index.ts')
-  const { cert, key } = await issueServingCertificate({ caCert, caKey, hosts, notAfter: new Date(now + VALID_MS) })
+  const notAfter = new Date(now + SERVING_LIFETIME_MS)
+  const { cert, key } = await issueServingCertificate({ caCert, caKey, hosts, notAfter })
   return { ca: caCert, cert, key }
 }
-
-async function ensureAuthority(dir: string, now: number): Promise<{ caCert: string; caKey: string }> {
-  const [caCert, caKey] = [read(dir, CA_FILE), read(dir, 'ca.key')]
-  if (isUsable({ ca: caCert, cert: caCert, key: caKey }, [], now)) return { caCert, caKey }
-  const { createPki } = await import('../control-plane/index.ts')
-  const pki = await createPki({ commonName: 'kobe', hosts: [] })
-  writePrivate(join(dir, 'ca.key'), pki.caKey)
-  writePrivate(join(dir, CA_FILE), pki.caCert)
-  return pki
-}
-
-const read = (dir: string, name: string): string =>
-  existsSync(join(dir, name)) ? readFileSync(join(dir, name), 'utf8') : ''
 
 export const coversHost = (certificate: X509Certificate, host: string): boolean =>
   (isIP(host) === 0 ? certificate.checkHost(host, { subject: 'never' }) : certificate.checkIP(host)) !== undefined
@@ -64,7 +73,7 @@ export function isUsable({ ca, cert, key }: ServingCertificate, hosts: readonly 
       hosts.every((host) => coversHost(parsed, host)) &&
       parsed.verify(new X509Certificate(ca).publicKey) &&
       parsed.checkPrivateKey(createPrivateKey(key)) &&
-      parsed.validToDate.getTime() - now > MIN_REMAINING_MS
+      !isRenewalDue(endOf(cert), endOf(ca), now)
     )
   } catch {
     // Missing or truncated: the caller reissues it.

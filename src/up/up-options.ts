@@ -2,8 +2,11 @@
 
 import type { CommandContext } from '../cli/define-command.ts'
 import type { LogLevel } from '../config.ts'
-import type { ListenerOptions, ListenerTls } from './listener-tls.ts'
+import type { TlsContext } from './authority/ensure-authority.ts'
+import type { ListenerOptions } from './listener-tls.ts'
+import type { OperatorLog } from './operator-log.ts'
 import type { StateDir } from './state-dir.ts'
+import type { TlsSource } from './tls-refresh.ts'
 
 export interface UpOptions extends ListenerOptions {
   readonly stateDir: string
@@ -35,7 +38,9 @@ export interface UpContext {
   readonly options: UpOptions
   readonly context: CommandContext
   readonly dir: StateDir
-  readonly tls: ListenerTls
+  readonly tls: TlsSource
+  readonly tlsContext: TlsContext
+  readonly operatorLog: OperatorLog
   /** Aborts when the disk first fills up. That ends a start, but not a server that already has users. */
   readonly diskFull: AbortSignal
   readonly startedAt: number

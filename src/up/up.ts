@@ -15,8 +15,8 @@ import { type OpenBackends, openBackends } from './backends.ts'
 import { BYTES_TO_START, diskFullError, watchDiskSpace } from './disk-space.ts'
 import { type Storage, startHostFor, storageOf } from './host.ts'
 import { listenError } from './listen-error.ts'
-import { loadListenerTls } from './listener-tls.ts'
-import { createOperatorLog, type OperatorLog } from './operator-log.ts'
+import { openFileTls } from './listener-tls.ts'
+import { createOperatorLog } from './operator-log.ts'
 import { acquireRunLock } from './run-lock.ts'
 import { ensureNamespace } from './seed.ts'
 import { type RunningServices, seedAndServe } from './serve.ts'
@@ -24,6 +24,7 @@ import { readServing } from './serving-config.ts'
 import { readSettings, type UpSettings } from './settings.ts'
 import { startSimulation } from './simulate.ts'
 import { openStateDir, removeStateDir } from './state-dir.ts'
+import { createTlsContext } from './tls-refresh.ts'
 import { DEFAULT_HTTP_PORT, DEFAULT_HTTPS_PORT, type UpContext, type UpOptions } from './up-options.ts'
 
 export async function runUp(options: UpOptions, context: CommandContext): Promise<void> {
@@ -38,8 +39,13 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
     if (full) diskFull.abort(diskFullError(dir.path, Number.POSITIVE_INFINITY))
   })
   try {
-    const tls = await loadListenerTls(options, dir.tls, systemClock.now())
-    await runLocked({ options, context, dir, tls, startedAt, diskFull: diskFull.signal })
+    const operatorLog = createOperatorLog(options.logLevel, dir.operatorLog)
+    const tlsContext = createTlsContext(systemClock, (message) => {
+      operatorLog.log.warn({}, message)
+      context.output.note(message)
+    })
+    const tls = await openFileTls(options, dir.tls, tlsContext)
+    await runLocked({ options, context, dir, tls, tlsContext, operatorLog, startedAt, diskFull: diskFull.signal })
   } catch (error) {
     throw diskFullError(dir.path) ?? error
   } finally {
@@ -50,15 +56,14 @@ export async function runUp(options: UpOptions, context: CommandContext): Promis
 }
 
 async function runLocked(up: UpContext): Promise<void> {
-  const { options, context, dir } = up
+  const { options, context, dir, operatorLog } = up
   const settings = readSettings(dir.settingsFile)
   const storage = storageOf(options, settings, dir)
-  const operatorLog = createOperatorLog(options.logLevel, dir.operatorLog)
   context.output.progress('starting the host API')
   const host = await startHostFor(up, settings, storage)
   if (host.damaged.length > 0) context.output.note(damageNote(host.damaged, dir.hostKubeconfig))
   try {
-    await runOnHost(up, { host, settings, storage, operatorLog })
+    await runOnHost(up, { host, settings, storage })
   } catch (error) {
     // Check before stopping the host, which frees its write-ahead log.
     throw diskFullError(dir.path) ?? error
@@ -85,7 +90,6 @@ interface HostContext {
   readonly host: HostHandle
   readonly settings: UpSettings
   readonly storage: Storage
-  readonly operatorLog: OperatorLog
 }
 
 async function runOnHost(up: UpContext, on: HostContext): Promise<void> {
@@ -102,7 +106,7 @@ async function runOnHost(up: UpContext, on: HostContext): Promise<void> {
       client,
       namespace: options.namespace,
       stateDir: dir.path,
-      log: on.operatorLog.log,
+      log: up.operatorLog.log,
       simulateWorkloads: true,
     })
     await ensureNamespace(client, options.namespace)
@@ -119,8 +123,8 @@ async function runOnHost(up: UpContext, on: HostContext): Promise<void> {
   }
 }
 
-async function simulateAndServe(up: UpContext, served: RunningServices & HostContext): Promise<void> {
-  const simulation = await startSimulation(up.options, served.client, served.operatorLog.log)
+async function simulateAndServe(up: UpContext, served: RunningServices): Promise<void> {
+  const simulation = await startSimulation(up.options, served.client, up.operatorLog.log)
   try {
     await seedAndServe(up, served)
   } finally {
@@ -152,14 +156,14 @@ async function startOperatorFor(
         // The run lock makes this identity unique, and reusing it lets a restart take over leadership immediately.
         identity: `kobe-up-${on.host.url}`,
         listen: { host: options.listen, ...ports },
-        tls,
+        tls: tls.initial,
         installCrds: true,
         signal: up.context.signal,
         cacheTimeoutMs: 60_000,
         ...readServing(processEnv(), dir.path),
         onLeading: backends.destroyOrphans,
         clock: systemClock,
-        log: on.operatorLog.log,
+        log: up.operatorLog.log,
         publicUrl: options.publicUrl,
         syncImage: options.syncImage,
       }),

@@ -1,13 +1,17 @@
 /** One control plane that a program waits for: the host of `kobe up`. It outlives that program and is found again. */
+import { X509Certificate } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { TokenRecord } from '../../control-plane/index.ts'
+import { isEndingSoon } from '../../core/certificates/plan-certificates.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
 import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
 import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
 import { createHealthProbe } from './lifecycle/health-probe.ts'
+import { makePki } from './lifecycle/member-control.ts'
 import { memberNodeFlags } from './node-flags.ts'
+import { openMemberFolder } from './records/member-folder.ts'
 import type { Storage } from './records/member-record.ts'
 
 export interface StartHostOptions {
@@ -81,7 +85,7 @@ export async function startHost(options: StartHostOptions): Promise<HostHandle> 
     clock,
     log: options.log ?? silentLog,
   })
-  const host = { launcher, clock, spec: hostSpec(basename(folder), options) }
+  const host = { launcher, clock, folder, spec: hostSpec(basename(folder), options) }
   try {
     return await waitForHost(host, options.timeoutMs ?? defaultTimeoutMs)
   } catch (error) {
@@ -95,6 +99,7 @@ export async function startHost(options: StartHostOptions): Promise<HostHandle> 
 interface Host {
   readonly launcher: Launcher
   readonly clock: Clock
+  readonly folder: string
   readonly spec: LaunchSpec
 }
 
@@ -116,11 +121,19 @@ async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {
   const { launcher, spec } = host
   const before = await launcher.peek(spec.name, uid)
   refuseOtherStorage(spec, before)
-  const adopted = before?.state === 'Running' && (await answers(host))
+  const renews = before !== undefined && (await certificatesEndSoon(host))
+  const adopted = before?.state === 'Running' && !renews && (await answers(host))
   if (before !== undefined && !adopted) await clearAway(host, before)
+  if (renews) await openMemberFolder(host.folder).create(() => makePki(spec))
   const first = await launcher.ensure(spec)
   const state = first.state === 'Running' ? first : await untilRunning(host, first, timeoutMs)
   return hostHandle(host, state, adopted)
+}
+
+/** Its serving and admin certificates end with its CA, after ten years. */
+async function certificatesEndSoon({ launcher, clock, spec }: Host): Promise<boolean> {
+  const caCert = (await launcher.credentials(spec.name, uid))?.pki.caCert
+  return caCert !== undefined && isEndingSoon(new X509Certificate(caCert).validToDate.getTime(), clock.now())
 }
 
 /** A process that lives but hangs is no use. */

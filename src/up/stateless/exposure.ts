@@ -2,17 +2,20 @@
 import { isIPv6 } from 'node:net'
 import { SECRETS, SERVICES, type Service } from '../../api/core-resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { parseCertificates, type UserFile } from '../../client/user-file.ts'
 import { ConfigError } from '../../config.ts'
 import type { ServingTls } from '../../http/serving-tls.ts'
 import type { KubeClient } from '../../kube/client.ts'
-import type { Clock } from '../../kube/clock.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import { hostOf } from '../../net/proxy.ts'
-import { loadKeyPair, type PemSource, readCertificates } from '../listener-tls.ts'
-import { issueFrom, isUsable } from '../serving-certificate.ts'
-import { type Authority, ensureSharedAuthority } from './authority.ts'
+import type { TlsContext } from '../authority/ensure-authority.ts'
+import { certificateEnds } from '../certificate-ends.ts'
+import { loadKeyPair } from '../listener-tls.ts'
+import { ensureSelfIssued, type SelfIssued } from '../serving-certificate.ts'
+import { type LoadedTls, reloadFailure } from '../tls-refresh.ts'
 import { SERVICE } from './names.ts'
+import { secretStore } from './secret-store.ts'
 
 export interface StatelessFlags {
   /** A `kubernetes.io/tls` Secret for the public URL. */
@@ -23,16 +26,17 @@ export interface StatelessFlags {
   readonly clientNamespaces: readonly string[]
 }
 
-export interface StatelessContext extends StatelessFlags {
+export interface StatelessContext extends StatelessFlags, TlsContext {
   readonly client: KubeClient
   readonly namespace: string
   readonly publicUrl?: string
-  readonly clock: Clock
 }
 
 export interface Exposure {
-  readonly authority: Authority
-  readonly tls: ServingTls & Required<Pick<ServingTls, 'internal' | 'publicUrl'>>
+  readonly own: SelfIssued
+  /** From `--tls-secret`. */
+  readonly given: ServingTls | undefined
+  readonly tls: LoadedTls & Required<Pick<ServingTls, 'internal' | 'publicUrl'>>
   readonly service: Service
   readonly serviceUrl: string
   /** The Service is a LoadBalancer that has no address yet. */
@@ -41,30 +45,33 @@ export interface Exposure {
 
 /** Each replica issues its own certificate, so two versions with different names never overwrite each other's. */
 export async function readExposure(context: StatelessContext, previous?: Exposure): Promise<Exposure> {
-  const { client, namespace, clock } = context
+  const { client, namespace } = context
   const service = await getIfPresent(client, SERVICES, { namespace, name: SERVICE })
   if (service === undefined) {
     throw new ConfigError(`--stateless needs the Service ${namespace}/${SERVICE}, which the Helm chart creates`)
   }
-  const authority = await ensureSharedAuthority(client, namespace, previous?.authority)
   const serviceHost = `${SERVICE}.${namespace}.svc`
   const serviceUrl = urlOf(serviceHost, service)
   const publicUrl = context.publicUrl?.replace(/\/+$/, '') ?? loadBalancerUrl(service) ?? serviceUrl
   const publicHost = hostOf(new URL(publicUrl))
   const names = ['localhost', SERVICE, `${SERVICE}.${namespace}`, serviceHost, `${serviceHost}.cluster.local`]
   const hosts = names.filter((name) => name !== publicHost)
-  const covered = [...hosts, publicHost]
-  const kept = previous?.tls.internal
-  const own =
-    kept?.ca === authority.caCert && isUsable(kept, covered, clock.now())
-      ? kept
-      : await issueFrom(authority, covered, clock.now())
-  const { cert, key, ca } = (await readGivenCertificate(context, publicHost)) ?? own
+  const own = await ensureSelfIssued(secretStore(client, namespace), [...hosts, publicHost], context, previous?.own)
+  // A bad Secret must not keep Kobe's own certificate from being renewed.
+  const given = await readGivenCertificate(context, publicHost).catch((error: unknown) => {
+    if (previous === undefined) throw error
+    context.warn(reloadFailure(error))
+    return previous.given
+  })
+  const { cert, key, ca } = given ?? own
+  const internal = { cert: own.cert, key: own.key, ca: own.ca, hosts }
+  const ends = certificateEnds(own, given)
   return {
-    authority,
+    own,
+    given,
     service,
     serviceUrl,
-    tls: omitUndefined({ cert, key, ca: context.tlsOffload ? undefined : ca, publicUrl, internal: { ...own, hosts } }),
+    tls: omitUndefined({ cert, key, ca: context.tlsOffload ? undefined : ca, publicUrl, internal, ends }),
     addressPending: service.spec?.type === 'LoadBalancer' && publicUrl === serviceUrl,
   }
 }
@@ -82,11 +89,10 @@ async function readGivenCertificate(context: StatelessContext, host: string): Pr
   const { client, namespace, tlsSecret: name, clock } = context
   if (name === undefined) return undefined
   const secret = await client.get(SECRETS, { namespace, name })
-  const source = (key: string): PemSource => ({
-    flag: '--tls-secret',
-    name: `${name} (${key})`,
-    read: () => secretText(secret, key) ?? '',
+  const source = (key: string): UserFile => ({
+    name: `--tls-secret ${name} (${key})`,
+    text: secretText(secret, key) ?? '',
   })
   const pair = loadKeyPair(source('tls.crt'), source('tls.key'), host, clock.now())
-  return secretText(secret, 'ca.crt') === undefined ? pair : { ...pair, ca: readCertificates(source('ca.crt')).pem }
+  return secretText(secret, 'ca.crt') === undefined ? pair : { ...pair, ca: parseCertificates(source('ca.crt')) }
 }

@@ -61,7 +61,7 @@ export async function publishIngressCertificate(context: StatelessContext, { tls
   const { ca, cert, key } = tls.internal
   const stored = { ca, cert: secretText(secret, 'tls.crt') ?? '', key: secretText(secret, 'tls.key') ?? '' }
   // Another replica's certificate is as good, and a change makes ingress controllers reload.
-  if (isUsable(stored, [hostOf(new URL(publicUrl))], clock.now())) return
+  if (secretText(secret, 'ca.crt') === ca && isUsable(stored, [hostOf(new URL(publicUrl))], clock.now())) return
   const metadata = { ...ref, ownerReferences: [ownerReference(SERVICES, service.metadata)] }
   const data = encodeSecretData({ 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key })
   const body = { apiVersion: 'v1', kind: SECRETS.kind, type: 'kubernetes.io/tls', metadata, data }

@@ -11,6 +11,7 @@ import {
   startHost,
 } from '../../../src/backends/embedded/host-process.ts'
 import { identify } from '../../../src/backends/embedded/processes/process-identity.ts'
+import { systemClock } from '../../../src/kube/clock.ts'
 import { compileCacheDir } from '../../contract/compile-cache.ts'
 import { requestWithKubeconfig } from '../../contract/server-harness.ts'
 import { untilTrue } from '../../contract/until.ts'
@@ -50,6 +51,15 @@ test('a host answers, outlives its program and is found again', async () => {
   await first.close()
   const second = await start()
   expect(second).toMatchObject({ adopted: true, pid: first.pid, url: first.url, kubeconfig: first.kubeconfig })
+  expect(await status(second, 'GET', '/api/v1/namespaces/kobe-system')).toBe(200)
+})
+
+test('a host whose certificates end within four weeks gets new ones, and keeps its data', async () => {
+  const first = await start()
+  expect(await status(first, 'POST', '/api/v1/namespaces', namespace)).toBe(201)
+  await first.close()
+  const second = await start({ clock: { ...systemClock, now: () => Date.now() + 3630 * 86_400_000 } })
+  expect(second.caCert).not.toBe(first.caCert)
   expect(await status(second, 'GET', '/api/v1/namespaces/kobe-system')).toBe(200)
 })
 

@@ -80,7 +80,7 @@ const operator = await startOperator({
   identity: `fake-${process.pid}-${Date.now()}`,
   backends: [backend],
   listen: { host: '127.0.0.1', httpsPort: 0, httpPort: 0 },
-  tls: await ensureServingCertificate(stateDir, ['127.0.0.1', 'localhost'], Date.now()),
+  tls: await ensureServingCertificate(stateDir, ['127.0.0.1', 'localhost'], { clock: systemClock, warn: console.warn }),
   installCrds: true,
   onLeading: takeOver,
   clock: systemClock,

@@ -170,7 +170,7 @@ async function takePlace(control: MemberControl, folder: MemberFolder): Promise<
 }
 
 /** Loaded on first use: X.509 is slow to load, and most starts of an operator create nothing. */
-async function makePki(spec: LaunchSpec): Promise<Pki> {
+export async function makePki(spec: LaunchSpec): Promise<Pki> {
   const { createPki } = await import('../../../control-plane/index.ts')
   return createPki({ hosts: sansOf(spec) })
 }
