@@ -72,6 +72,7 @@ admin:
       maxTtl: 24h
       maxConcurrentLeases: 100
       maxExtensions: 10
+      leases: [view, release]
       quarantine: [view, retry, release]
       clusters:
         - names: ["*"]
@@ -130,6 +131,10 @@ networkPolicy:
   from: []
   # NetworkPolicy egress rules. DNS and members are added; list the API server, providers and S3. Default: no restriction.
   egress: []
+
+metrics:
+  # /metrics requires the key `token` of the Secret kobe-metrics, which you create. The ServiceMonitor sends it.
+  auth: false
 
 serviceMonitor:
   # Needs the Prometheus Operator.

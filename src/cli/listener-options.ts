@@ -23,6 +23,7 @@ export const LISTENER_OPTIONS: readonly OptionDefinition[] = [
       'PEM CA to put in kubeconfigs (default: the self-issued CA; with --tls-cert, clients use their system CAs)',
     complete: 'file',
   },
+  { flags: '--metrics-auth', description: 'require the token in the Secret kobe-metrics for /metrics' },
 ]
 
 export function listenerOptions({ cwd, output }: CommandContext, input: CommandInput): ListenerOptions {
@@ -36,5 +37,7 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   }
   if (publicUrl?.startsWith('http:'))
     output.note('kobe: kubectl sends no token to an http:// server; use https:// in --public-url')
-  return omitUndefined({ listen: stringOption(input, 'listen') ?? '127.0.0.1', publicUrl, tlsCert, tlsKey, tlsCa })
+  const listen = stringOption(input, 'listen') ?? '127.0.0.1'
+  const metricsAuth = input.options['metricsAuth'] === true || undefined
+  return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
 }

@@ -53,6 +53,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly syncImage?: string
   /** The Node this process runs on; it is rolled last. */
   readonly ownNode?: string
+  /** `/metrics` requires the token in the Secret `kobe-metrics`. */
+  readonly metricsAuth?: boolean
   /** HTTP API limits. */
   readonly limits?: Partial<HttpLimits>
   /** The pod that this process runs in, if all replicas are pods of `namespace`. Leadership then moves faster. */
@@ -242,6 +244,7 @@ async function serve(
       notReady: () => unsyncedCaches({ ...caches, ...requiredCaches(nodes.caches) }),
       diagnostics,
       limits: options.limits,
+      metricsAuth: options.metricsAuth,
       observePool: (name) => observePool(deps, SEES_ALL, { namespace, name }),
       observeLease: (name) => inspectLease(deps, { namespace, name }),
     }),

@@ -19,6 +19,8 @@ export interface ListenerOptions {
   readonly tlsCert?: string
   readonly tlsKey?: string
   readonly tlsCa?: string
+  /** `/metrics` requires a token. */
+  readonly metricsAuth?: boolean
 }
 
 export async function openFileTls(options: ListenerOptions, dir: string, context: TlsContext): Promise<TlsSource> {

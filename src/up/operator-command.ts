@@ -66,6 +66,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         ...readServing(processEnv(), stateless ? undefined : stateDir),
         onLeading: backends.destroyOrphans,
         publicUrl: options.publicUrl,
+        metricsAuth: options.metricsAuth,
         syncImage: options.syncImage,
         ownNode: options.nodeName,
       }),

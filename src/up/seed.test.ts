@@ -23,9 +23,11 @@ it('gives a policy of an earlier version the clusters, and leaves alone what som
   await write([rule])
   await ensureLocalAdmin(kube, NAMESPACE)
   expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
-    { ...rule, quarantine: ['view', 'retry', 'release'], clusters: ALL },
+    { ...rule, leases: ['view', 'release'], quarantine: ['view', 'retry', 'release'], clusters: ALL },
   ])
-  await write([{ ...rule, quarantine: [], clusters: [] }])
+  await write([{ ...rule, leases: [], quarantine: [], clusters: [] }])
   await ensureLocalAdmin(kube, NAMESPACE)
-  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([{ ...rule, quarantine: [], clusters: [] }])
+  expect((await kube.get(ACCESS_POLICIES, ref)).spec.rules).toEqual([
+    { ...rule, leases: [], quarantine: [], clusters: [] },
+  ])
 })

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/core-resources.ts'
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
-import { type AccessRule, CLUSTER_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
+import { type AccessRule, CLUSTER_VERBS, LEASE_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -27,6 +27,7 @@ export const ADMIN_RULE: AccessRule = {
   maxTtl: '24h',
   maxConcurrentLeases: 100,
   maxExtensions: 10,
+  leases: [...LEASE_VERBS],
   quarantine: [...QUARANTINE_VERBS],
   clusters: [{ names: ['*'], verbs: [...CLUSTER_VERBS] }],
 }
@@ -57,8 +58,8 @@ async function grantNewPermissions(client: KubeClient, namespace: string): Promi
   const policy = await client.get(ACCESS_POLICIES, { name: ADMIN, namespace })
   const [first, ...others] = policy.spec.rules
   if (first === undefined) return
-  const { clusters = ADMIN_RULE.clusters, quarantine = ADMIN_RULE.quarantine } = first
-  const rules: AccessRule[] = [omitUndefined({ ...first, clusters, quarantine }), ...others]
+  const { clusters = ADMIN_RULE.clusters, quarantine = ADMIN_RULE.quarantine, leases = ADMIN_RULE.leases } = first
+  const rules: AccessRule[] = [omitUndefined({ ...first, clusters, quarantine, leases }), ...others]
   const patch = fencedPatch(policy, { spec: { ...policy.spec, rules } })
   if (patch !== undefined) await client.patch(ACCESS_POLICIES, { name: ADMIN, namespace }, patch)
 }

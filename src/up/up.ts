@@ -165,6 +165,7 @@ async function startOperatorFor(
         clock: systemClock,
         log: up.operatorLog.log,
         publicUrl: options.publicUrl,
+        metricsAuth: options.metricsAuth,
         syncImage: options.syncImage,
       }),
     )

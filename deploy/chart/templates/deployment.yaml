@@ -61,6 +61,10 @@ spec:
             {{- else if ne .Values.tls.source "kobe" }}
             - {{ print "--tls-secret=" (include "kobe.tlsSecret" .) | quote }}
             {{- end }}
+            {{- /* `helm upgrade --reuse-values` leaves out values that the previous chart lacked. */}}
+            {{- if (.Values.metrics).auth }}
+            - --metrics-auth
+            {{- end }}
             {{- with include "kobe.clientNamespaces" . }}
             - --client-namespaces={{ . }}
             {{- end }}

@@ -13,6 +13,10 @@ spec:
       scheme: https
       path: /metrics
       interval: {{ quote .Values.serviceMonitor.interval }}
+      {{- if (.Values.metrics).auth }}
+      authorization:
+        credentials: {name: kobe-metrics, key: token}
+      {{- end }}
       tlsConfig:
         serverName: kobe.{{ .Release.Namespace }}.svc
         ca:
