@@ -1,6 +1,7 @@
 /** A numbered prompt. Without a terminal nothing is selected: scripts must be explicit. */
 import type { CommandContext } from './define-command.ts'
 import { renderTable } from './output.ts'
+import { printable } from './printable.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 /** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */
@@ -11,7 +12,7 @@ export async function choose(
 ): Promise<string | undefined> {
   if (ask === undefined || format === 'json' || format === 'yaml') return undefined
   const [first = [], ...others] = rows.map((row, index) => [`${index + 1})`, ...row])
-  output.note(renderTable(first, others).trimEnd())
+  output.note(renderTable(first, others).trimEnd().split('\n'))
   const answer = (await ask(`${question} [1-${rows.length}] `)).trim()
   const row = /^\d+$/.test(answer) ? rows[Number(answer) - 1] : undefined
   if (row !== undefined) return row[0]
@@ -20,5 +21,5 @@ export async function choose(
 
 /** A yes/no prompt; false without a terminal. */
 export async function confirm({ ask }: CommandContext, question: string): Promise<boolean> {
-  return /^y(es)?$/i.test((await ask?.(`${question} [y/N] `))?.trim() ?? '')
+  return /^y(es)?$/i.test((await ask?.(`${printable(question)} [y/N] `))?.trim() ?? '')
 }

@@ -3,6 +3,7 @@ import { KobeError } from '../client/errors.ts'
 import { ConfigError } from '../config.ts'
 import { interruptCode } from './interrupt.ts'
 import type { OutputFormat, Sink } from './output.ts'
+import { jsonLine, printable } from './printable.ts'
 import { EXIT, UserError, userErrorOf } from './user-error.ts'
 
 interface ErrorOutput {
@@ -20,7 +21,9 @@ export function handleError(error: unknown, { format, stderr, signal }: ErrorOut
     return interruptCode(signal)
   }
   const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-  stderr.write(`kobe: this is a bug in Kobe; please report it with the lines below.\n${stack}\n`)
+  stderr.write(
+    `kobe: this is a bug in Kobe; please report it with the lines below.\n${stack.replace(/[^\n]+/g, printable)}\n`,
+  )
   return EXIT.failure
 }
 
@@ -45,11 +48,13 @@ const FILE_SYSTEM_FIXES: Readonly<Record<string, string>> = {
 function report(error: UserError, format: OutputFormat, stderr: Sink): number {
   if (format === 'json') {
     const { message, why, fix, exitCode } = error
-    stderr.write(`${JSON.stringify({ error: message, why, fix, exitCode })}\n`)
+    stderr.write(jsonLine({ error: message, why, fix, exitCode }))
     return exitCode
   }
-  stderr.write(`kobe: ${error.message}\n`)
-  if (error.why) stderr.write(`  why: ${error.why}\n`)
-  if (error.fix) stderr.write(`  fix: ${error.fix}\n`)
+  stderr.write(`${errorLines(error).map(printable).join('\n')}\n`)
   return error.exitCode
+}
+
+export function errorLines({ message, why, fix }: Pick<UserError, 'message' | 'why' | 'fix'>): readonly string[] {
+  return [`kobe: ${message}`, ...(why ? [`  why: ${why}`] : []), ...(fix ? [`  fix: ${fix}`] : [])]
 }

@@ -1,6 +1,10 @@
 import { describe, expect, test } from 'vitest'
+import { parse } from 'yaml'
+import { handleError } from './handle-error.ts'
+import { piece } from './live/line.ts'
 import { createOutput, renderTable, type Sink } from './output.ts'
 import { createLogProgress } from './progress.ts'
+import { UserError } from './user-error.ts'
 
 function sink(isTTY: boolean): Sink & { text: string } {
   return {
@@ -61,5 +65,37 @@ test.each([
   [true, false, 'x'],
   [false, true, 'x'],
 ])('colour only on a terminal (%s) and when wanted (%s)', (isTTY, color, expected) => {
-  expect(createOutput(sink(isTTY), sink(false), { color }).bold('x')).toBe(expected)
+  const stdout = sink(isTTY)
+  createOutput(stdout, sink(false), { color }).line([piece('x', 'strong')])
+  expect(stdout.text).toBe(`${expected}\n`)
+})
+
+describe('text from a server', () => {
+  const text = 'a\u001b]0;TITLE\u0007\r\nFAKE\u009b2J'
+
+  test('has no control characters in any kind of output', () => {
+    const both = sink(false)
+    const output = createOutput(both, both, { color: false })
+    output.line(text)
+    output.line([piece(text)])
+    output.table([text], [])
+    output.note(text)
+    output.hint([text])
+    output.progress(text)
+    handleError(new UserError(text, { why: text }), {
+      format: 'text',
+      stderr: both,
+      signal: new AbortController().signal,
+    })
+    const shown = 'a ]0;TITLE FAKE 2J\n'
+    expect(both.text).toBe(`${shown.repeat(6)}kobe: ${shown}  why: ${shown}`)
+  })
+
+  test.each(['json', 'yaml'] as const)('is escaped in %s, which keeps its value', async (format) => {
+    const stdout = sink(false)
+    const value = { text, alone: 'a\u009b', lines: 'a\u007f\nb' }
+    await createOutput(stdout, sink(false), { color: false }).data(value, format)
+    expect(stdout.text).not.toMatch(/(?!\n)\p{Cc}/u)
+    expect(parse(stdout.text)).toEqual(value)
+  })
 })

@@ -1,4 +1,6 @@
-/** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. */
+/** CLI output: data on stdout, everything else on stderr, and colour only on a terminal. All text is made printable here. */
+import { type Line, painted, plainText } from './live/line.ts'
+import { jsonLine, printable, printableData } from './printable.ts'
 import {
   createJsonProgress,
   createLogProgress,
@@ -15,23 +17,23 @@ export type { Sink }
 
 export interface Output {
   /** A line of text (stdout). */
-  line(text?: string): void
+  line(text?: string | Line): void
+  /** The content of a file, whose line breaks and tabs stay (stdout). */
+  file(text: string): void
   /** An aligned table (stdout). */
   table(header: readonly string[], rows: readonly (readonly string[])[]): void
   /** A value as JSON or YAML (stdout). */
   data(value: unknown, format: OutputFormat): Promise<void>
   /** One line of a JSON stream (stdout). */
   event(value: object): void
-  /** A warning (stderr); a line of JSON with `-o json`. */
-  note(text: string): void
+  /** A warning of one or several lines (stderr); a line of JSON with `-o json`. */
+  note(text: string | readonly string[]): void
   /** Like `note`, but informational: `--quiet` suppresses it. */
-  hint(text: string): void
+  hint(text: string | readonly string[]): void
   /** Progress (stderr), suppressed by `--quiet`. With `-o json`, each event also carries `facts`. */
   progress(text: string, facts?: object): void
   /** Ends a progress line. */
   progressDone(): void
-  bold(text: string): string
-  dim(text: string): string
 }
 
 interface OutputStyle {
@@ -44,32 +46,35 @@ interface OutputStyle {
 
 export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Output {
   const { color, format, quiet } = style
-  const painted = color && stdout.isTTY === true
-  const paint = (code: number, text: string) => (painted ? `\u001b[${code}m${text}\u001b[0m` : text)
+  const inColor = color && stdout.isTTY === true
   const progress = createProgress(stderr, style)
-  const note = (text: string) => {
+  const note = (text: string | readonly string[]) => {
     progress.done()
-    stderr.write(format === 'json' ? `${JSON.stringify({ event: 'note', message: text })}\n` : `${text}\n`)
+    const lines = [text].flat()
+    const message = lines.join('\n')
+    stderr.write(format === 'json' ? jsonLine({ event: 'note', message }) : `${lines.map(printable).join('\n')}\n`)
   }
   return {
     line: (text = '') => {
-      stdout.write(`${text}\n`)
+      stdout.write(`${typeof text === 'string' ? printable(text) : (inColor ? painted : plainText)(text)}\n`)
+    },
+    file: (text) => {
+      stdout.write(`${text.trimEnd().replace(/[^\n\t]+/g, printable)}\n`)
     },
     table: (header, rows) => {
-      stdout.write(renderTable(header, rows, painted ? paintCell : undefined))
+      stdout.write(renderTable(header, rows, inColor ? paintCell : undefined))
     },
     data: async (value, as) => {
-      stdout.write(as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`)
+      const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
+      stdout.write(printableData(text))
     },
     event: (value) => {
-      stdout.write(`${JSON.stringify(value)}\n`)
+      stdout.write(jsonLine(value))
     },
     note,
     hint: quiet ? () => undefined : note,
-    progress: progress.show,
+    progress: (text, facts) => progress.show(printable(text), facts),
     progressDone: progress.done,
-    bold: (text) => paint(1, text),
-    dim: (text) => paint(2, text),
   }
 }
 
@@ -85,7 +90,7 @@ export function renderTable(
   rows: readonly (readonly string[])[],
   paint: (cell: string, row: number) => string = (cell) => cell,
 ): string {
-  const lines = [header, ...rows]
+  const lines = [header, ...rows].map((line) => line.map(printable))
   const widths = header.map((_, column) => Math.max(...lines.map((line) => (line[column] ?? '').length)))
   const render = (line: readonly string[], row: number) => {
     const last = line.findLastIndex((cell) => cell !== '')

@@ -1,5 +1,6 @@
 /** Progress on stderr: redrawn in place on a terminal, a few lines in a log, JSON events for programs. */
 import { shortDuration } from '../base/short-duration.ts'
+import { jsonLine } from './printable.ts'
 
 export interface Sink {
   write(text: string): unknown
@@ -26,7 +27,7 @@ export function createJsonProgress(stderr: Sink): Progress {
     show(text, facts = {}) {
       if (text === last) return
       last = text
-      stderr.write(`${JSON.stringify({ event: 'progress', message: text, ...facts })}\n`)
+      stderr.write(jsonLine({ event: 'progress', message: text, ...facts }))
     },
     done: () => {
       last = ''

@@ -3,6 +3,7 @@
 import type { LeaseDetail } from '../client/api.ts'
 import { describeWait } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
+import { piece } from './live/line.ts'
 import { describeTimeLeft } from './progress.ts'
 
 /** Also covers the response of `POST /v1/leases`. */
@@ -38,7 +39,7 @@ export function printFields(
   { output }: Pick<CommandContext, 'output'>,
   rows: ReadonlyArray<readonly [string, string | undefined]>,
 ): void {
-  for (const [name, value] of rows) if (value) output.line(`${output.dim(name.padEnd(12))}${value}`)
+  for (const [name, value] of rows) if (value) output.line([piece(name.padEnd(12), 'faint'), piece(value)])
 }
 
 /** Quotes a path for the shell if necessary. */

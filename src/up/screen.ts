@@ -1,5 +1,7 @@
 /** The one screen that `kobe up` prints: what runs, where, and what to type next. */
+
 import { relative } from 'node:path'
+import { piece } from '../cli/live/line.ts'
 import type { Output } from '../cli/output.ts'
 import type { Demo } from './up-options.ts'
 import { isSettled, type PoolSummary } from './wait-warm.ts'
@@ -35,7 +37,7 @@ export function printScreen(output: Output, facts: ScreenFacts): void {
   const kubeconfig = near(facts.hostKubeconfig)
   const trust = facts.caFile === undefined ? 'system CAs' : `CA ${near(facts.caFile)}`
   const headline = facts.pools.every(isSettled) ? 'Kobe is ready' : 'Kobe is running, but not every pool is warm'
-  output.line(`${output.bold(headline)}: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)
+  output.line([piece(headline, 'strong'), piece(`: ${clusters}, after ${(facts.startedInMs / 1000).toFixed(1)} s`)])
   output.line()
   output.table(
     ['WHAT', 'WHERE', 'DETAILS'],

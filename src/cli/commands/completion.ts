@@ -17,7 +17,7 @@ export const completionCommand = defineCommand({
   async run({ output }, { args: [name] }) {
     const shell = SHELLS.find((known) => known === name)
     if (shell === undefined) return EXIT.usage
-    output.line(COMPLETION_SCRIPTS[shell].trimEnd())
+    output.file(COMPLETION_SCRIPTS[shell])
     return EXIT.ok
   },
 })

@@ -81,7 +81,7 @@ export const leaseCommand = defineCommand({
       return EXIT.ok
     }
     const usable = await waitOrCancel(context, api, { held, timeoutMs: flags.waitTimeoutMs })
-    if (flags.print) context.output.line(usable.kubeconfig.trimEnd())
+    if (flags.print) context.output.file(usable.kubeconfig)
     else await writeLeaseFiles(context, api, { held, usable, flags })
     if (!flags.keepalive) return EXIT.ok
     const { holdLease } = await import('../hold-lease.ts')

@@ -3,6 +3,7 @@ import { KobeError } from '../../client/errors.ts'
 import { KOBE_VERSION } from '../../version.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
+import { errorLines } from '../handle-error.ts'
 import { orphansAmong, recordedFiles } from '../lease-files.ts'
 import { printLeases } from '../lease-table.ts'
 import { printPools } from '../pool-table.ts'
@@ -23,11 +24,9 @@ export const statusCommand = defineCommand({
     if (format === 'json' || format === 'yaml') await output.data(asData(api, report), format)
     else print(context, api, report)
     if (report.refused === undefined) return EXIT.ok
-    const { message, why, fix, exitCode } = userErrorOf(report.refused)
-    output.note(
-      `kobe: ${message}${why === undefined ? '' : `\n  why: ${why}`}${fix === undefined ? '' : `\n  fix: ${fix}`}`,
-    )
-    return exitCode
+    const error = userErrorOf(report.refused)
+    output.note(errorLines(error))
+    return error.exitCode
   },
 })
 
@@ -96,5 +95,8 @@ function print(
   if (leases.length === 0) output.line('You have no leases.')
   else printLeases(output, format, leases)
   if (orphans.length === 0) return
-  output.hint(`\n${orphans.length} kubeconfig(s) belong to ended leases; \`kobe purge --orphans-only\` removes them`)
+  output.hint([
+    '',
+    `${orphans.length} kubeconfig(s) belong to ended leases; \`kobe purge --orphans-only\` removes them`,
+  ])
 }

@@ -10,6 +10,7 @@ import type { CliIo } from '../cli-io.ts'
 import { COMMANDS } from '../command-table.ts'
 import type { ValueKind } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
+import { printable } from '../printable.ts'
 import { type Candidate, complete, type GivenOptions, type NameLookup } from './candidates.ts'
 
 /** A shell that hangs at a key press is worse than one that offers nothing. */
@@ -23,7 +24,7 @@ export async function answerCompletion({ argv, env, cwd, stdout }: CliIo): Promi
 }
 
 function lineOf({ value, description }: Candidate): string {
-  return description === undefined ? value : `${value}\t${description.replaceAll(/\s+/g, ' ')}`
+  return description === undefined ? printable(value) : `${printable(value)}\t${printable(description)}`
 }
 
 function namesFrom(env: Environment, cwd: string): NameLookup {

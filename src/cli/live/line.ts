@@ -1,4 +1,5 @@
 /** Lines of a screen as pieces with a tone, so that width and colour are nobody else's business. */
+import { printable } from '../printable.ts'
 
 /** `busy`: under way, or worth a look. */
 export type Tone = 'plain' | 'strong' | 'faint' | 'good' | 'busy' | 'bad'
@@ -10,10 +11,7 @@ export interface Piece {
 
 export type Line = readonly Piece[]
 
-/** What a server sends is shown, and never acted on by the terminal. */
-const clean = (text: string): string => text.replaceAll(/\p{Cc}+/gu, ' ')
-
-export const piece = (text: string, tone: Tone = 'plain'): Piece => ({ text: clean(text), tone })
+export const piece = (text: string, tone: Tone = 'plain'): Piece => ({ text: printable(text), tone })
 
 export const plainText = (line: Line): string => line.map(({ text }) => text).join('')
 

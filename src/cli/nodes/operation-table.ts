@@ -1,7 +1,7 @@
 /** Operations over nodes, a row each. */
 import type { CommandContext } from '../define-command.ts'
 import { elapsed, since } from '../live/elapsed.ts'
-import { painted, plainText } from '../live/line.ts'
+import { plainText } from '../live/line.ts'
 import { leftText, renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
@@ -11,7 +11,7 @@ const SIZE = { rows: Number.POSITIVE_INFINITY, columns: 120 }
 /** One of them as it is now, node by node. */
 export function printOperation({ output, terminal }: CommandContext, operation: OperationAnswer): void {
   for (const line of renderOperation({ operation, notes: [] }, Date.now(), SIZE)) {
-    output.line(terminal === undefined ? plainText(line) : painted(line))
+    output.line(terminal === undefined ? plainText(line) : line)
   }
 }
 
