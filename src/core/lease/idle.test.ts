@@ -32,7 +32,7 @@ describe('a lease that is not used', () => {
   })
 
   test.each([
-    ['stored with the delay that is usual: its own moment', 7, 11, 27],
+    ['stored with the delay that is usual: the end of its second', 7, 11, 28],
     ['stored by a clock that is an hour behind: a quarter before it was heard of', -3600, 11, 26],
     ['stored by a clock that is an hour ahead: when it was heard of', 3600, 11, 31],
   ])('the last sign of life was %s', (_, stored, heard, end) => {

@@ -23,8 +23,9 @@ export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | '
   const timeout = idleTimeoutMs(lease)
   if (timeout === undefined) return undefined
   const stored = lastStoredActivity(lease)
-  const lastUse = heardAt === undefined ? stored : clamp(stored, heardAt - timeout / RECORDS_PER_TIMEOUT, heardAt)
-  return lastUse + timeout
+  if (heardAt === undefined) return stored + timeout
+  // The use may have been at the very end of the stored second.
+  return clamp(stored + 1_000, heardAt - timeout / RECORDS_PER_TIMEOUT, heardAt) + timeout
 }
 
 /**

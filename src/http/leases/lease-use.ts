@@ -5,6 +5,7 @@
  * - retry: the write failed or timed out, and is retried while the lease lives
  * A replica that dies loses the activity noted during its current pause.
  */
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { type ActivityWriter, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
@@ -69,7 +70,8 @@ class UsedLease {
   /** Time of the last use that is not stored yet, in epoch milliseconds. */
   #unstored: number | undefined
   #seen: { readonly idleTimeout: string | undefined; readonly sign: string | undefined }
-  #storing: { readonly at: number; readonly sign: string } | undefined
+  /** The `lastHeartbeat` of this replica's latest write. */
+  #storing: string | undefined
   #failures = 0
   #timer: { cancel(): void } | undefined
   #closed = false
@@ -120,10 +122,11 @@ class UsedLease {
 
   /** Activity was stored. */
   #heard(): void {
-    const own = this.#storing?.sign === this.#seen.sign ? this.#storing : undefined
-    if (own === undefined || own.at >= (this.#unstored ?? 0)) this.#unstored = undefined
+    const { sign } = this.#seen
+    // Another replica may store a use that is older than the one noted here. Timestamps have whole seconds.
+    if ((this.#unstored ?? 0) < (parseTimestamp(sign) ?? 0) + 1_000) this.#unstored = undefined
     this.#failures = 0
-    this.#pause(own === undefined ? 'other' : 'us')
+    this.#pause(this.#storing === sign ? 'us' : 'other')
   }
 
   #use(): void {
@@ -170,7 +173,7 @@ class UsedLease {
       this.#pause('us')
       return
     }
-    this.#storing = { at, sign }
+    this.#storing = sign
     // `review` sees the stored write and ends this wait, so a lost response does not block it.
     const patience = this.#storeAfter(this.#patienceMs())
     writes.use(lease, at).then(

@@ -81,6 +81,18 @@ describe('use of a cluster whose lease has an idle timeout of 20 s', () => {
     expect(await writesIn(12, lease)).toEqual(['27.25: 27', '32.25: 32'])
   })
 
+  it('keeps the later use when another replica stores an earlier one', async () => {
+    const lease = await leased('20s')
+    const other = await fixture.replica()
+    await writesIn(1, lease)
+    await get(lease)
+    await writesIn(3, lease)
+    await get(lease, other)
+    await fixture.running.close()
+    await fixture.world.synced()
+    expect(await writesIn(20, lease)).toEqual(['10.25: 4'])
+  })
+
   it('is stored when the replica stops', async () => {
     const lease = await leased('20s')
     expect(await writesIn(4, lease, () => get(lease))).toEqual([])
