@@ -25,17 +25,25 @@ interface ConditionContext {
 
 export function poolConditions(context: ConditionContext): NonNullable<PoolStatus['conditions']> {
   const stalled = asFinding(stalledCause(context.facts))
+  const reconciling = stalled === undefined ? reconcilingFinding(context) : undefined
   const findings: Findings = [
     [ConditionType.Ready, readyFinding(context)],
     [ConditionType.Available, availableFinding(context)],
     [ConditionType.Upgrading, upgradingFinding(context)],
     [ConditionType.CapacityBlocked, capacityFinding(context)],
-    [ConditionType.Reconciling, stalled === undefined ? reconcilingFinding(context) : undefined],
+    [ConditionType.Reconciling, reconciling],
     [ConditionType.Stalled, stalled],
     [ConditionType.Notice, asFinding(context.notice)],
   ]
   const { pool } = context.facts.observed
-  return withFindings(pool.status?.conditions, findings, {
+  // The wait for a BootstrapConfig is timed from this condition, so it does not inherit the time of another cause.
+  const before = pool.status?.conditions?.filter(
+    ({ type, reason }) =>
+      type !== ConditionType.Reconciling ||
+      reconciling?.reason !== Reason.BootstrapUnreadable ||
+      reason === reconciling.reason,
+  )
+  return withFindings(before, findings, {
     generation: pool.metadata.generation,
     now: context.facts.now,
   })

@@ -2,6 +2,8 @@
  * The one thing that a person should know first about a pool: why it waits or fails, and what to do. It becomes the `Notice`
  * condition and an Event, and from there reaches `kubectl get`, the CLI and waiting leases. The first cause that applies wins.
  */
+import { parseTimestamp } from '../../api/timestamp.ts'
+import { ConditionType } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
@@ -37,9 +39,30 @@ export function poolNotice(facts: PoolFacts, draft: Draft): Note | undefined {
   return undefined
 }
 
-/** The causes that only a change to the pool or its CRDs removes. */
-export const stalledCause = (facts: PoolFacts): Note | undefined =>
-  outdatedCrd(facts) ?? unsupported(facts) ?? impossibleUpgrade(facts)
+/** The causes that only a change to the pool, its BootstrapConfigs or its CRDs removes. */
+export function stalledCause(facts: PoolFacts): Note | undefined {
+  const isOverdue = facts.now >= (bootstrapDeadline(facts) ?? Number.POSITIVE_INFINITY)
+  const bootstrap = isOverdue ? missingBootstrap(facts) : undefined
+  return outdatedCrd(facts) ?? unsupported(facts) ?? bootstrap ?? impossibleUpgrade(facts)
+}
+
+/** Long enough for a pool and its BootstrapConfigs that are applied in any order. */
+const BOOTSTRAP_GRACE_MS = 60_000
+
+/** When a missing BootstrapConfig stalls the pool, epoch milliseconds. The wait starts with the `Reconciling` condition. */
+export function bootstrapDeadline(facts: PoolFacts): number | undefined {
+  const { metadata, status } = facts.observed.pool
+  if (missingBootstrap(facts) === undefined || metadata.deletionTimestamp !== undefined) return undefined
+  const reported = (type: ConditionType) =>
+    status?.conditions?.find((condition) => condition.type === type && condition.reason === Reason.BootstrapUnreadable)
+  if (reported(ConditionType.Stalled)) return 0
+  return (parseTimestamp(reported(ConditionType.Reconciling)?.lastTransitionTime) ?? facts.now) + BOOTSTRAP_GRACE_MS
+}
+
+function missingBootstrap({ observed: { specHash } }: PoolFacts): Note | undefined {
+  const isMissing = specHash.state === 'unreadable' && specHash.reason === Reason.BootstrapUnreadable
+  return isMissing ? warning(Reason.BootstrapUnreadable, specHash.message) : undefined
+}
 
 const warning = (reason: string, message: string): Note => ({ reason, message, level: 'Warning' })
 const info = (reason: string, message: string): Note => ({ reason, message, level: 'Info' })
@@ -68,10 +91,9 @@ function unsupported(facts: PoolFacts): Note | undefined {
 
 /** Why not even an attempt at a new member is possible. */
 export function cannotCreate(facts: PoolFacts, draft: Draft): Note | undefined {
-  const { specHash, createRefusal } = facts.observed
-  if (facts.unsupported.length > 0) return unsupported(facts)
-  if (specHash.state === 'unreadable' && specHash.reason === Reason.BootstrapUnreadable)
-    return warning(Reason.BootstrapUnreadable, specHash.message)
+  const { createRefusal } = facts.observed
+  const cause = unsupported(facts) ?? missingBootstrap(facts)
+  if (cause !== undefined) return cause
   if (createRefusal === undefined || !needsMembers(facts, draft)) return undefined
   return warning(Reason.CreateRefused, `the API server refuses to create ClusterInstances: ${createRefusal}`)
 }

@@ -151,6 +151,22 @@ describe('rule 3: drifted Creating', () => {
     expect(condition(observed, 'Stalled')).toBeUndefined()
   })
 
+  test('a BootstrapConfig that is missing for a minute stalls the pool, however long it was reconciling before', () => {
+    const missing = { state: 'unreadable', reason: 'BootstrapUnreadable', message: 'x is missing' } as const
+    let pool = aPool({ size: 3 })
+    const pass = (now: number, over: Partial<PoolObserved> = { specHash: missing }) => {
+      const { status, requeueAfterMs } = planPool(observedPool({ pool, ...over }), now)
+      pool = { ...pool, status }
+      return { stalled: status.conditions?.find(({ type }) => type === 'Stalled')?.reason, requeueAfterMs }
+    }
+    pass(T0 - 5 * MINUTE, {})
+    expect(pass(T0)).toEqual({ requeueAfterMs: MINUTE })
+    expect(pass(T0 + 59 * SECOND)).toEqual({ requeueAfterMs: SECOND })
+    expect(pass(T0 + MINUTE)).toEqual({ stalled: 'BootstrapUnreadable' })
+    expect(pass(T0 + MINUTE + SECOND)).toEqual({ stalled: 'BootstrapUnreadable' })
+    expect(pass(T0 + 2 * MINUTE, {}).stalled).toBeUndefined()
+  })
+
   test('a member stamped by another algorithm is stamped anew, never rolled', () => {
     expect(deeds({ instances: [old(1, { specHashVersion: 99 }), fresh(2)] })).toEqual(['StampInstance'])
   })

@@ -23,7 +23,7 @@ import {
   type PoolRule,
   type RuleOutcome,
 } from './facts.ts'
-import { ignoredSettings, poolNotice } from './notice.ts'
+import { bootstrapDeadline, ignoredSettings, poolNotice } from './notice.ts'
 import type { PoolObserved } from './observed.ts'
 import { deletionOutcome } from './plan-deletion.ts'
 import { expectationsNote, ownWritesUnseen } from './rules/rule-0-expectations.ts'
@@ -53,7 +53,7 @@ export function planPool(observed: PoolObserved, now: number): Plan<PoolAction, 
   const facts = gatherFacts(observed, now)
   const draft = draftOf(facts)
   const notice = poolNotice(facts, draft)
-  const requeueAfterMs = requeueAt(now, draft.wakeAt)
+  const requeueAfterMs = requeueAt(now, [...draft.wakeAt, bootstrapDeadline(facts)])
   return omitUndefined({
     actions: draft.actions,
     notes: notesOf(facts, draft, notice),
