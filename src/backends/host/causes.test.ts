@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
-import { admissionCause, claimCause, podCause, sandboxCause } from './causes.ts'
+import { admissionCause, claimCause, podCause, removalCause, sandboxCause } from './causes.ts'
 
 const metadata = { name: 'm-0', uid: 'u' }
 const pod = (container: Partial<ContainerStatus>): Pod => ({
@@ -93,5 +93,28 @@ describe('an unready pod whose containers are ready', () => {
   it('has lost its node, unless it waits for a readiness gate', () => {
     expect(podCause(unready())?.message).toContain('host node node7 of pod p is not ready')
     expect(podCause(unready({ reason: 'ReadinessGatesNotReady' }))).toBeUndefined()
+  })
+})
+
+describe('why the host removed a pod', () => {
+  const having = (status: NonNullable<Pod['status']>): Pod => ({ metadata, spec: { nodeName: 'n1' }, status })
+  const disruption = { type: 'DisruptionTarget', status: 'True', message: 'Eviction API: evicting' }
+  const nodeDown = [
+    { type: 'Ready', status: 'False' },
+    { type: 'ContainersReady', status: 'True' },
+  ]
+  const killing = event('Normal', 'Killing')
+  const notReady = event('Warning', 'NodeNotReady')
+
+  it.each<[string | undefined, Pod | undefined, KubeEvent[]]>([
+    ['over the limit', having({ phase: 'Failed', reason: 'Evicted', message: 'over the limit. ' }), []],
+    ['Eviction API: evicting', having({ conditions: [disruption] }), []],
+    ['host node n1 is not ready', having({ conditions: [...nodeDown, disruption] }), []],
+    ['low on memory', undefined, [killing, event('Warning', 'Evicted', 'low on memory.')]],
+    ['Preempted by pod x', undefined, [killing, event('Normal', 'Preempted', 'Preempted by pod x')]],
+    ['its host node is not ready', undefined, [event('Normal', 'TaintManagerEviction'), notReady]],
+    [undefined, undefined, [killing, notReady]],
+  ])('is %s', (cause, pod, events) => {
+    expect(removalCause(pod, events)).toBe(cause)
   })
 })

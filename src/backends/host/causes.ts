@@ -48,6 +48,23 @@ function nodeCause({ metadata, spec, status }: Pod): MemberProblem | undefined {
   return retrying(Reason.MemberUnreachable, `host node ${spec?.nodeName} of pod ${metadata.name} is not ready. ${fix}`)
 }
 
+/**
+ * Why the host removed a pod; undefined if somebody just deleted it, or no trace is left. `pod`: as long as it exists.
+ * `events`: newest first.
+ */
+export function removalCause(pod: Pod | undefined, events: readonly KubeEvent[]): string | undefined {
+  if (pod !== undefined && nodeCause(pod) !== undefined) return `host node ${pod.spec?.nodeName} is not ready`
+  const disruption = findCondition(pod?.status?.conditions, 'DisruptionTarget')
+  const said =
+    (pod?.status?.phase === 'Failed' ? pod.status.message : undefined) ??
+    (disruption?.status === 'True' ? disruption.message : undefined) ??
+    events.find(({ reason }) => reason === 'Evicted' || reason === 'Preempted')?.message
+  if (said !== undefined) return said.trim().replace(/\.$/, '')
+  // A node that came back would have left newer Events, at the latest for stopping the pod.
+  const last = events.find(({ reason }) => reason !== 'TaintManagerEviction')
+  return last?.reason === 'NodeNotReady' ? 'its host node is not ready' : undefined
+}
+
 function waitingCause(pod: Pod, container: ContainerStatus): MemberProblem | undefined {
   const { reason, message } = container.state?.waiting ?? {}
   if (reason === undefined) return undefined

@@ -6,7 +6,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { entryOf } from '../../core/cleanup/object-state.ts'
 import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { isBackendError, type MemberProblem, type MemberState } from '../backend.ts'
-import { failed, isReady, retrying } from '../host/causes.ts'
+import { failed, isReady, removalCause, retrying } from '../host/causes.ts'
 import { diagnosePods } from '../host/diagnose.ts'
 import { typeOf, VOLUME_CLAIMS, VOLUMES } from '../host/kinds.ts'
 import { databaseName } from './datastore.ts'
@@ -14,17 +14,15 @@ import { guestAccess, guestIdentity } from './guest.ts'
 import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
 import { isEphemeral, K3S_ROLES, usesDatastore } from './render/input.ts'
 
-/** kube-proxy needs a moment to route to a pod that has just become ready. */
-const ROUTING_GRACE_MS = 10_000
+/** On a busy node, a server answers its ping long before it serves requests, and kube-proxy is slow to route to it. */
+const STARTING_GRACE_MS = 120_000
 
 /** Whether something is gone that cannot be created again without making it another cluster. */
 export async function findLoss(member: K3sMember): Promise<MemberProblem | undefined> {
   const { host, target } = member
   const pod = recorded(member, PODS.kind).find(({ name }) => name === `${target.name}-server-0`)
-  if (pod !== undefined && isEphemeral(target) && (await isDeleted(member, pod))) {
-    const message = `server pod ${pod.name} was deleted or evicted, and the cluster's data with it. Set spec.cluster.persistence to survive this`
-    return failed(Reason.DataLost, message)
-  }
+  const loss = pod !== undefined && isEphemeral(target) ? await podLoss(member, pod) : undefined
+  if (loss !== undefined) return loss
   for (const entry of [...recorded(member, 'Secret'), ...recorded(member, 'Service')]) {
     if ((await host.find(typeOf(entry), entry.name)) !== undefined) continue
     // Not DataLost, which ends a lease: the cluster may still work, and the object may be restored.
@@ -34,10 +32,24 @@ export async function findLoss(member: K3sMember): Promise<MemberProblem | undef
   return undefined
 }
 
-/** On a lost node, a deleted pod stays until somebody removes the Node. */
-async function isDeleted({ host }: K3sMember, { name, uid }: ManifestEntry): Promise<boolean> {
-  const pod = await host.find(PODS, name)
-  return pod?.metadata.uid !== uid || pod?.metadata.deletionTimestamp !== undefined
+/** Undefined while the recorded pod runs. On a lost node, a deleted pod stays until somebody removes the Node. */
+async function podLoss({ host }: K3sMember, { name, uid }: ManifestEntry): Promise<MemberProblem | undefined> {
+  const found = await host.find(PODS, name)
+  const pod = found?.metadata.uid === uid ? found : undefined
+  if (pod !== undefined && pod.metadata.deletionTimestamp === undefined && pod.status?.phase !== 'Failed')
+    return undefined
+  // The StatefulSet controller replaces an evicted pod at once, and then only Events have the reason.
+  const events = await host.events({ metadata: { name, uid } }).catch((error: unknown) => {
+    if (!isKubeError(error)) throw error
+    // The loss is reported even if its reason cannot be read.
+    return []
+  })
+  const why = removalCause(pod, events)
+  const what = why === undefined ? 'was deleted or evicted' : `was evicted (${why})`
+  const fix = /ephemeral.* limit/.test(why ?? '')
+    ? 'Raise spec.resources.limits.ephemeral-storage'
+    : 'Set spec.cluster.persistence to survive this'
+  return failed(Reason.DataLost, `server pod ${name} ${what}, and the cluster's data went with it. ${fix}`)
 }
 
 export async function observe(member: K3sMember): Promise<MemberState> {
@@ -78,8 +90,8 @@ function notAnswering({ host, target, clock, inCluster }: K3sMember, server: str
   const justChanged = host
     .cached(PODS, target.uid)
     .flatMap((pod) => pod.status?.conditions ?? [])
-    .some(({ lastTransitionTime: at }) => at !== undefined && clock.now() - Date.parse(at) < ROUTING_GRACE_MS)
-  if (justChanged) return { state: 'Provisioning', message: `waiting for the API server at ${server}` }
+    .some(({ lastTransitionTime: at }) => at !== undefined && clock.now() - Date.parse(at) < STARTING_GRACE_MS)
+  if (justChanged) return { state: 'Provisioning', message: `the API server at ${server} is still starting` }
   const fix = inCluster
     ? 'Check the network policies of the host'
     : 'An operator outside the host cluster needs a route to that address; spec.cluster.expose selects it'

@@ -73,6 +73,19 @@ describe.skipIf(whyNoK3s)(k3sTitle('a k3s member that does not start'), { timeou
     expect(await world.ready('quota')).toMatchObject([{ metadata: { name: 'pool-quota-1' } }])
   })
 
+  test.concurrent('ends its lease with the limit that the kubelet evicted it for', async ({ expect }) => {
+    await world.makePool('disk', {
+      ...API_ONLY,
+      maxClusters: 1,
+      resources: { limits: { 'ephemeral-storage': '300Mi' } },
+    })
+    const lease = await world.lease('disk')
+    const fill = 'dd if=/dev/zero of=/var/lib/rancher/k3s/filler bs=1M count=350'
+    await world.host('exec', `${lease.cluster_name}-server-0`, '--', 'sh', '-c', fill)
+    const refusal = () => lease.kubectl(['get', 'namespaces']).catch((error: Error) => error.message)
+    await expect.poll(refusal, POLL).toMatch(/has ended: .* was evicted \(.*300Mi\).* Raise spec.resources.limits/)
+  })
+
   test.concurrent('is never created from a template that cannot work', async ({ expect }) => {
     await world.makePool('servers', { cluster: { servers: 3 } })
     await expect

@@ -151,7 +151,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('a leased k3s member'), { timeout: K3S_TEST_M
     await world.until('the lease is told', async () =>
       loss.test(await world.host('events', `--for=clusterlease/${lease.id}`)),
     )
-    await expect(lease.kubectl(['get', 'namespaces'])).rejects.toThrow(/lease has ended|is not active|logged in/)
+    await expect(lease.kubectl(['get', 'namespaces'])).rejects.toThrow(loss)
     await expectGone(lease.cluster_name)
   })
 })

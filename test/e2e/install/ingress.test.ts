@@ -110,7 +110,7 @@ describe.skipIf(whyNoK3s)(k3sTitle('Kobe behind an Ingress'), { timeout: K3S_TES
     // Kubernetes does this after five minutes.
     await world.host('delete', 'pod', '-n=kobe-members', `${held.cluster_name}-server-0`, '--wait=false')
     await world.until('the lease has ended with the cause', async () =>
-      (await world.host('events', `--for=clusterlease/${held.id}`)).includes('was deleted or evicted'),
+      (await world.host('events', `--for=clusterlease/${held.id}`)).includes('(host node node1 is not ready)'),
     )
   })
 })

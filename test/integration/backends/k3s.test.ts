@@ -5,12 +5,19 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { NAMESPACES, PODS, SECRETS, SERVICES } from '../../../src/api/core-resources.ts'
 import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
-import { MEMBER_KINDS, STATEFUL_SETS, VOLUME_CLAIMS, VOLUMES } from '../../../src/backends/host/kinds.ts'
+import {
+  DISRUPTION_BUDGETS,
+  MEMBER_KINDS,
+  STATEFUL_SETS,
+  VOLUME_CLAIMS,
+  VOLUMES,
+} from '../../../src/backends/host/kinds.ts'
 import { secretValue } from '../../../src/backends/k3s/credentials.ts'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
 import type { KubeClient } from '../../../src/kube/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
+import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 import { hasPostgres, startPostgres, type TestPostgres } from '../../support/postgres.ts'
@@ -90,6 +97,20 @@ describe('the k3s backend', () => {
     const before = await objectsOf(target)
     await backend.ensure({ ...target, resources: { limits: { cpu: 1 } } })
     expect(await objectsOf(target)).toEqual(before)
+  })
+
+  it('protects the agents of a member from its lease on, and changes nothing else for it', async () => {
+    const target = member({ cluster: { ...cluster, agents: 2, persistence: {} } })
+    const budget = () => getIfPresent(client, DISRUPTION_BUDGETS, { namespace, name: `${target.name}-agent` })
+    const workloads = async () => (await objectsOf(target)).filter((object) => object.startsWith(STATEFUL_SETS.kind))
+    await backend.ensure(target)
+    const before = await workloads()
+    expect(await budget()).toBeUndefined()
+    await backend.ensure({ ...target, leased: true })
+    expect((await budget())?.spec).toMatchObject({ minAvailable: 2 })
+    expect(await workloads()).toEqual(before)
+    await destroy(target)
+    expect(await objectsOf(target)).toEqual([])
   })
 
   it('does not create a member again whose recorded objects are gone', async () => {

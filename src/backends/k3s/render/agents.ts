@@ -1,7 +1,7 @@
 /** The agents of a k3s member, if it has any. */
 import type { Manifest } from '../../render/manifest.ts'
 import { API_PORT, K3S_ROLES, type K3sInput, serverFqdn } from './input.ts'
-import { nodeStatefulSet } from './node.ts'
+import { disruptionBudget, nodeStatefulSet } from './node.ts'
 import { agentPlacement } from './placement.ts'
 
 const KUBELET_PORT = 10_250
@@ -16,4 +16,13 @@ export function agentStatefulSet(input: K3sInput): Manifest | undefined {
     pod: agentPlacement(input),
     set: { replicas, podManagementPolicy: 'Parallel' },
   })
+}
+
+/**
+ * An evicted agent takes the guest's pods and their local data with it, with or without persistence. Only a leased member
+ * has this budget, so it is not part of the fingerprint.
+ */
+export function agentDisruptionBudget(input: K3sInput): Manifest | undefined {
+  const { agents = 0 } = input.cluster
+  return input.leased && agents > 0 ? disruptionBudget(input, K3S_ROLES.agent, agents) : undefined
 }

@@ -1,7 +1,7 @@
 /** What the k3s backend applies for one member besides its Secrets, in the order in which it is applied. */
 import { stringify } from 'yaml'
 import { type Manifest, metadataOf } from '../../render/manifest.ts'
-import { agentStatefulSet } from './agents.ts'
+import { agentDisruptionBudget, agentStatefulSet } from './agents.ts'
 import { hasMirrors, type K3sInput } from './input.ts'
 import { networkPolicy } from './network-policy.ts'
 import { serverDisruptionBudget, serverService, serverStatefulSet } from './server.ts'
@@ -12,6 +12,7 @@ export function k3sWorkload(input: K3sInput): Manifest[] {
     registriesConfigMap(input),
     serverService(input),
     serverDisruptionBudget(input),
+    agentDisruptionBudget(input),
     serverStatefulSet(input),
     agentStatefulSet(input),
   ]

@@ -11,7 +11,7 @@ import {
   usesClaim,
   usesDatastore,
 } from './input.ts'
-import { nodeStatefulSet } from './node.ts'
+import { disruptionBudget, nodeStatefulSet } from './node.ts'
 import { serverPlacement } from './placement.ts'
 import { dataClaim } from './volumes.ts'
 
@@ -70,13 +70,5 @@ export function serverService(input: K3sInput): Manifest {
 export const minAvailableServers = (input: K3sInput): number =>
   input.cluster.servers - (input.leased && isEphemeral(input) ? 0 : 1)
 
-export const serverDisruptionBudget = (input: K3sInput): Manifest => ({
-  apiVersion: 'policy/v1',
-  kind: 'PodDisruptionBudget',
-  metadata: metadataOf(input, 'server', K3S_ROLES.server),
-  spec: {
-    minAvailable: minAvailableServers(input),
-    unhealthyPodEvictionPolicy: 'AlwaysAllow',
-    selector: { matchLabels: selectorOf(input, K3S_ROLES.server) },
-  },
-})
+export const serverDisruptionBudget = (input: K3sInput): Manifest =>
+  disruptionBudget(input, K3S_ROLES.server, minAvailableServers(input))
