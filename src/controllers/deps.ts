@@ -27,6 +27,8 @@ export const BY_NAME = 'name'
 export const BY_POOL = 'pool'
 /** Index of leases by the name of the instance they are bound to, or about to be. */
 export const BY_INSTANCE = 'instance'
+/** Index of instances by the UID of the lease that they name. */
+export const BY_LEASE = 'lease'
 
 export interface ControllerCaches {
   /** Indexed: none. */

@@ -10,8 +10,9 @@ import {
   CLUSTER_LEASES,
   CLUSTER_POOLS,
 } from '../api/v1alpha1/resources.ts'
-import { BY_INSTANCE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
+import { BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
 import { createOwnTokens } from '../controllers/lease/own-tokens.ts'
+import { leaseUidOf } from '../core/instance/holder.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import { createInformer, type Informer } from '../kube/informer.ts'
@@ -37,7 +38,11 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     pools: createInformer(client, CLUSTER_POOLS, common),
     instances: createInformer(client, CLUSTER_INSTANCES, {
       ...common,
-      indexes: { [BY_POOL]: poolOfInstance, [BY_NAME]: ({ metadata }) => [metadata.name] },
+      indexes: {
+        [BY_POOL]: poolOfInstance,
+        [BY_NAME]: ({ metadata }) => [metadata.name],
+        [BY_LEASE]: (instance) => [leaseUidOf(instance) ?? []].flat(),
+      },
     }),
     leases: createInformer(client, CLUSTER_LEASES, {
       ...common,

@@ -31,7 +31,7 @@ export const ConditionType = {
   Reconciling: 'Reconciling',
   /** Cannot progress until someone intervenes; present only while true. */
   Stalled: 'Stalled',
-  /** Pool, instance: the most important cause of waiting or failing, or a setting without effect; absent when there is none. */
+  /** Pool, instance: the most important cause of waiting or failing, or a setting without effect. Lease: what its deletion waits for. Absent when there is none. */
   Notice: 'Notice',
   /** Pool: at least one lease could be bound now. */
   Available: 'Available',

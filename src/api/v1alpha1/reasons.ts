@@ -103,6 +103,8 @@ export const Reason = {
   DatastoreUnavailable: 'DatastoreUnavailable',
   /** The pods of the cluster run, but the operator cannot reach its API server. */
   MemberUnreachable: 'MemberUnreachable',
+  /** A leased cluster is starting again. */
+  Restarting: 'Restarting',
   /** The cluster lost its data, its credentials or its address. */
   DataLost: 'DataLost',
   /** The cluster is warm and free. */
@@ -129,7 +131,7 @@ export const Reason = {
   LeaseVanished: 'LeaseVanished',
   /** The binding on the instance cannot be verified; the instance is never offered again. */
   BindingUnverified: 'BindingUnverified',
-  /** Someone else changed the instance's status; it is repaired from its lease, or the instance is recycled. */
+  /** Someone else changed the status of an instance or a lease; it is restored from the other one, or the instance is recycled. */
   StatusChanged: 'StatusChanged',
   /** The pool of the instance does not exist. */
   PoolNotFound: 'PoolNotFound',
@@ -167,7 +169,7 @@ export const Reason = {
   CleanupModeUnsupported: 'CleanupModeUnsupported',
   /** Another write won; the next candidate is tried. */
   BindLost: 'BindLost',
-  /** The instance of the lease is gone. */
+  /** The cluster of the lease is lost; the message says why. */
   InstanceVanished: 'InstanceVanished',
   /** The lease stays until somebody acknowledges its teardown receipt. */
   ReceiptUnacknowledged: 'ReceiptUnacknowledged',

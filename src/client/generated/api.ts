@@ -92,7 +92,11 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
        */
       reason?: string
       /**
@@ -219,7 +223,11 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
        */
       reason?: string
       /**
@@ -350,7 +358,11 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
        */
       reason?: string
       /**
@@ -536,6 +548,18 @@ export interface Operations {
        * The moment that was recorded (RFC 3339).
        */
       last_heartbeat: string
+      /**
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
+       */
+      reason?: string
+      /**
+       * Human-readable status.
+       */
+      message?: string
     }
   }
   /**
@@ -775,7 +799,11 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
        */
       reason?: string
       /**
@@ -1684,7 +1712,11 @@ export interface Operations {
         [k: string]: unknown
       }
       /**
-       * While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.
+       * While Bound: false when the cluster is down. It may come back.
+       */
+      ready?: boolean
+      /**
+       * Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).
        */
       reason?: string
       /**

@@ -5,7 +5,7 @@ import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { planInstance } from '../../core/instance/plan-instance.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
-import { BY_NAME, BY_POOL, type ControllerDeps } from '../deps.ts'
+import { BY_LEASE, BY_NAME, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
 import { withSources } from '../engine/with-sources.ts'
 import { engineMetrics } from '../engine-metrics.ts'
@@ -89,6 +89,8 @@ function sources(parts: InstanceParts, controller: Controller): (() => void)[] {
     caches.leases.on(({ object }) => {
       const instance = object.status?.binding?.instance.name ?? object.status?.clusterName
       if (instance !== undefined) controller.enqueue(keyOf(object.metadata.namespace, instance))
+      for (const naming of caches.instances.byIndex(BY_LEASE, object.metadata.uid))
+        controller.enqueue(objectKey(naming))
     }),
     caches.pools.on(({ object, old }) => {
       // Its status changes all the time and means nothing to its members.

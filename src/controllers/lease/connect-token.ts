@@ -1,12 +1,17 @@
 /** The Secret with the token of one lease: created once, deleted when the lease ends, collected with the lease at the latest. */
+import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
+import { CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
+import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
+import { isTokenOf, REVOKED_TOKEN, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import type { ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { fenceOf } from '../../kube/fenced-patch.ts'
+import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { refOf } from '../../kube/request-path.ts'
+import { secretText } from '../../kube/secret-data.ts'
 import type { ControllerDeps } from '../deps.ts'
 
 export async function createConnectToken(deps: ControllerDeps, lease: ClusterLease): Promise<void> {
@@ -27,6 +32,18 @@ async function replaceForeign({ client, random }: ControllerDeps, present: Secre
   const { uid, resourceVersion } = fenceOf(present)
   await client.delete(SECRETS, tokenRef(lease), { uid, resourceVersion })
   await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)))
+}
+
+/** Records the token's digest on the lease, before the token is deleted. Returns the lease if it was written. */
+export async function keepTokenDigest(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease | undefined> {
+  const { client, caches } = deps
+  const ref = tokenRef(lease)
+  const secret = caches.secrets.get(ref.namespace, ref.name) ?? (await getIfPresent(client, SECRETS, ref))
+  const token = secret && isTokenOf(secret, lease) ? secretText(secret, CONNECT_TOKEN_KEY) : undefined
+  if (token === undefined) return undefined
+  const annotations = { ...lease.metadata.annotations, [REVOKED_TOKEN]: hash('sha256', token) }
+  const patch = fencedPatch(lease, { metadata: { annotations } })
+  return patch && (await client.patch(CLUSTER_LEASES, refOf(lease), patch))
 }
 
 export async function deleteConnectToken({ client, own }: ControllerDeps, lease: ClusterLease): Promise<void> {

@@ -12,6 +12,7 @@ import { leasedStatus } from '../../core/instance/instance-status.ts'
 import type { LeaseAction } from '../../core/lease/action.ts'
 import { leaseStatusChanged, leaseStatusOf } from '../../core/lease/lease-status.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
+import { retainedUntil } from '../../core/lease/terminal.ts'
 import type { Plan } from '../../core/plan.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
@@ -19,7 +20,7 @@ import { refOf } from '../../kube/request-path.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { waitsAsBefore } from './changes.ts'
-import { createConnectToken, deleteConnectToken } from './connect-token.ts'
+import { createConnectToken, deleteConnectToken, keepTokenDigest } from './connect-token.ts'
 import type { Captures } from './diagnostics/captures.ts'
 import type { Holders } from './holders.ts'
 import { auditReceipt, countReceipt } from './lease-audit.ts'
@@ -111,8 +112,7 @@ async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
       if (observed.bound.state === 'found') pass.captures?.start(observed.lease, observed.bound.instance)
       return true
     case 'DeleteConnectToken':
-      await deleteConnectToken(deps, observed.lease)
-      return true
+      return landed(() => revokeToken(pass))
     case 'DeleteLease':
       return deleteLease(pass, action)
     default:
@@ -128,6 +128,13 @@ async function landed(write: () => Promise<void>): Promise<boolean> {
     if (isKubeError(error, 'Conflict', 'NotFound')) return false
     throw error
   }
+}
+
+async function revokeToken(pass: LeasePass): Promise<void> {
+  const { deps, observed, now } = pass
+  const written = now < retainedUntil(observed) ? await keepTokenDigest(deps, pass.lease) : undefined
+  if (written !== undefined) wrote(pass, written)
+  await deleteConnectToken(deps, observed.lease)
 }
 
 type Action<K extends LeaseAction['kind']> = Extract<LeaseAction, { kind: K }>

@@ -16,7 +16,7 @@ import { idleDeadline } from '../../core/lease/idle.ts'
 import type { BoundInstance, LeaseObserved } from '../../core/lease/observed.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { refOf } from '../../kube/request-path.ts'
-import { BY_POOL, type ControllerDeps } from '../deps.ts'
+import { BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { inspectMember } from '../instance/inspect-member.ts'
 import { isPending } from './changes.ts'
 import type { Captures } from './diagnostics/captures.ts'
@@ -120,10 +120,12 @@ async function boundOf(deps: ControllerDeps, lease: ClusterLease): Promise<Bound
     : { state: 'absent' }
 }
 
-/** For a lease that has lost its binding: the instance that it names, if that names the lease in turn. */
-async function boundByName(deps: ControllerDeps, { metadata, status }: ClusterLease): Promise<BoundInstance> {
-  if (status?.phase !== 'Bound' || !status.clusterName) return { state: 'none' }
-  const instance = await readInstance(deps, status.clusterName, metadata.namespace)
+/** For a lease that has lost its binding: the instance that names it. */
+async function boundByName(deps: ControllerDeps, lease: ClusterLease): Promise<BoundInstance> {
+  const { metadata, status } = lease
+  const name = status?.clusterName || deps.caches.instances.byIndex(BY_LEASE, metadata.uid)[0]?.metadata.name
+  if (name === undefined || !(isPending(lease) || status?.phase === 'Bound')) return { state: 'none' }
+  const instance = await readInstance(deps, name, metadata.namespace)
   return instance !== undefined && leaseUidOf(instance) === metadata.uid
     ? { state: 'found', instance }
     : { state: 'absent' }

@@ -2,7 +2,7 @@
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { phaseOf } from '../lease/lease-state.ts'
 import { leaseUidOf } from './holder.ts'
@@ -26,10 +26,16 @@ export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause 
   if (lease.metadata.deletionTimestamp !== undefined) {
     return { reason: Reason.Released, message: `lease ${name} is being deleted` }
   }
-  // The lease has lost its binding and gets it back from this instance.
-  if (!lease.status?.binding && lease.status?.clusterName === instance.metadata.name) return undefined
+  if (getsBindingBack(instance, lease)) return undefined
   if (!lease.status?.binding || lease.status.binding.bindingId !== instance.status?.binding?.bindingId) {
     return { reason: Reason.BindingUnverified, message: `lease ${name} is bound to another instance` }
   }
   return undefined
+}
+
+/** The lease has lost its binding, names no other instance, and is restored from this one. */
+function getsBindingBack({ metadata, status }: ClusterInstance, lease: ClusterLease): boolean {
+  const { binding, clusterName } = lease.status ?? {}
+  if (binding) return false
+  return clusterName ? clusterName === metadata.name : status?.phase === InstancePhase.Leased && Boolean(status.binding)
 }

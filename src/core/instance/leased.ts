@@ -3,8 +3,10 @@
  * released, expired or gone the member goes to Recycling, never back to Ready: a used member is never offered again.
  */
 
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { diagnosticsDue } from '../lease/diagnostics.ts'
 import { withNotice } from './instance-status.ts'
@@ -53,9 +55,19 @@ function keepLeased(observed: InstanceObserved, now: number): Step {
   if (member === undefined) return kept
   const { state, reason, message } = member
   if (state === 'Failed' && reason === Reason.DataLost) return toRecycling(observed, { reason, message }, now)
-  if (state !== 'Failed' && reason === undefined) return { ...kept, status: withNotice(instance, undefined, now) }
-  const cause = { reason: reason ?? Reason.UnhealthyMember, message: `leased, but broken: ${message}` }
-  return { ...kept, status: withNotice(instance, cause, now), notes: [note(cause, 'Warning')] }
+  if (state === 'Running') return { ...kept, status: withNotice(instance, undefined, now) }
+  const fallback = state === 'Failed' ? Reason.UnhealthyMember : Reason.Restarting
+  const cause = { reason: reason ?? fallback, message: `${NOT_READY}${message}` }
+  const level = cause.reason === Reason.Restarting ? 'Info' : 'Warning'
+  return { ...kept, status: withNotice(instance, cause, now), notes: [note(cause, level)] }
+}
+
+const NOT_READY = 'leased, but not ready: '
+
+/** Why a leased member is down, as `keepLeased` recorded it. */
+export function outageOf({ status }: ClusterInstance): { reason: string; message: string } | undefined {
+  const notice = findCondition(status?.conditions, ConditionType.Notice)
+  return notice && { reason: notice.reason, message: notice.message.replace(NOT_READY, '') }
 }
 
 const poolOf = ({ pool }: InstanceObserved): ClusterPool | undefined => (pool.state === 'found' ? pool.pool : undefined)

@@ -5,14 +5,16 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { needsRepair } from '../instance/holder.ts'
-import type { Note } from '../plan.ts'
+import { outageOf } from '../instance/leased.ts'
 import { instanceCarries } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { idleDeadline } from './idle.ts'
-import { expiryOf } from './lease-status.ts'
+import { expiryOf, readinessStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { repairedStatus } from './repair.ts'
+import { restoredNote } from './restore.ts'
 import { end, type LeaseStep } from './step.ts'
+import { whyNotReady } from './trouble.ts'
 
 export function planBound(observed: LeaseObserved, now: number): LeaseStep {
   const { lease } = observed
@@ -22,7 +24,10 @@ export function planBound(observed: LeaseObserved, now: number): LeaseStep {
   // An owner may be named at any time; whatever deletes the lease then only ends it.
   if (needsFinalizer(lease, observed.pool)) return { actions: [{ kind: 'AddFinalizer' }] }
   const repaired = repairedStatus(observed, now)
-  return repaired === undefined ? keepOrEnd(observed, now) : { status: repaired }
+  if (repaired === undefined) return keepOrEnd(observed, now)
+  const { clusterName } = repaired
+  const isPairRestored = clusterName !== undefined && clusterName !== lease.status?.clusterName
+  return { status: repaired, notes: isPairRestored ? [restoredNote(clusterName)] : [] }
 }
 
 function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
@@ -41,14 +46,18 @@ function keepOrEnd(observed: LeaseObserved, now: number): LeaseStep {
   if (lost !== undefined) return end(observed, 'Released', { reason: Reason.InstanceVanished, message: lost }, now)
   return {
     actions: connectTokenExists ? [] : [{ kind: 'CreateConnectToken' }],
-    notes: memberNotes(observed),
+    ...readiness(observed, now),
     wakeAt: [expiry, idleAt],
   }
 }
 
-function memberNotes({ bound }: LeaseObserved): Note[] {
-  const notice = bound.state === 'found' && findCondition(bound.instance.status?.conditions, ConditionType.Notice)
-  return notice ? [{ reason: notice.reason, message: notice.message, level: 'Warning' }] : []
+/** The lease stays bound while its cluster is down, because the cluster may come back. */
+function readiness({ lease, bound }: LeaseObserved, now: number): LeaseStep {
+  const found = bound.state === 'found' ? outageOf(bound.instance) : undefined
+  if (found === undefined) return whyNotReady(lease) ? { status: readinessStatus(lease, undefined, now) } : {}
+  const outage = { ...found, message: `cluster ${lease.status?.clusterName} is not ready: ${found.message}` }
+  const level = outage.reason === Reason.Restarting ? 'Info' : 'Warning'
+  return { status: readinessStatus(lease, outage, now), notes: [{ ...outage, level }] }
 }
 
 const STALE_VIEW_RETRY_MS = 1_000

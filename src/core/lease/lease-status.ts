@@ -86,8 +86,25 @@ export function boundStatus(observed: LeaseObserved, binding: LeaseBinding, now:
   }
   // Always present on a lease that can go idle, so that its absence means that it was lost.
   if (lease.spec.idleTimeout !== undefined) status.lastHeartbeat = formatTimestamp(now)
-  const cause = { reason: Reason.Bound, message: `bound to ${binding.instance.name}` }
-  return withConditions(lease, status, { bound: true, satisfiable: true, cause }, now)
+  return withConditions(lease, status, { bound: true, satisfiable: true, cause: boundTo(binding.instance.name) }, now)
+}
+
+const boundTo = (instance: string | undefined): LeaseCause => ({
+  reason: Reason.Bound,
+  message: `bound to ${instance}`,
+})
+
+/** A bound lease whose cluster is down for this cause, or without one is up again. */
+export function readinessStatus(
+  lease: ClusterLease,
+  outage: Omit<Finding, 'status'> | undefined,
+  now: number,
+): LeaseStatus {
+  const { message: _outage, ...before } = leaseStatusOf(lease)
+  const ready: Finding = outage ? { status: 'False', ...outage } : { status: 'True', ...boundTo(before.clusterName) }
+  const context = { generation: lease.metadata.generation, now }
+  const conditions = withFindings(before.conditions, [[ConditionType.Ready, ready]], context)
+  return omitUndefined({ ...before, conditions, message: outage?.message })
 }
 
 /** Ended. `binding` stays: it says which instance has to be let go. */

@@ -21,6 +21,7 @@ import { leaseStatusOf, waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { planPending } from './pending.ts'
 import { isQueued } from './queue.ts'
+import { restoreBinding } from './restore.ts'
 import type { LeaseStep } from './step.ts'
 import { planTerminal } from './terminal.ts'
 
@@ -39,7 +40,7 @@ export function planLease(observed: LeaseObserved, now: number): Plan<LeaseActio
 function stepOf(observed: LeaseObserved, now: number): LeaseStep {
   const { phase } = leaseStatusOf(observed.lease)
   if (observed.crdProblem !== undefined) return paused(observed, observed.crdProblem, now)
-  if (phase === LeasePhase.Pending) return planPending(observed, now)
+  if (phase === LeasePhase.Pending) return restoreBinding(observed, now) ?? planPending(observed, now)
   return phase === LeasePhase.Bound ? planBound(observed, now) : planTerminal(observed, now)
 }
 

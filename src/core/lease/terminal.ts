@@ -6,9 +6,10 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Annotation, Finalizer } from '../../api/v1alpha1/labels.ts'
-import { InstancePhase, LeasePhase } from '../../api/v1alpha1/phases.ts'
+import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { isAcknowledged } from '../cleanup/receipt.ts'
+import { withFindings } from '../findings.ts'
 import { needsRepair, takenBy } from '../instance/holder.ts'
 import type { LeaseAction } from './action.ts'
 import { instanceCarries } from './candidates.ts'
@@ -16,10 +17,13 @@ import { capturedStatus, diagnosticsDue } from './diagnostics.ts'
 import { leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { type LeaseStep, leaseNote } from './step.ts'
+import { endedByOperator, whyEnded } from './trouble.ts'
 import { awaitReceipt } from './verified.ts'
 
 /** How long a lease that its requester did not end itself can still be read: long enough to learn why it ended. */
 const ENDED_RETENTION_MS = 300_000
+/** The job of a lost cluster is still running, and may be busy with something else before it next uses the cluster. */
+const LOST_RETENTION_MS = 3_600_000
 
 export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
   const { bound } = observed
@@ -30,8 +34,20 @@ export function planTerminal(observed: LeaseObserved, now: number): LeaseStep {
     return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
   }
   const step =
-    awaitReceipt(observed, now) ?? (isReceiptUnread(observed) ? keepForReceipt() : removeObject(observed, now))
-  return { ...step, actions: [...revoke, ...(step.actions ?? [])] }
+    awaitReceipt(observed, now) ?? (isReceiptUnread(observed) ? keepForReceipt(observed) : removeObject(observed, now))
+  return { ...step, ...deletionNotice(observed, step, now), actions: [...revoke, ...(step.actions ?? [])] }
+}
+
+/** `kubectl delete` hangs while the lease is kept, so the lease and an Event say what for. */
+function deletionNotice({ lease }: LeaseObserved, { status, notes: [kept] = [] }: LeaseStep, now: number): LeaseStep {
+  if (lease.metadata.deletionTimestamp === undefined || status !== undefined || kept === undefined) return {}
+  const cause = { reason: kept.reason, message: `deletion waits: ${kept.message}` }
+  const before = leaseStatusOf(lease)
+  const context = { generation: lease.metadata.generation, now }
+  const conditions = withFindings(before.conditions, [[ConditionType.Notice, { status: 'True', ...cause }]], context)
+  const message = [whyEnded(lease)?.message, cause.message].filter(Boolean).join('; ')
+  const level = kept.reason === Reason.ReceiptUnacknowledged ? 'Warning' : 'Info'
+  return { status: { ...before, message, conditions }, notes: [{ ...cause, level }] }
 }
 
 /** Nobody gets in any more, and the member is still as it was left. */
@@ -56,8 +72,8 @@ function removeObject(observed: LeaseObserved, now: number): LeaseStep {
   return now < keepUntil ? { wakeAt: [keepUntil] } : { actions: [{ kind: 'DeleteLease', uid, resourceVersion }] }
 }
 
-function keepForReceipt(): LeaseStep {
-  const message = `the teardown receipt is kept until annotation ${Annotation.teardownReceiptAcknowledged} is set`
+function keepForReceipt({ lease }: LeaseObserved): LeaseStep {
+  const message = `the teardown receipt is kept until it is acknowledged: run \`kobe receipt ${lease.metadata.name} --ack\`, or set annotation ${Annotation.teardownReceiptAcknowledged}`
   return { notes: [leaseNote({ reason: Reason.ReceiptUnacknowledged, message }, 'Debug')] }
 }
 
@@ -74,10 +90,10 @@ const isReceiptUnread = ({ lease }: LeaseObserved): boolean =>
 
 /** Until when an ended lease can be read, epoch milliseconds; 0: it goes at once. */
 export function retainedUntil({ lease }: LeaseObserved): number {
-  const { phase, conditions, endedAt } = leaseStatusOf(lease)
-  const cause = findCondition(conditions, ConditionType.Bound)
-  const byRequester = phase !== LeasePhase.Expired && (cause?.status !== 'False' || BY_REQUESTER.has(cause.reason))
-  return byRequester ? 0 : (parseTimestamp(endedAt) ?? 0) + ENDED_RETENTION_MS
+  if (!endedByOperator(lease)) return 0
+  const reason = whyEnded(lease)?.reason
+  const isLost = reason === Reason.InstanceVanished || reason === Reason.Revoked
+  return (parseTimestamp(lease.status?.endedAt) ?? 0) + (isLost ? LOST_RETENTION_MS : ENDED_RETENTION_MS)
 }
 
 /**
@@ -89,5 +105,3 @@ function tokenIsGarbageCollected(observed: LeaseObserved, now: number): boolean 
   const isPlain = lease.spec.cleanupMode === 'Standard' && lease.metadata.deletionTimestamp === undefined
   return isPlain && retainedUntil(observed) === 0 && diagnosticsDue(lease, pool, now) === undefined
 }
-
-const BY_REQUESTER: ReadonlySet<string> = new Set([Reason.Released, Reason.Cancelled])

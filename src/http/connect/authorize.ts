@@ -5,16 +5,19 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { isActive, phaseOf, usableUntil } from '../../core/lease/lease-state.ts'
+import { phaseOf, usableUntil } from '../../core/lease/lease-state.ts'
+import { REVOKED_TOKEN } from '../../core/lease/token-secret.ts'
+import { endedByOperator, whyNotReady } from '../../core/lease/trouble.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { ConnectTokens } from '../leases/connect-token.ts'
 import type { LeaseAccess } from '../leases/lease-access.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
+import { createRevokedIndex, isRevokedToken, unusableRefusal } from './ended-lease.ts'
 import { type Guest, withCallerToken } from './guest.ts'
 import { createIssuerIndex, type Issuers } from './issuer-index.ts'
 import type { ConnectRoute } from './route.ts'
 import { keyIdOf, type ServiceAccounts } from './service-accounts.ts'
-import { ConnectError } from './status-body.ts'
+import { ConnectError, type Refusal } from './status-body.ts'
 
 export interface AuthorizedAccess {
   readonly leaseName: string
@@ -23,6 +26,8 @@ export interface AuthorizedAccess {
   /** For the audit line: who holds the lease, and as which ServiceAccount the request goes on. */
   readonly identity: string
   readonly serviceAccount?: string
+  /** Adds to a refusal why the cluster is down or the lease has ended. Only for the holder of the lease's token. */
+  readonly explain?: (refusal: Refusal) => Refusal
 }
 
 export type Authorize = (route: ConnectRoute) => Promise<AuthorizedAccess>
@@ -59,19 +64,30 @@ export function createAuthorize(deps: AuthorizeDeps): Authorize {
     ...deps,
     keyIds: async (lease) => deps.accounts.keyIds((await asAdministrator(deps, lease)).guest),
   })
+  const revokedLease = createRevokedIndex(deps.store)
   return async ({ leaseName, token }) => {
     if (token === undefined) {
       const message = 'no bearer token in the request: use the kubeconfig that `kobe lease` wrote'
       throw new ConnectError({ status: 401, message, outcome: 'missing_token' })
     }
-    const lease = leaseName === undefined ? await findIssuer(deps, issuersOf, token) : await deps.store.find(leaseName)
+    const lease =
+      leaseName === undefined
+        ? (revokedLease(token) ?? (await findIssuer(deps, issuersOf, token)))
+        : await deps.store.find(leaseName)
     if (lease === undefined) throw wrongToken('lease_not_found')
-    // An ended lease may have lost its Secret already; then its token is as wrong as any.
-    if (!equals(token, await deps.tokens.find(lease))) return await asServiceAccount(deps, lease, token)
-    const current = await deps.store.recheck(lease)
-    refuseUnusable(current, deps.clock.now())
-    return await asAdministrator(deps, current)
+    return await admit(deps, lease, token)
   }
+}
+
+async function admit(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<AuthorizedAccess> {
+  const expected = await deps.tokens.find(lease)
+  const ended = expected === undefined ? await revokedOn(deps, lease, token) : undefined
+  if (ended !== undefined) throw new ConnectError(unusableRefusal(ended))
+  if (!equals(token, expected)) return await asServiceAccount(deps, lease, token)
+  const current = await deps.store.recheck(lease)
+  if (usableUntil(current, deps.clock.now()) === undefined) throw new ConnectError(unusableRefusal(current))
+  const access = await asAdministrator(deps, current)
+  return { ...access, explain: (refusal) => withCause(deps, access.leaseName, refusal) }
 }
 
 async function asAdministrator({ access, connect }: AuthorizeDeps, lease: ClusterLease): Promise<AuthorizedAccess> {
@@ -113,19 +129,22 @@ async function findIssuer(
   return issuers.length === 1 ? issuers[0] : undefined
 }
 
-function refuseUnusable(lease: ClusterLease, now: number): void {
-  if (usableUntil(lease, now) !== undefined) return
-  const name = lease.metadata.name
-  const phase = phaseOf(lease)
-  if (phase === 'Expired' || (isActive(lease) && phase === 'Bound')) {
-    throw new ConnectError({
-      status: 410,
-      message: `${name} has expired (${lease.status?.expiresAt}). Lease a new cluster with \`kobe lease\``,
-      outcome: 'expired',
-    })
-  }
-  const message = `${name} is not active (phase ${phase}). Lease a new cluster with \`kobe lease\``
-  throw new ConnectError({ status: 409, message, outcome: 'phase_not_bound' })
+/** Undefined unless the token is the revoked one of this lease. */
+async function revokedOn(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<ClusterLease | undefined> {
+  if (isRevokedToken(lease, token)) return lease
+  // The cache of Secrets may show the deletion before the cache of leases shows the digest.
+  const isSettled = lease.metadata.annotations?.[REVOKED_TOKEN] !== undefined || phaseOf(lease) === 'Pending'
+  const current = isSettled ? undefined : await deps.store.refresh(lease.metadata.name)
+  return current !== undefined && isRevokedToken(current, token) ? current : undefined
+}
+
+function withCause({ store, clock }: AuthorizeDeps, leaseName: string, refusal: Refusal): Refusal {
+  const lease = store.peek(leaseName)
+  if (lease === undefined) return refusal
+  if (usableUntil(lease, clock.now()) === undefined)
+    return endedByOperator(lease) ? { ...refusal, status: 410, message: unusableRefusal(lease).message } : refusal
+  const outage = refusal.status === 502 || refusal.status === 504 ? whyNotReady(lease) : undefined
+  return outage === undefined ? refusal : { ...refusal, message: `${refusal.message} The ${outage.message}` }
 }
 
 function equals(presented: string, expected: string | undefined): boolean {

@@ -78,12 +78,18 @@ export function statusBody(refusal: Refusal): string {
   })
 }
 
+/** During discovery, which precedes most commands, kubectl drops the body of a refusal. It always prints a warning. */
+const WITH_CAUSE: ReadonlySet<number> = new Set([409, 410, 502, 504])
+
+const warningOf = (message: string): string => `299 - ${JSON.stringify(message.replace(/[^ -~]+/g, ' '))}`
+
 /** Headers that go with `statusBody`. */
 export function refusalHeaders(refusal: Refusal, requestId: string, body: string): Record<string, string> {
   return {
     'content-type': 'application/json',
     'content-length': String(Buffer.byteLength(body)),
     'x-request-id': requestId,
+    ...(WITH_CAUSE.has(refusal.status) ? { warning: warningOf(refusal.message) } : {}),
     ...(refusal.status === 401 ? { 'www-authenticate': 'Bearer' } : {}),
     ...(refusal.retryAfterSeconds === undefined ? {} : { 'retry-after': String(refusal.retryAfterSeconds) }),
   }

@@ -101,11 +101,18 @@ const EstimateBasis = Type.Object(
   { description: 'The inputs of the estimate.' },
 )
 
-const waitingFields = {
+const causeFields = {
+  ready: Type.Optional(Type.Boolean({ description: 'While Bound: false when the cluster is down. It may come back.' })),
   reason: Type.Optional(
-    text('While Pending: why it waits, such as `Warming`, `AllLeased`, `QuotaReached`, `Backoff`.'),
+    text(
+      'Why the lease waits (such as `Warming` or `AllLeased`), why its cluster is not ready, or why it has ended (`InstanceVanished` if its cluster was lost).',
+    ),
   ),
   message: Type.Optional(text('Human-readable status.')),
+}
+
+const waitingFields = {
+  ...causeFields,
   estimate_seconds: Type.Optional(
     Type.Integer({ description: 'While Pending: estimated remaining wait, if known.', minimum: 1 }),
   ),
@@ -168,6 +175,7 @@ export const HeartbeatTaken = Type.Object(
     phase: choice(LEASE_PHASES, 'Lifecycle phase of the lease.'),
     expires_at: Type.Optional(text('When the lease ends unless it is extended; a heartbeat does not move it.')),
     last_heartbeat: text('The moment that was recorded (RFC 3339).'),
+    ...causeFields,
   },
   { description: 'The heartbeat was recorded.' },
 )

@@ -3,6 +3,7 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
+import { whyEnded, whyNotReady } from '../../core/lease/trouble.ts'
 import type { HttpDeps } from '../deps.ts'
 import type { LeaseDetail, LeaseSummary } from './lease-schema.ts'
 
@@ -40,6 +41,7 @@ export function leaseDetail(lease: ClusterLease, waiting: WaitingView = waitingO
 }
 
 export interface WaitingView {
+  ready?: boolean
   reason?: string
   message?: string
   estimate_seconds?: number
@@ -47,10 +49,15 @@ export interface WaitingView {
   estimate_basis?: NonNullable<LeaseSummary['estimate_basis']>
 }
 
-/** The last reported reason why a Pending lease is waiting. */
+/** The last reported reason why a lease is waiting, why its cluster is down, or why it has ended. */
 export function waitingOf(lease: ClusterLease): WaitingView {
   const { status } = lease
-  if (phaseOf(lease) !== 'Pending') return omitUndefined({ message: status?.message })
+  const phase = phaseOf(lease)
+  if (phase !== 'Pending') {
+    const cause = whyNotReady(lease) ?? whyEnded(lease)
+    const ready = phase === 'Bound' ? cause === undefined : undefined
+    return omitUndefined({ ready, reason: cause?.reason, message: status?.message })
+  }
   const bound = findCondition(status?.conditions, 'Bound')
   const satisfiable = findCondition(status?.conditions, 'Satisfiable')
   const condition = satisfiable?.status === 'False' ? satisfiable : bound

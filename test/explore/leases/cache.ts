@@ -2,11 +2,13 @@
 import type { KubeObject } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
+import { leaseUidOf } from '../../../src/core/instance/holder.ts'
 import { keyOf, type Objects, ofKind } from './world.ts'
 
 export const INDEXES: Readonly<Record<string, (object: KubeObject) => string | undefined>> = {
   pool: (object) => poolOf(object as ClusterLease | ClusterInstance),
   instance: (object) => (object as ClusterLease).status?.binding?.instance.name,
+  lease: (object) => leaseUidOf(object as ClusterInstance),
   name: ({ metadata }) => metadata.name,
 }
 

@@ -102,8 +102,8 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
     name: 'the member of a lease that lost its binding is recycled',
     breaks: 'I6',
     file: 'src/core/instance/lease-holds.ts',
-    find: 'lease.status?.clusterName === instance.metadata.name',
-    replace: 'false',
+    find: 'clusterName ? clusterName === metadata.name',
+    replace: 'clusterName ? false',
     worlds: ['lease-pruned'],
   },
   {

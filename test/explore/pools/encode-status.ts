@@ -15,12 +15,12 @@ export function momentOf(text: string | null | undefined): number | undefined {
 }
 
 /** In ticks: `0`, `1`, `2` and more ago; `f1`, `f2` ahead, `f3` further; `-` when there is none. */
-export function ageOf(text: string | null | undefined, now: number): string {
+export function ageOf(text: string | null | undefined, now: number, oldest = 2): string {
   const at = momentOf(text)
   if (at === undefined) return '-'
   return at > now
     ? `f${Math.min(3, Math.ceil((at - now) / TICK_MS))}`
-    : String(Math.min(2, Math.floor((now - at) / TICK_MS)))
+    : String(Math.min(oldest, Math.floor((now - at) / TICK_MS)))
 }
 
 const PHASES: Readonly<Record<string, string>> = { Creating: 'c', Ready: 'r', Leased: 'l', Recycling: 'x' }
@@ -55,7 +55,9 @@ export function encodeLeaseStatus(status: LeaseStatus | undefined, now: number):
   const reason = conditions?.find(({ type }) => type === 'Bound')?.reason ?? '-'
   // Two causes of waiting share one reason.
   const forRoom = phase === 'Pending' && status.message?.includes('recycled member') ? 'r' : ''
-  const ends = phase === 'Bound' ? ageOf(expiresAt, now) : ageOf(endedAt, now)
+  // A lease whose cluster was lost stays for an hour.
+  const oldest = reason === 'InstanceVanished' ? Math.ceil(3_600_000 / TICK_MS) : 2
+  const ends = phase === 'Bound' ? ageOf(expiresAt, now) : ageOf(endedAt, now, oldest)
   return [
     phase[0],
     queuePosition,

@@ -1,6 +1,6 @@
 /** Statuses that somebody changes with `kubectl edit --subresource=status`, restores from a backup, or cuts down. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import {
   createOperatorWorld,
   type OperatorWorld,
@@ -49,6 +49,24 @@ describe('a leased member that is made free by hand', () => {
       })
     }
     expect(world.lease(first.lease)?.status?.phase).toBe('Bound')
+  })
+})
+
+describe('a bound lease whose status is reset by hand', () => {
+  it('gets its own member back, not the free one', async () => {
+    await using world = await createOperatorWorld(host)
+    await world.makePool('a', { size: 2 })
+    await world.untilWarm('a', 2)
+    const { lease, member, uid } = await leaseOne(world)
+    const unpaired = { clusterName: null, binding: null }
+    const wiped = { ...unpaired, phase: 'Pending', boundAt: null, expiresAt: null, conditions: null }
+    for (const status of [unpaired, { ...unpaired, phase: 'Pending' }, wiped]) {
+      const ref = { name: lease, namespace: world.namespace }
+      await world.client.patch(CLUSTER_LEASES, ref, { type: 'merge', body: { status } }, { subresource: 'status' })
+      const restored = async () => (await world.client.get(CLUSTER_LEASES, ref)).status
+      await expect.poll(restored, { timeout: 20_000 }).toMatchObject({ phase: 'Bound', binding: { instance: { uid } } })
+    }
+    expect(world.instance(member)?.status?.phase).toBe('Leased')
   })
 })
 

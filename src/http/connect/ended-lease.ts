@@ -1,0 +1,54 @@
+/**
+ * What the holder of an ended lease is told. Its token is deleted, and kubectl hides the message of a 401, so the lease
+ * keeps a digest of the token: enough to recognise the holder, and of no use for getting in.
+ */
+import { hash } from 'node:crypto'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { isActive, isOver, phaseOf } from '../../core/lease/lease-state.ts'
+import { REVOKED_TOKEN } from '../../core/lease/token-secret.ts'
+import { endedByOperator, whyEnded } from '../../core/lease/trouble.ts'
+import type { LeaseStore } from '../leases/lease-store.ts'
+import type { Refusal } from './status-body.ts'
+
+const digestOn = (lease: ClusterLease | undefined): string | undefined =>
+  lease !== undefined && isOver(lease) ? lease.metadata.annotations?.[REVOKED_TOKEN] : undefined
+
+/** Digests are compared, so the time that it takes reveals nothing about the token. */
+export const isRevokedToken = (lease: ClusterLease, token: string): boolean => digestOn(lease) === hash('sha256', token)
+
+/** Finds the ended lease of a token, for clients that drop the lease's name from the path. */
+export function createRevokedIndex(
+  store: Pick<LeaseStore, 'list' | 'peek' | 'onAnyChange'>,
+): (token: string) => ClusterLease | undefined {
+  const digests = new Map<string, string>()
+  const names = new Map<string, string>()
+  const update = (name: string): void => {
+    names.delete(digests.get(name) ?? '')
+    digests.delete(name)
+    const digest = digestOn(store.peek(name))
+    if (digest === undefined) return
+    digests.set(name, digest)
+    names.set(digest, name)
+  }
+  for (const { metadata } of store.list()) update(metadata.name)
+  store.onAnyChange(update)
+  return (token) => {
+    const name = names.get(hash('sha256', token))
+    return name === undefined ? undefined : store.peek(name)
+  }
+}
+
+const NEXT = 'Lease a new cluster with `kobe lease`'
+
+/** For a lease that cannot be used now. */
+export function unusableRefusal(lease: ClusterLease): Refusal {
+  const name = lease.metadata.name
+  const phase = phaseOf(lease)
+  if (phase === 'Expired' || (isActive(lease) && phase === 'Bound')) {
+    return { status: 410, message: `${name} has expired (${lease.status?.expiresAt}). ${NEXT}`, outcome: 'expired' }
+  }
+  // Not 409, which clients take for a conflict and retry.
+  return endedByOperator(lease)
+    ? { status: 410, message: `${name} has ended: ${whyEnded(lease)?.message}. ${NEXT}`, outcome: 'phase_not_bound' }
+    : { status: 409, message: `${name} is not active (phase ${phase}). ${NEXT}`, outcome: 'phase_not_bound' }
+}
