@@ -13,7 +13,7 @@ import { FreezesStatusSchema, PolicyStatusSchema } from './rotation-policy.ts'
 /** Maximum batch size, which keeps the status small. */
 export const MAX_BATCH = 250
 
-/** Maximum length of `status.operation.evicted`. A batch is cut so that the controllers of its pods fit. */
+/** Maximum length of `status.operation.evicted`. */
 export const MAX_EVICTED = 4_000
 
 const FAILURE = {

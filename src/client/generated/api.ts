@@ -3459,6 +3459,29 @@ export interface Operations {
              */
             message: string
           }[]
+          /**
+           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           *
+           * Items: One pod.
+           */
+          pods?: {
+            /**
+             * `namespace/name`.
+             */
+            pod: string
+            /**
+             * `Waits`: it has a place only after the batch. `Unknown`: it depends on something that Kobe does not model.
+             */
+            verdict: 'Fits' | 'Waits' | 'DoesNotFit' | 'Unknown'
+            /**
+             * A node on which it fits. The scheduler may prefer another one.
+             */
+            to?: string
+            /**
+             * Why it does not fit, has to wait, or cannot be judged.
+             */
+            reason?: string
+          }[]
         }[]
         /**
          * What the rollout would wait for before this batch.
@@ -3852,6 +3875,29 @@ export interface Operations {
              * A sentence.
              */
             message: string
+          }[]
+          /**
+           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           *
+           * Items: One pod.
+           */
+          pods?: {
+            /**
+             * `namespace/name`.
+             */
+            pod: string
+            /**
+             * `Waits`: it has a place only after the batch. `Unknown`: it depends on something that Kobe does not model.
+             */
+            verdict: 'Fits' | 'Waits' | 'DoesNotFit' | 'Unknown'
+            /**
+             * A node on which it fits. The scheduler may prefer another one.
+             */
+            to?: string
+            /**
+             * Why it does not fit, has to wait, or cannot be judged.
+             */
+            reason?: string
           }[]
         }[]
         /**
@@ -4866,6 +4912,29 @@ export interface Operations {
              * A sentence.
              */
             message: string
+          }[]
+          /**
+           * Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.
+           *
+           * Items: One pod.
+           */
+          pods?: {
+            /**
+             * `namespace/name`.
+             */
+            pod: string
+            /**
+             * `Waits`: it has a place only after the batch. `Unknown`: it depends on something that Kobe does not model.
+             */
+            verdict: 'Fits' | 'Waits' | 'DoesNotFit' | 'Unknown'
+            /**
+             * A node on which it fits. The scheduler may prefer another one.
+             */
+            to?: string
+            /**
+             * Why it does not fit, has to wait, or cannot be judged.
+             */
+            reason?: string
           }[]
         }[]
         /**

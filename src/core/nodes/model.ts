@@ -6,6 +6,7 @@
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { BlockCause } from '../drain/model.ts'
+import type { SchedulingFacts } from '../placement/model.ts'
 import type {
   Capabilities,
   MachineFacts,
@@ -34,6 +35,10 @@ export interface WorkloadFacts {
   readonly tier: number
   /** It runs pods with persistent volumes. */
   readonly stateful: boolean
+  /** UIDs of the controllers that would recreate its pods. */
+  readonly controllers?: readonly string[]
+  /** `namespace/name` of pods that ask not to be disrupted. */
+  readonly protectedPods?: readonly string[]
 }
 
 /** Who has set the exclusion from load balancers and the autoscaler's annotation. */
@@ -80,6 +85,8 @@ export interface DrainFacts {
   readonly outcome: 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
   readonly message: string
   readonly requeueAfterMs?: number
+  /** What its next pass would send. */
+  readonly actions?: readonly unknown[]
   readonly blockers?: readonly { readonly cause: BlockCause }[]
   /** `namespace/name` of pods that were recreated on the cordoned node and stay there. */
   readonly returned?: readonly string[]
@@ -180,6 +187,8 @@ export interface ClusterFacts {
   /** Names of the control members whose API server answers. */
   readonly serving: ReadonlySet<string>
   readonly health: readonly HealthFacts[]
+  /** Pods and volumes. Absent only while the cluster's API does not answer, when nothing is taken down anyway. */
+  readonly scheduling?: SchedulingFacts | undefined
 }
 
 export interface NodesObserved extends ClusterFacts {

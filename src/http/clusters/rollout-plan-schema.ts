@@ -3,6 +3,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { CLUSTER_STATES } from '../../api/v1alpha1/node-phases.ts'
 import { FINDINGS, type FindingKind } from '../../core/drain/preview.ts'
+import { VERDICTS, type Verdict } from '../../core/placement/model.ts'
 import { GroupsBody, OverridesBody } from '../operations/override-fields.ts'
 import { ScaleUpgradeFields } from '../operations/scale-upgrade-fields.ts'
 import { NoteView } from '../server/note-schema.ts'
@@ -42,12 +43,31 @@ const FindingView = Type.Object(
   { description: 'An obstacle to draining the node.' },
 )
 
+const PodView = Type.Object(
+  {
+    pod: text('`namespace/name`.'),
+    verdict: choice(
+      Object.keys(VERDICTS) as Verdict[],
+      '`Waits`: it has a place only after the batch. `Unknown`: it depends on something that Kobe does not model.',
+    ),
+    to: Type.Optional(text('A node on which it fits. The scheduler may prefer another one.')),
+    reason: Type.Optional(text('Why it does not fit, has to wait, or cannot be judged.')),
+  },
+  { description: 'One pod.' },
+)
+
 const PlannedNodeView = Type.Object(
   {
     name: text('Name of the node.'),
     reasons: Type.Array(text('One difference.'), { description: 'Why it is rolled.' }),
     leftover: Type.Optional(Type.Boolean({ description: 'An earlier operation left it stopped or marked.' })),
     findings: Type.Array(FindingView, { description: 'Obstacles to draining it.' }),
+    pods: Type.Optional(
+      Type.Array(PodView, {
+        description:
+          'Where its evicted pods would go. Absent if none is evicted, and after the first 500 nodes of a plan.',
+      }),
+    ),
   },
   { description: 'One node.' },
 )

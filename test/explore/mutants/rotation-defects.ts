@@ -102,8 +102,8 @@ export const ROTATION_DEFECTS: readonly PlantedDefect[] = [
     name: 'the phase flaps during cleanup',
     breaks: 'L13',
     file: 'src/core/nodes/run/plan-node-operation.ts',
-    find: 'stayFrozen(facts, planHeld(facts))',
-    replace: 'planHeld(facts)',
+    find: 'stayFrozen(facts, planGuarded(facts))',
+    replace: 'planGuarded(facts)',
     worlds: ['rotation-freeze'],
   },
   {

@@ -12,7 +12,9 @@ import { notRestarted } from '../run/not-restarted.ts'
 import { completedRestart, isRestart } from '../run/restart.ts'
 import { differs, hasNode, isSchedulableWorker, isServing, isStopped, isWork, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf, resolveAmount, unavailableIn } from './budget.ts'
+import { copiesAtRisk } from './local-data.ts'
 import { isDead } from './repair.ts'
+import { podsWithoutRoom } from './room.ts'
 import type { Stage } from './stages.ts'
 import { inStages } from './stages.ts'
 
@@ -86,7 +88,7 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   const eligible = eligibleIn(facts, next)
   const surge = surgeSize(facts, next)
   if (surge > 0) {
-    const members = eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates)))
+    const members = safeTogether(facts, eligible.slice(0, Math.min(surge, canarySize(facts, group, candidates))))
     return {
       group,
       members,
@@ -97,19 +99,32 @@ export function pickBatch(facts: RunFacts, work: Work): BatchSelection | undefin
   const unavailable = unavailableIn(facts, group.name)
   const size = Math.min(budget, MAX_BATCH, canarySize(facts, group, candidates))
   const names = new Set(unavailable.map(({ name }) => name))
-  const members: Member[] = []
+  const affordable: Member[] = []
   let down = unavailable.length
   for (const candidate of sparingOneWorker(facts, eligible)) {
-    if (members.length >= size) break
+    if (affordable.length >= size) break
     // What is down already costs nothing: it is brought back.
     if (!names.has(candidate.name)) {
       if (down + 1 > budget) break
       down += 1
     }
-    members.push(candidate)
+    affordable.push(candidate)
   }
+  const members = safeTogether(facts, affordable)
   const message = `${members.length} of ${candidates.length} left in group ${group.name}; at most ${budget} unavailable, ${unavailable.length} are`
   return { group, members, message }
+}
+
+/** Nodes that cannot go together may still go one by one. A single node is kept, so that the preflight says what blocks it. */
+function safeTogether(facts: RunFacts, members: readonly Member[]): readonly Member[] {
+  if (members.length <= 1) return members
+  const blocked = new Set([
+    ...podsWithoutRoom(facts, members).map(({ from }) => from),
+    ...copiesAtRisk(facts.observed, members).map(({ node }) => node),
+  ])
+  if (blocked.size === 0) return members
+  const rest = members.filter(({ name }) => !blocked.has(name))
+  return rest.length === 0 ? members.slice(0, 1) : safeTogether(facts, rest)
 }
 
 function eligibleIn(facts: RunFacts, { group, candidates }: Stage): readonly Member[] {

@@ -1,16 +1,21 @@
 /**
  * What the rest of the cluster must satisfy before nodes go down. Checked before a batch is claimed and before every step up
- * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane alive.
+ * to the stop. All failures are collected. The repair of dead nodes only has to keep the control plane and the data.
  */
+import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
+import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { overridesOf } from '../run/overrides.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf } from './budget.ts'
+import { hasDisplacedPods, isEvicting, pendingProblem } from './evicted-pods.ts'
+import { dataProblem } from './local-data.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
 import { isRepair } from './repair.ts'
+import { roomProblem } from './room.ts'
 
 export interface Problem {
   readonly reason: NodeReason
@@ -36,8 +41,18 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
   const { allowApiDowntime } = facts.observed.operation.spec
   const guarded = allowApiDowntime ? going.filter(({ type }) => cannotLose(type, facts.counts) === undefined) : going
   const question = { facts, going: guarded, names, others }
-  return (isRepair(facts, going) ? CONTROL_PLANE_CHECKS : CHECKS).flatMap((check) => check(question) ?? [])
+  const repairs = isRepair(facts, going)
+  return [
+    ...(repairs ? CONTROL_PLANE_CHECKS : CHECKS).map((check) => check(question)),
+    dataProblem(facts.observed, going),
+    awaitsEvictedPods(facts, going) ? pendingProblem(facts) : undefined,
+    roomProblem(facts, going),
+  ].filter((problem) => problem !== undefined)
 }
+
+/** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
+const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Member[]): boolean =>
+  batch === undefined && going.some((member) => notInService(observed, member) === undefined)
 
 /** What could not be read, and why; undefined if both nodes and machines are known. */
 export function missingData(facts: ClusterFacts): Problem | undefined {
@@ -100,16 +115,28 @@ const CHECKS: readonly Check[] = [
     const { consecutive } = facts.spec.pace
     const results = new Map(facts.observed.health.map((result) => [result.name, result]))
     const { skipHealthChecks = [] } = overridesOf(facts.observed)
-    for (const { name } of facts.spec.healthChecks) {
-      if (skipHealthChecks.includes(name)) continue
+    for (const { name, type } of facts.spec.healthChecks) {
       const { passes, message } = results.get(name) ?? { passes: 0, message: 'no data' }
-      if (passes >= consecutive) continue
+      if (passes >= consecutive || skipHealthChecks.includes(name) || mayBeOwnDoing(facts, type)) continue
       const count = `${passes} of ${consecutive} passes in a row`
       return { reason: NodeReason.HealthCheckFailing, message: `health check ${name}: ${count}: ${message}` }
     }
     return undefined
   },
 ]
+
+const INFRASTRUCTURE: ReadonlySet<NodeHealthCheck['type']> = new Set([
+  'nodesReady',
+  'machinesRunning',
+  'controlPlane',
+  'etcdQuorum',
+])
+
+/** A check may fail for lack of the pods that the running batch evicted. A pause would keep them from coming back. */
+function mayBeOwnDoing(facts: RunFacts, type: NodeHealthCheck['type']): boolean {
+  if (INFRASTRUCTURE.has(type)) return false
+  return hasDisplacedPods(facts) || ((type === 'workloads' || type === 'pdbHeadroom') && isEvicting(facts))
+}
 
 /** Of the nodes that are not Ready: those that are no workers, and the workers of this group if its budget does not cover them. */
 function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: readonly Member[]): Member[] {

@@ -1,6 +1,7 @@
 /** What the pods of a node mean for its turn: long jobs, service tier, volumes. */
 
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
+import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
 import type { DrainPod } from '../../drain/model.ts'
 import { controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
@@ -18,5 +19,7 @@ export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly 
     longJobs: moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels)).map(podName),
     tier: order.findLastIndex(runsTier) + 1,
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
+    controllers: moved.flatMap((pod) => controllerOf(pod)?.uid ?? []),
+    protectedPods: protectedPods(pods),
   }
 }

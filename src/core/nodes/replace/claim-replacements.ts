@@ -9,6 +9,7 @@ import { fnv1a } from '../../../base/fnv1a.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
+import { beforeBatch } from '../limits/evicted-pods.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import type { BatchSelection, Work } from '../limits/pick-batch.ts'
 import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
@@ -79,16 +80,15 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
     startedAt: formatTimestamp(facts.now),
     group,
     nodes,
-    surge: surges(facts, pick) || undefined,
+    surge: surges(facts, members) || undefined,
     outdated: othersInGroup(facts, { group, nodes }).filter((member) => differs(facts, member)).length,
   })
-  const { holdSince: _over, ...holder } = facts.holder
   const ledger = observed.capabilities.scalingGroups ? withSurge(facts, batch) : withReplacements(facts, members)
   const status = omitUndefined<ManagedClusterStatus>({
     ...observed.cluster.status,
     ...ledger,
     imageChanges: imageChangesWith(facts, members[0]),
-    operation: { ...holder, batch },
+    operation: { ...beforeBatch(facts.holder), batch },
   })
   const message = `next: ${named(members) || 'no node'} (${pick.message})`
   return {
@@ -99,15 +99,15 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   }
 }
 
-function isSpareMember(facts: RunFacts, member: Member): boolean {
+export function isSpareMember(facts: RunFacts, member: Member): boolean {
   const record = replacementRecordOf(facts.observed, member)
   return record !== undefined && isAlive(predecessorOf(facts.observed, record))
 }
 
 /** There is no point in keeping a node that is down until its replacement is Ready. */
-const surges = (facts: RunFacts, { group, members }: BatchSelection): boolean =>
-  members.length > 0 &&
-  surgeRoom(facts.observed, group.name) > 0 &&
+export const surges = (facts: RunFacts, members: readonly Member[]): boolean =>
+  members[0] !== undefined &&
+  surgeRoom(facts.observed, members[0].group) > 0 &&
   members.every(
     (member) =>
       notInService(facts.observed, member) === undefined && differs(facts, member) && !isSpareMember(facts, member),

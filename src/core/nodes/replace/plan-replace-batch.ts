@@ -16,6 +16,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster, setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
+import { dataAtRisk } from '../limits/local-data.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData, named, preflight } from '../limits/preflight.ts'
@@ -117,6 +118,7 @@ function mustWithdraw(facts: RunFacts, member: Member, hold: Problem | undefined
   if (hold?.reason === NodeReason.Provisioning && batch?.surge) return false
   if (
     member.node?.doNotDisrupt ||
+    dataAtRisk(observed, [member]) ||
     isFrozenBeforeDrain(facts, member) ||
     isPostponed(facts, member) ||
     missedWindow(facts) ||

@@ -6,6 +6,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
+import { pendingProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import type { BatchSelection } from '../limits/pick-batch.ts'
 import { workOf } from '../limits/pick-batch.ts'
@@ -32,7 +33,7 @@ export function planReplace(facts: RunFacts): Step {
   if (isCancelled(facts.observed)) return current ?? planNext(facts)
   if (freeze !== undefined) return planAutoFreeze(facts, freeze, current ?? uncordonOld(facts))
   if (current !== undefined) return current
-  const first = freezesOf(facts).length > 0 ? uncordonOld(facts) : prepare(facts)
+  const first = freezesOf(facts).length > 0 ? uncordonOld(facts) : (prepare(facts) ?? makeRoom(facts))
   return first ?? planNext(facts, { pick: pickReplacements, start, beforeSuccess })
 }
 
@@ -48,6 +49,10 @@ const labelling = (actions: readonly NodeAction[], message: string): Step | unde
 
 const uncordonOld = (facts: RunFacts): Step | undefined =>
   labelling(liftAdvanceCordons(facts), 'uncordoning the outdated nodes')
+
+/** The nodes that `cordonAllOld` cordoned counted as room for the evicted pods. The next batch cordons them again. */
+const makeRoom = (facts: RunFacts): Step | undefined =>
+  facts.observed.operation.spec.cordonAllOld && pendingProblem(facts) ? uncordonOld(facts) : undefined
 
 /** These only add capacity, so they do not wait for the cluster to be healthy: it may be unhealthy for lack of them. */
 function prepare(facts: RunFacts): Step | undefined {

@@ -1,5 +1,7 @@
 /** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../drain/blockers.ts'
+import { dataAtRisk } from '../limits/local-data.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import { isDead } from '../limits/repair.ts'
 import type { Member } from '../model.ts'
@@ -35,10 +37,21 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
       reason: NodeReason.LastWorker,
       message: `the only ${facts.counts.worker === 1 ? '' : 'schedulable '}worker, and allowLastWorker is not set`,
     }
-  if (member.node?.doNotDisrupt === true)
-    return { reason: NodeReason.DoNotDisrupt, message: 'it is annotated do-not-disrupt' }
   if (facts.skipped.has(member.name)) return { reason: NodeReason.DrainSkipped, message: skipMessage(facts, member) }
-  return undefined
+  return protection(facts, member)
+}
+
+function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
+  const veto = disruptionVeto(member, isDead(facts, member))
+  if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
+  return dataAtRisk(facts.observed, [member])
+}
+
+/** What asks that the node is left alone, to follow its name. The pods of a dead node do not run, so they have no say. */
+export function disruptionVeto({ node, workload }: Member, dead = node?.ready === false): string | undefined {
+  if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
+  const pods = dead ? [] : (workload?.protectedPods ?? [])
+  return pods.length === 0 ? undefined : `runs pods that are annotated do-not-disrupt: ${someOf(pods)}`
 }
 
 function providerLimit(facts: RunFacts, member: Member): string | undefined {

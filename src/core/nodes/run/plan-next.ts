@@ -11,6 +11,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
+import { beforeBatch, strandedProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import type { Work } from '../limits/pick-batch.ts'
 import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
@@ -111,7 +112,7 @@ function proceed(facts: RunFacts, procedure: Procedure): Step {
   const notes = work.leftOut.map(({ name, reason, message }) =>
     note(reason, `${name} is left out: ${message}`, 'Warning', aboutNode(name)),
   )
-  if (pick === undefined) return procedure.beforeSuccess?.(facts) ?? nothingLeft(facts, notes)
+  if (pick === undefined) return procedure.beforeSuccess?.(facts) ?? nothingLeft(facts, work, notes)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, notes)
   const problems = [...baking(facts), ...spent(pick), ...preflight(facts, pick.members)]
@@ -142,7 +143,7 @@ export function freezesOf(facts: RunFacts): readonly { readonly reason: string }
 }
 
 /** Nodes that an earlier run left behind and that are still on their way back are waited for. */
-function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {
+function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step['notes']>): Step {
   const unlisted = unlistedMachines(facts)
   if (unlisted.length > 0) {
     const message = `the provider lists no machine for ${named(unlisted)}, so its settings are unknown`
@@ -155,8 +156,15 @@ function nothingLeft(facts: RunFacts, notes: NonNullable<Step['notes']>): Step {
     const message = `${waiting.length} node(s) of an earlier run are not back yet: ${named(waiting)}`
     return wait(facts, [{ reason: NodeReason.PreflightFailed, message }])
   }
+  const pending = strandedProblem(facts)
+  if (pending !== undefined) return wait(facts, [pending])
   const done = facts.holder.done ?? 0
   const message = successMessage(facts, notes.length)
+  const withData = leftOut.filter(({ reason }) => reason === NodeReason.LocalData)
+  if (withData.length > 0) {
+    const kept = `${message}; kept for their data: ${named(withData)}`
+    return { ...end(facts, { phase: 'Failed', reason: NodeReason.LocalData, message: kept }), notes }
+  }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
   return {
     ...end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message }),
@@ -230,10 +238,9 @@ export function giveUp(facts: RunFacts, problem: Problem): Step {
 }
 
 export function claim(facts: RunFacts, pick: BatchSelection): Step {
-  const { holdSince: _over, ...rest } = facts.holder
   const batch = { startedAt: formatTimestamp(facts.now), group: pick.group.name, nodes: pick.members.map(entryOf) }
   return {
-    actions: [setHolder(facts.observed.cluster, { ...rest, batch })],
+    actions: [setHolder(facts.observed.cluster, { ...beforeBatch(facts.holder), batch })],
     notes: [
       note(NodeReason.BatchClaimed, `next: ${named(pick.members)} (${pick.message})`),
       ...foreignCordonNotes(pick.members.flatMap(({ node }) => node ?? [])),

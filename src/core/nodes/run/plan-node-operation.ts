@@ -16,6 +16,8 @@ import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
+import { recordBeforeEvicting } from '../limits/evicted-pods.ts'
+import { protectData } from '../limits/local-data.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { NodesObserved } from '../model.ts'
 import { planReplace } from '../replace/plan-replace.ts'
@@ -41,7 +43,7 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   const facts = mine ? runFacts(observed, holder, now) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
-    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planHeld(facts)))
+    facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
   return {
     actions: step.actions ?? [],
     notes: step.notes ?? [],
@@ -83,6 +85,9 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
   reason: NodeReason.Released,
   message: message ?? '',
 })
+
+/** These two rules hold for every planner that evicts or terminates. */
+const planGuarded = (facts: RunFacts): Step => protectData(facts, recordBeforeEvicting(facts, planHeld(facts)))
 
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.holder

@@ -1,6 +1,8 @@
 /** Which workers a scale-down removes, and where a scale-up puts new ones. Both keep the zones balanced. */
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Member } from '../model.ts'
+import { dataAtRisk } from '../limits/local-data.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import { disruptionVeto } from '../run/left-out.ts'
 import { isServing } from '../run/run-facts.ts'
 import { outOfDate } from '../settings/out-of-date.ts'
 
@@ -13,13 +15,19 @@ function rankOf(member: Member): number {
   return member.node.holdsOperator ? 2 : 1
 }
 
-/** By rank, then from the largest zone, then outdated before current, then newest first. Never a node annotated do-not-disrupt. */
-export function pickForRemoval(members: readonly Member[], { settings }: NodeGroup, count: number): Member[] {
+export function whyItStays(observed: NodesObserved, member: Member): string | undefined {
+  const veto = disruptionVeto(member)
+  return veto === undefined ? dataAtRisk(observed, [member])?.message : `${member.name} ${veto}`
+}
+
+/** By rank, then from the largest zone, then outdated before current, then newest first. Never a node that has to stay. */
+export function pickForRemoval(observed: NodesObserved, { name: group, settings }: NodeGroup, count: number): Member[] {
+  const members = observed.members.filter((member) => member.group === group)
   const isOutdated = ({ machine }: Member): number => Number(outOfDate(machine, settings).length > 0)
   const age = ({ node, name }: Member): string => `${node?.createdAt} ${name}`
   const candidates = new Set(
     members
-      .filter(({ node }) => !node?.doNotDisrupt)
+      .filter((member) => whyItStays(observed, member) === undefined)
       .sort((a, b) => isOutdated(b) - isOutdated(a) || (age(a) < age(b) ? 1 : -1)),
   )
   const sizes = zoneSizes(members)

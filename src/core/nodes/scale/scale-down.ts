@@ -4,7 +4,8 @@
  *   cordon all -> drain all     a failure, the deadline or a cancellation ends the operation, and the release uncordons them all
  *   terminate -> delete Node    runs to its end; a node whose machine cannot be terminated is uncordoned
  *
- * No drain starts before all are cordoned, so that no pod moves to a node that is about to go.
+ * No drain starts before all are cordoned, so that no pod moves to a node that is about to go. No machine is terminated before
+ * the evicted pods have a place, because until then giving up costs nothing.
  */
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { Batch, BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -12,6 +13,8 @@ import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
+import { strandedProblem } from '../limits/evicted-pods.ts'
+import { dataAtRisk, dataProblem } from '../limits/local-data.ts'
 import { missingData, named, type Problem, preflight } from '../limits/preflight.ts'
 import { isDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
@@ -23,7 +26,7 @@ import { isCancelled } from '../run/cancellation.ts'
 import { describeFailure, isPermanent, mayStillRun, request } from '../run/machine-step.ts'
 import { drainStep, markAndCordon } from '../run/node-step.ts'
 import { cancelled, claim, end, freezesOf, wait } from '../run/plan-next.ts'
-import { batchDeadline, type RunFacts } from '../run/run-facts.ts'
+import { batchDeadline, isServing, type RunFacts } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
 import { failStep, type NextStep, type StepView } from '../run/step-view.ts'
 import { isOverdue, storeScale } from './scale-progress.ts'
@@ -86,12 +89,12 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
       batch,
       views.map((view) => ({ ...view, ...failStep(reason, message(view)) })),
     )
-  const rival = rivalOperation(facts.observed)
-  if (rival !== undefined) return failAll(rival.reason, () => rival.message)
+  const fatal = rivalOperation(facts.observed) ?? dataAtRisk(facts.observed, leavingMembers(facts, scale))
+  if (fatal !== undefined) return failAll(fatal.reason, () => fatal.message)
   if (views.some(hasFailed)) return fail(facts, batch, views)
-  const freezes = freezesOf(facts).map(({ reason }) => ({ reason: NodeReason.Frozen, message: `frozen: ${reason}` }))
-  const [blocker] = [...freezes, ...removalBlockers(facts, scale)]
-  if (blocker === undefined && views.every(({ action }) => action === undefined)) {
+  const isDrained = views.every(({ action }) => action === undefined)
+  const blocker = blockerOf(facts, scale, isDrained)
+  if (blocker === undefined && isDrained) {
     const message = `${named(batch.nodes)} drained; removing the machines`
     return storeScale(
       facts,
@@ -111,6 +114,13 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
     NodeReason.Draining,
     views.map((view) => (allCordoned || isCordoning(view) ? view : withoutAction(view))),
   )
+}
+
+function blockerOf(facts: RunFacts, scale: ScaleTarget, isDrained: boolean): Problem | undefined {
+  const freezes = freezesOf(facts).map(({ reason }) => ({ reason: NodeReason.Frozen, message: `frozen: ${reason}` }))
+  const [blocker] = [...freezes, ...removalBlockers(facts, scale)]
+  const takesRoom = isDrained && leavingMembers(facts, scale).some(isServing)
+  return blocker ?? (takesRoom ? strandedProblem(facts, scale.nodes) : undefined)
 }
 
 function paused(facts: RunFacts, views: readonly StepView[], { reason, message: why }: Problem): Step {
@@ -193,9 +203,18 @@ function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, memb
   if (machine.state === 'Terminating') return waitForRemoval(facts, scale, 'its machine is terminating')
   return (
     givenUp(facts, scale, machine) ??
+    keptForData(facts, scale, member) ??
     emptying(facts, entry, member) ??
     request(step, machine, terminate(scale, entry.name, machine.id))
   )
+}
+
+function keptForData(facts: RunFacts, scale: ScaleTarget, member: Member | undefined): NextStep | undefined {
+  const problem = member && dataProblem(facts.observed, [member])
+  if (problem === undefined) return undefined
+  return problem.reason === NodeReason.LocalData
+    ? failStep(problem.reason, problem.message)
+    : waitForRemoval(facts, scale, problem.message)
 }
 
 function deleteNode(facts: RunFacts, scale: ScaleTarget, { name, machineId }: BatchNode, node: NodeFacts): NextStep {

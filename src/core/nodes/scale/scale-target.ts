@@ -3,10 +3,11 @@ import { MAX_BATCH, type NodeGroup, type OperationHolder } from '../../../api/v1
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
+import { dataAtRisk } from '../limits/local-data.ts'
 import { missingData, named, type Problem } from '../limits/preflight.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { hasMachine, isServing, type RunFacts } from '../run/run-facts.ts'
-import { pickForRemoval } from './placement.ts'
+import { pickForRemoval, whyItStays } from './placement.ts'
 
 export type ScaleTarget = NonNullable<OperationHolder['scale']>
 
@@ -54,10 +55,16 @@ function shrinkage(
   requested: readonly Member[],
 ): ScaleTarget | string {
   const { from } = target
-  const members = observed.members.filter((member) => member.group === group.name)
-  const leaving = requested.length > 0 ? requested : pickForRemoval(members, group, from - target.to)
-  if (leaving.length < from - target.to)
-    return `only ${leaving.length} node(s) of group ${group.name} can be removed; the others are annotated do-not-disrupt`
+  const leaving = requested.length > 0 ? requested : pickForRemoval(observed, group, from - target.to)
+  if (leaving.length < from - target.to) {
+    const [why] = observed.members.flatMap(
+      (member) => (member.group === group.name && whyItStays(observed, member)) || [],
+    )
+    return `only ${leaving.length} node(s) of group ${group.name} can be removed; ${why}`
+  }
+  const kept =
+    leaving.map((member) => whyItStays(observed, member)).find(Boolean) ?? dataAtRisk(observed, leaving)?.message
+  if (kept !== undefined) return kept
   const nodes = leaving.map(({ name }) => name)
   return whileUnwell(observed, leaving) ?? noWorkerRemains(observed, nodes) ?? { ...target, nodes }
 }
@@ -78,7 +85,6 @@ function requestedMembers({ operation, members }: NodesObserved): Member[] | str
       members.find(({ machine }) => machine?.name === name || machine?.id === name)
     if (member === undefined) return `there is no node ${name} in any node group`
     if (member.type !== 'worker') return `${name} is of type ${member.type}; only workers can be removed`
-    if (member.node?.doNotDisrupt) return `${name} is annotated do-not-disrupt`
     requested.add(member)
   }
   return [...requested]

@@ -1,0 +1,116 @@
+/**
+ * No batch starts, and no operation succeeds, while pods that it evicted have no node. Their successors are recognized by their
+ * controller, which is stored in the claim before the eviction, so an operator that takes over knows them too.
+ */
+import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { someOf } from '../../drain/blockers.ts'
+import { controllerOf, isFinished, isTerminating, podName } from '../../drain/pod.ts'
+import type { PlacementPod, SchedulingFacts } from '../../placement/model.ts'
+import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
+import { setHolder } from '../cluster/held-cluster.ts'
+import { overridesOf } from '../run/overrides.ts'
+import { isServing, type RunFacts } from '../run/run-facts.ts'
+import type { Step } from '../run/step.ts'
+import { podsGivenUp } from './local-data.ts'
+import type { Problem } from './preflight.ts'
+
+type Evicted = NonNullable<OperationHolder['evicted']>[number]
+
+/** A pod that the scheduler has not tried yet has no place either. One behind a scheduling gate does not ask for one. */
+const lacksNode = (pod: PlacementPod): boolean =>
+  !pod.spec?.nodeName &&
+  !isFinished(pod) &&
+  !isTerminating(pod) &&
+  !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulingGated')
+
+const waitingByController = ({ observed }: RunFacts): Map<string | undefined, PlacementPod[]> =>
+  Map.groupBy((observed.scheduling?.pods ?? []).filter(lacksNode), (pod) => controllerOf(pod)?.uid)
+
+/** Turns a step that would evict pods of controllers that are not stored yet into the write that stores them. */
+export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
+  if (!step.actions?.some(({ kind }) => kind === 'DrainNode')) return step
+  const { holder, entries, byName, observed } = facts
+  const known = new Map(holder.evicted?.map((record) => [record.uid, record]))
+  // The pods of a node that is down were not running, so the operation takes nothing from them.
+  const serving = [...entries.keys()].flatMap((name) => byName.get(name) ?? []).filter(isServing)
+  const onNodes = serving.flatMap(({ workload }) => workload?.controllers ?? [])
+  const needed = new Set([...new Set(onNodes)].slice(0, MAX_EVICTED))
+  if ([...needed].every((uid) => known.has(uid))) return step
+  const waiting = waitingByController(facts)
+  const evicted = [
+    ...[...known.values()].filter(({ uid }) => !needed.has(uid)),
+    ...[...needed].map((uid) => known.get(uid) ?? omitUndefined<Evicted>({ uid, pending: waiting.get(uid)?.length })),
+  ].slice(-MAX_EVICTED)
+  return { ...step, actions: [setHolder(observed.cluster, { ...holder, evicted })] }
+}
+
+/** Controllers of earlier batches whose pods are still watched. It keeps the claim small in a large cluster. */
+const KEPT = 500
+
+/** The claim as a new batch starts with it. */
+export function beforeBatch({ holdSince: _over, evicted, ...holder }: OperationHolder): OperationHolder {
+  return evicted === undefined ? holder : { ...holder, evicted: evicted.slice(-KEPT) }
+}
+
+/** Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs. */
+function displacedPods(facts: RunFacts): PlacementPod[] {
+  const { evicted = [] } = facts.holder
+  if (evicted.length === 0) return []
+  const waiting = waitingByController(facts)
+  const newestLast = (a: PlacementPod, b: PlacementPod): number =>
+    (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
+  return evicted.flatMap(({ uid, pending = 0 }) => (waiting.get(uid) ?? []).toSorted(newestLast).slice(pending))
+}
+
+/** Only the end of the running batch can give these pods a node again. */
+export const hasDisplacedPods = (facts: RunFacts): boolean =>
+  facts.batch !== undefined && displacedPods(facts).length > 0
+
+/** Pods that the running batch evicted are still shutting down. */
+export function isEvicting({ observed, holder, entries }: RunFacts): boolean {
+  const evicted = new Set<string | undefined>(holder.evicted?.map(({ uid }) => uid))
+  return (observed.scheduling?.pods ?? []).some(
+    (pod) => isTerminating(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerOf(pod)?.uid),
+  )
+}
+
+/** Nothing that the operation does would give such a pod a node. */
+function isBehindForeignCordon({ byName }: RunFacts, scheduling: SchedulingFacts, pod: PlacementPod): boolean {
+  const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
+  const uncordoned = new Set(cordoned.filter((name) => byName.get(name)?.node?.cordon !== 'ours'))
+  return (
+    uncordoned.size > 0 &&
+    judgePod(scheduling, pod).verdict === 'DoesNotFit' &&
+    judgePod(scheduling, pod, { uncordoned }).verdict === 'Fits'
+  )
+}
+
+/** Before the end, or before a scale-down removes `leaving`. Whoever allowed evictions without room expects pending pods then. */
+export const strandedProblem = (facts: RunFacts, leaving: readonly string[] = []): Problem | undefined =>
+  overridesOf(facts.observed).allowNoRoom ? undefined : pendingProblem(facts, leaving)
+
+/** With `leaving`, pods that will find a node once those nodes are gone do not count. */
+export function pendingProblem(facts: RunFacts, leaving: readonly string[] = []): Problem | undefined {
+  const { scheduling } = facts.observed
+  if (scheduling === undefined || overridesOf(facts.observed).allowPendingPods) return undefined
+  const later = leaving.length === 0 ? undefined : withoutNodes(scheduling, leaving)
+  const givenUp = podsGivenUp(facts.observed)
+  const pods = displacedPods(facts)
+    .filter((pod) => !givenUp.has(podName(pod)) && !isBehindForeignCordon(facts, scheduling, pod))
+    .filter((pod) => later === undefined || !waitsForRemoval(scheduling, later, pod))
+  if (pods.length === 0) return undefined
+  const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])
+  const message = `evicted pods have no node: ${someOf(pods.map(podName))} (${why})`
+  return { reason: NodeReason.PodsPending, message }
+}
+
+const withoutNodes = (scheduling: SchedulingFacts, names: readonly string[]): SchedulingFacts => ({
+  ...scheduling,
+  nodes: scheduling.nodes.filter(({ metadata }) => !names.includes(metadata.name)),
+})
+
+/** An empty, cordoned node still counts as a domain of a spread constraint. */
+const waitsForRemoval = (now: SchedulingFacts, later: SchedulingFacts, pod: PlacementPod): boolean =>
+  judgePod(now, pod).verdict === 'DoesNotFit' && judgePod(later, pod).verdict === 'Fits'

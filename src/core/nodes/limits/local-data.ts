@@ -1,0 +1,77 @@
+/** No machine is terminated that holds the only copy of a volume, unless the operation names that volume. Destroy is exempt. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { claimsOf, podName } from '../../drain/pod.ts'
+import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
+import { boundClaimOf } from '../../placement/snapshot.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
+import type { NodeAction } from '../run/action.ts'
+import { overridesOf } from '../run/overrides.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { note, POLL_MS, type Step } from '../run/step.ts'
+import type { Problem } from './preflight.ts'
+
+const terminates = (observed: NodesObserved): boolean => observed.operation.spec.type === 'Scale' || isReplace(observed)
+
+/** A provider's list may be incomplete, so a machine counts as gone only when its Node is silent too. */
+const canLoseData = ({ machine, node }: Member): boolean =>
+  machine === undefined ? node?.ready === true : machine.state !== 'Terminating'
+
+/** What the operation would lose with these machines, if they go together. */
+export function copiesAtRisk(observed: NodesObserved, going: readonly Member[]): OnlyCopy[] {
+  const { scheduling } = observed
+  if (scheduling === undefined || !terminates(observed)) return []
+  const { discardVolumes = [] } = overridesOf(observed)
+  const names = going.map(({ name }) => name)
+  return going
+    .filter(canLoseData)
+    .flatMap(({ name }) => onlyCopiesOn(scheduling, name, names) ?? [])
+    .filter(({ volume }) => !discardVolumes.includes(volume))
+}
+
+export function dataAtRisk(observed: NodesObserved, going: readonly Member[]): Problem | undefined {
+  const copies = copiesAtRisk(observed, going)
+  if (copies[0] === undefined) return undefined
+  const advice = `move the data, or give it up with --discard-volume ${copies[0].volume}`
+  return { reason: NodeReason.LocalData, message: `${describeOnlyCopies(copies)}: ${advice}` }
+}
+
+/** Like `dataAtRisk`, and volumes that cannot be listed are a problem too. That may pass, so it leaves no node out. */
+export function dataProblem(observed: NodesObserved, going: readonly Member[]): Problem | undefined {
+  const { scheduling } = observed
+  if (scheduling === undefined || scheduling.volumes !== undefined) return dataAtRisk(observed, going)
+  if (!terminates(observed) || !going.some((member) => member.node !== undefined && canLoseData(member)))
+    return undefined
+  const why = scheduling.unreadable.find(({ resource }) => resource === 'persistentvolumes')?.message
+  const message = `no machine is terminated while the PersistentVolumes cannot be listed${why ? `: ${why}` : ''}`
+  return { reason: NodeReason.NoData, message }
+}
+
+/** `namespace/name` of the pods that mount a discarded volume. They cannot have a place afterwards, and nobody expects it. */
+export function podsGivenUp(observed: NodesObserved): Set<string> {
+  const { discardVolumes } = overridesOf(observed)
+  if (discardVolumes === undefined || !terminates(observed)) return new Set()
+  const { volumes = [], pods = [] } = observed.scheduling ?? {}
+  const claims = new Set(volumes.filter(({ metadata }) => discardVolumes.includes(metadata.name)).map(boundClaimOf))
+  return new Set(pods.filter((pod) => claimsOf(pod).some((claim) => claims.has(claim))).map(podName))
+}
+
+/** The last look before any termination, whichever planner asks for it. The executor plans again on a fresh list of volumes. */
+export function protectData({ observed, byName, now }: RunFacts, step: Step): Step {
+  const problemOf = (action: NodeAction): Problem | undefined => {
+    const member = action.kind === 'TerminateMachine' ? byName.get(action.node) : undefined
+    return member && dataProblem(observed, [member])
+  }
+  const { actions = [], notes = [], wakeAt = [] } = step
+  const [problem] = actions.flatMap((action) => problemOf(action) ?? [])
+  if (problem === undefined) return step
+  const message = `paused: ${problem.message}`
+  return {
+    ...step,
+    actions: actions.filter((action) => problemOf(action) === undefined),
+    notes: [...notes, note(problem.reason, message, 'Warning')],
+    reason: problem.reason,
+    message,
+    wakeAt: [...wakeAt, now + POLL_MS],
+  }
+}

@@ -1,0 +1,60 @@
+/**
+ * A place first: no pod is evicted unless it fits on a node that is in service outside the batch. In a restart in place, or a
+ * replacement without surge, it may also wait for its node or the successor. What the filters cannot judge is let through.
+ */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
+import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
+import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
+import type { Member } from '../model.ts'
+import { isSpareMember, surges } from '../replace/claim-replacements.ts'
+import { notInService } from '../replace/ledger.ts'
+import { isCordonedInAdvance } from '../replace/node-labels.ts'
+import { isReplace } from '../replace/strategy.ts'
+import { overridesOf } from '../run/overrides.ts'
+import { isServing, type RunFacts } from '../run/run-facts.ts'
+import { podsGivenUp } from './local-data.ts'
+import type { Problem } from './preflight.ts'
+
+export function placementRequest(facts: RunFacts, going: readonly Member[]): PlacementRequest {
+  const { observed } = facts
+  const namesOf = (members: readonly Member[]): Set<string> => new Set(members.map(({ name }) => name))
+  return {
+    leaving: going.map(({ name }) => name),
+    notInService: namesOf(observed.members.filter((member) => notInService(observed, member) !== undefined)),
+    uncordoned: namesOf(observed.members.filter(({ node }) => node !== undefined && isCordonedInAdvance(node))),
+    ...futureRoom(facts, going),
+  }
+}
+
+function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRequest, 'coming' | 'afterwards'> {
+  const { observed, batch, holder } = facts
+  const nodesOf = (members: readonly Member[]): PlacementNode[] =>
+    members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
+  // The replacements of a running batch with surge have joined, so they are judged as they are.
+  if (holder.type === 'Scale' || batch?.surge) return {}
+  if (!isReplace(observed)) return { afterwards: nodesOf(going).map(restartedNode) }
+  const successors = nodesOf(going.filter((member) => !isSpareMember(facts, member))).map((node) => successorOf(node))
+  return batch === undefined && surges(facts, going) ? { coming: successors } : { afterwards: successors }
+}
+
+/** Placing pods is expensive in a large cluster, so a drain that only waits does not ask. A node that is down runs no pods. */
+const isAboutToEvict = (member: Member): boolean =>
+  isServing(member) && (member.drain?.outcome ?? 'InProgress') === 'InProgress' && member.drain?.actions?.length !== 0
+
+/** The pods of these nodes that would have no place. */
+export function podsWithoutRoom(facts: RunFacts, going: readonly Member[]): PodPlacement[] {
+  const { scheduling } = facts.observed
+  const evicting = new Set(going.filter(isAboutToEvict).map(({ name }) => name))
+  if (scheduling === undefined || evicting.size === 0 || overridesOf(facts.observed).allowNoRoom) return []
+  const givenUp = podsGivenUp(facts.observed)
+  return placePods(scheduling, placementRequest(facts, going)).filter(
+    ({ verdict, from, pod }) => verdict === 'DoesNotFit' && evicting.has(from) && !givenUp.has(pod),
+  )
+}
+
+export function roomProblem(facts: RunFacts, going: readonly Member[]): Problem | undefined {
+  const unplaced = describeUnplaced(podsWithoutRoom(facts, going))
+  if (unplaced === undefined) return undefined
+  return { reason: NodeReason.NoRoom, message: `${unplaced}: make room, or start again with --allow-no-room` }
+}
