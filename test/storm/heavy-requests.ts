@@ -104,6 +104,19 @@ const BODIES: readonly HeavyRequest[] = [
     makeBody: () => `{"kind":"ConfigMap","data":${nested(1_000_000, '[', ']')}}`,
   },
   {
+    name: 'JSON that ends in a text of 1,000,000 quotes',
+    refused: 400,
+    method: 'POST',
+    path: CONFIG_MAPS,
+    makeBody: () => `{"kind":"${'\\"'.repeat(1_000_000)}`,
+  },
+  {
+    name: '1,000,000 numbers, one of them too long for a double',
+    method: 'POST',
+    path: CONFIG_MAPS,
+    makeBody: () => `{"metadata":{"name":"numbers"},"numbers":[${'1,'.repeat(1_000_000)}9007199254740993]}`,
+  },
+  {
     name: 'YAML nested 100,000 levels deep',
     refused: 400,
     method: 'POST',

@@ -4,11 +4,11 @@ import type { IncomingMessage } from 'node:http'
 import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
-import { isDeeperThan, isObject, MAX_DEPTH } from '../schema/json.ts'
-import { inTurns, type Steps } from '../turns.ts'
+import { isObject } from '../schema/json.ts'
+import { inTurns, type Steps, step } from '../turns.ts'
 import { convertYaml } from '../yaml/convert-yaml.ts'
-import { findDuplicateFields } from './duplicate-fields.ts'
-import { jsonProblem, notAnObject, unrecognised } from './unrecognised.ts'
+import { scanJson } from './scan-json.ts'
+import { notAnObject, unrecognised } from './unrecognised.ts'
 
 /** What the real server takes `[k8s MaxRequestBodyBytes]`. */
 const BODY_LIMIT_BYTES = 3 * 1024 * 1024
@@ -91,21 +91,14 @@ export function parseJson(text: string, findings?: FieldFindings): Promise<unkno
 }
 
 function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
-  let value: unknown
+  const { duplicates, truncated } = yield* scanJson(text)
+  for (const path of duplicates) findings?.duplicate(path)
   try {
-    value = parseExactJson(text)
+    return yield* step(parseExactJson(text))
   } catch (error) {
-    const problem = jsonProblem(text, error)
+    const problem = truncated ? 'unexpected end of JSON input' : messageOf(error)
     throw new SyntaxProblem('JSON', problem, `couldn't get version/kind; json parse error: ${problem}`, error)
   }
-  yield
-  checkDepth(value)
-  yield
-  if (findings !== undefined && findings.mode !== 'Ignore') {
-    for (const path of findDuplicateFields(text)) findings.duplicate(path)
-    yield
-  }
-  return value
 }
 
 /** @throws ApiError 400 */
@@ -146,10 +139,6 @@ function protobufProblem(body: Buffer, error: unknown): string {
   if (body.subarray(0, PROTOBUF_PREFIX.length).equals(PROTOBUF_PREFIX)) return messageOf(error)
   const prefix = [...PROTOBUF_PREFIX].join(' ')
   return `provided data does not appear to be a protobuf message, expected prefix [${prefix}]`
-}
-
-function checkDepth(value: unknown): void {
-  if (isDeeperThan(value, MAX_DEPTH)) throw badRequest(`the body nests deeper than ${MAX_DEPTH} levels`)
 }
 
 function messageOf(error: unknown): string {

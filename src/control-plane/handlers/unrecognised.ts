@@ -23,22 +23,3 @@ export function notAnObject(value: unknown): string {
   const found = Array.isArray(value) ? 'array' : value === true || value === false ? 'bool' : typeof value
   return `couldn't get version/kind; json parse error: json: cannot unmarshal ${found} into Go value of type ${TYPE_META}`
 }
-
-/** What is wrong with a text that is not JSON. */
-export function jsonProblem(text: string, error: unknown): string {
-  if (isTruncated(text)) return 'unexpected end of JSON input'
-  return error instanceof Error ? error.message : String(error)
-}
-
-/** The text ends inside a string, an object or an array, or holds nothing. */
-function isTruncated(text: string): boolean {
-  // Whole strings are taken out first: brackets in them mean nothing.
-  const rest = text.replaceAll(/"(?:[^"\\]|\\.)*"/gs, '')
-  const depth = [...rest].reduce((sum, char) => sum + step(char), 0)
-  return rest.includes('"') || depth > 0 || text.trim() === ''
-}
-
-function step(char: string): number {
-  if (char === '{' || char === '[') return 1
-  return char === '}' || char === ']' ? -1 : 0
-}

@@ -5,13 +5,13 @@ import { ApiError, badRequest, invalid } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
-import { pruneUnknown, RESOURCE_FIELDS } from '../schema/prune.ts'
+import { pruneInSteps, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
 import { type Steps, step } from '../turns.ts'
 import { apiVersionOf } from './api-version.ts'
 import { decodeProblem } from './decode-problem.ts'
-import type { FieldFindings } from './field-findings.ts'
+import { type FieldFindings, MAX_FINDINGS } from './field-findings.ts'
 import { type DraftMeta, readMeta } from './object-meta.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
@@ -40,7 +40,8 @@ export function* decodeObject(definition: ResourceDefinition, body: unknown, fin
   yield
   const meta = yield* step(readMetaOf(definition, metadata, findings))
   if (definition.prune) {
-    for (const path of pruneUnknown(definition.schema(), fields, definition.resolve)) findings.unknown(path)
+    const removed = yield* pruneInSteps(definition.schema(), fields, definition.resolve)
+    for (const path of removed.slice(0, MAX_FINDINGS)) findings.unknown(path)
     yield
   }
   return { meta, fields, errors: definition.origin === 'builtin' ? yield* readBuiltin(definition, fields) : [] }

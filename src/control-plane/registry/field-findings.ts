@@ -4,7 +4,7 @@ import { badRequest } from '../errors.ts'
 export type FieldValidation = 'Strict' | 'Warn' | 'Ignore'
 
 /** What is found beyond these is not told `[k8s saveStrictError]`. */
-const MAX_FINDINGS = 100
+export const MAX_FINDINGS = 100
 
 export class FieldFindings {
   readonly mode: FieldValidation

@@ -15,3 +15,10 @@ it('keeps every int64 through parsing, copying, comparing and YAML', async () =>
     }),
   )
 })
+
+it.each([
+  '[0.12345678901234568,1.2345678901234568e+29,12345678901234567000]',
+  '{"__proto__":9007199254740993,"a":"\\" 9007199254740993","b":[{"c":-9007199254740993}]}',
+])('leaves fractions, strings and names alone in %s', (text) => {
+  expect(JSON.stringify(parseExactJson(text))).toBe(text)
+})

@@ -1,4 +1,5 @@
 /** Kubernetes keeps 64-bit integers, and a JavaScript number holds 53 bits. The few that do not fit are kept as their digits. */
+import { randomUUID } from 'node:crypto'
 
 export const { rawJSON } = JSON as JSON & { rawJSON(text: string): unknown }
 /** The largest number that is still an int64. */
@@ -47,11 +48,37 @@ export function rounded(value: unknown): unknown {
 
 const LONG_INTEGER = /(?:^|[\s:,[])-?\d{16}/
 
-/** `JSON.parse` without rounding. A reviver makes parsing several times slower, so most texts go without. */
+/** Random, so that no client can send it. */
+const MARK = randomUUID()
+
+/**
+ * `JSON.parse` without rounding. Long integers are parsed as marked strings and replaced afterwards, because a reviver is called
+ * for every value and makes parsing up to fifty times slower.
+ */
 export function parseExactJson(text: string): unknown {
-  return JSON.parse(text, LONG_INTEGER.test(text) ? revive : undefined)
+  // The text is parsed as it is first, so that a syntax error quotes what the client sent.
+  const value: unknown = JSON.parse(text)
+  if (!LONG_INTEGER.test(text)) return value
+  const marked = mark(text)
+  return marked.length === text.length ? value : unmark(JSON.parse(marked))
 }
 
-function revive(_key: string, value: unknown, { source = '' } = {}): unknown {
-  return typeof value === 'number' && /^-?\d{16,19}$/.test(source) ? exactInteger(BigInt(source)) : value
+const WHOLE_LONG_INTEGER = /(?<![\d.eE+-])-?\d{16,19}(?![\d.eE])/g
+
+function mark(text: string): string {
+  let [at, inString] = [0, false]
+  return text.replace(WHOLE_LONG_INTEGER, (digits, offset: number) => {
+    for (; at < offset; at += text[at] === '\\' ? 2 : 1) if (text[at] === '"') inString = !inString
+    return inString ? digits : `"${MARK}${digits}"`
+  })
+}
+
+function unmark(value: unknown): unknown {
+  if (typeof value === 'string') return value.startsWith(MARK) ? exactInteger(BigInt(value.slice(MARK.length))) : value
+  if (Array.isArray(value)) return value.map(unmark)
+  if (typeof value !== 'object' || value === null) return value
+  const fields = value as Record<string, unknown>
+  // `JSON.parse` makes `__proto__` an own field, so assigning to it is safe here.
+  for (const key of Object.keys(fields)) fields[key] = unmark(fields[key])
+  return fields
 }

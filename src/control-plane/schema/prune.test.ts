@@ -1,6 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { pruneUnknown } from './prune.ts'
+import { atOnce } from '../turns.ts'
+import { pruneInSteps, pruneUnknown } from './prune.ts'
 import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'
 import { validateValue } from './validate.ts'
@@ -112,4 +113,13 @@ describe('pruneUnknown', () => {
       { numRuns: 100, seed: 7 },
     )
   })
+})
+
+it('prunes a large value in many steps, to the same result', () => {
+  const schema = { properties: { list: { items: { properties: { a: {} } } } } }
+  const value = { list: Array.from({ length: 5000 }, () => ({ a: 1, b: 2 })), z: 1 }
+  const steps = pruneInSteps(schema, value, noReferences)
+  expect(steps.next().done).toBe(false)
+  expect(atOnce(steps)).toHaveLength(5001)
+  expect(value).toEqual({ list: Array(5000).fill({ a: 1 }) })
 })

@@ -2,6 +2,7 @@
  * Drops fields that the schema does not specify. The root, and every embedded resource, keeps apiVersion, kind and
  * metadata; an embedded one only the fields that metadata has. Below `x-kubernetes-preserve-unknown-fields` unknown fields stay, but specified ones are pruned.
  */
+import { atOnce, type Steps } from '../turns.ts'
 import { childPath, indexPath } from './field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
@@ -12,7 +13,13 @@ export const RESOURCE_FIELDS: ReadonlySet<string> = new Set(['apiVersion', 'kind
 interface Walk {
   readonly resolve: ResolveRef
   readonly removed: string[]
+  /** Fields and items that may still be visited in this step. */
+  budget: number
+  /** What is left for later steps. The order does not matter, because each field is judged by itself. */
+  readonly later: (() => void)[]
 }
+
+const VISITS_PER_STEP = 2000
 
 interface Here {
   readonly path: string
@@ -21,15 +28,40 @@ interface Here {
 
 /** Prunes `value`, a whole resource, in place; answers the removed paths, sorted: `spec.foo`, `spec.items[0].bar`. */
 export function pruneUnknown(schema: Schema, value: unknown, resolve: ResolveRef): string[] {
+  return atOnce(pruneInSteps(schema, value, resolve))
+}
+
+export function pruneInSteps(schema: Schema, value: unknown, resolve: ResolveRef): Steps<string[]> {
   const root = resolveSchema(schema, resolve)
-  return prunePart({ ...root, 'x-kubernetes-embedded-resource': true }, value, resolve)
+  return walkAll({ ...root, 'x-kubernetes-embedded-resource': true }, value, resolve)
 }
 
 /** The same for a part of a resource, such as the default of a field. */
 export function prunePart(schema: Schema, value: unknown, resolve: ResolveRef): string[] {
-  const walk: Walk = { resolve, removed: [] }
+  return atOnce(walkAll(schema, value, resolve))
+}
+
+function* walkAll(schema: Schema, value: unknown, resolve: ResolveRef): Steps<string[]> {
+  const walk: Walk = { resolve, removed: [], budget: VISITS_PER_STEP, later: [] }
   prune(schema, value, walk, { path: '', depth: 0 })
+  for (let next = walk.later.pop(); next !== undefined; next = walk.later.pop()) {
+    yield
+    walk.budget = VISITS_PER_STEP
+    next()
+  }
   return walk.removed.sort()
+}
+
+/** A plain loop that can be resumed: a generator for each object would slow down every ordinary request. */
+function visitEach<T>(items: readonly T[], walk: Walk, visit: (item: T, index: number) => void, from = 0): void {
+  for (let index = from; index < items.length; index += 1) {
+    if (walk.budget <= 0) {
+      walk.later.push(() => visitEach(items, walk, visit, index))
+      return
+    }
+    walk.budget -= 1
+    visit(items[index] as T, index)
+  }
 }
 
 function prune(schema: Schema | undefined, value: unknown, walk: Walk, here: Here): void {
@@ -48,18 +80,17 @@ function isOpaque(schema: Schema): boolean {
 function pruneItems(schema: Schema | undefined, value: unknown[], walk: Walk, here: Here): void {
   const preserve = schema?.['x-kubernetes-preserve-unknown-fields'] === true
   if (preserve && schema?.items === undefined) return
-  for (const [index, item] of value.entries()) {
+  visitEach(value, walk, (item, index) => {
     prune(schema?.items, item, walk, { path: indexPath(here.path, index), depth: here.depth + 1 })
-  }
+  })
 }
 
 function pruneFields(schema: Schema, value: JsonObject, walk: Walk, here: Here): void {
   const isResource = schema['x-kubernetes-embedded-resource'] === true
-  for (const key of Object.keys(value)) {
+  visitEach(Object.keys(value), walk, (key) => {
     if (isResource && key === 'metadata' && here.depth > 0) pruneMetadata(value[key], walk, here)
-    if (isResource && RESOURCE_FIELDS.has(key)) continue
-    pruneField(schema, value, key, { walk, here })
-  }
+    if (!(isResource && RESOURCE_FIELDS.has(key))) pruneField(schema, value, key, { walk, here })
+  })
 }
 
 const METADATA_FIELDS: ReadonlySet<string> = new Set([
