@@ -12,6 +12,8 @@ export interface ControlPlaneOptions {
   readonly version?: string
   /** `sqlite`: one file, WAL; every acknowledged write survives a kill. `memory`: nothing is kept. */
   readonly storage: { readonly type: 'memory' } | SqliteStorage
+  /** Size of all stored objects, as JSON, beyond which clients cannot add to them. Default: no limit. */
+  readonly storageLimitBytes?: number
   /** Serving certificate and key, PEM. `createPki` makes them; a parent process makes them once and passes them on. */
   readonly tls: { readonly cert: string; readonly key: string }
   /** CA (PEM) whose client certificates are trusted: CN is the user, each O a group. Also published as `kube-root-ca.crt` data. */

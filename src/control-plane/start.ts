@@ -102,7 +102,8 @@ function createCore(
   crds: CrdLifecycle,
   onError: (error: unknown, context: string) => void,
 ): Core {
-  const store = new Store({ persistence, watchHistory: options.watchHistory ?? DEFAULT_WATCH_HISTORY, onError })
+  const { watchHistory = DEFAULT_WATCH_HISTORY, storageLimitBytes } = options
+  const store = new Store({ persistence, watchHistory, limitBytes: storageLimitBytes, onError })
   const informed: Readonly<Record<string, (definition: ResourceDefinition) => ResourceDefinition>> = {
     [CRD_RESOURCE]: (definition) => withCrdStrategy(definition, () => crds.modules()),
     pods: (definition) => withPriorityClasses(definition, priorityClasses(store)),

@@ -160,7 +160,7 @@ function storeNew(core: WriteCore, request: WriteRequest, object: StoredObject):
   const key = freeKey(core, storage, definition, object.metadata)
   if (dryRun) return { object, changed: true }
   markWritten(definition, object)
-  const entry = core.store.put(storage, key, toStorageVersion(definition, object), undefined)
+  const entry = core.store.putWithinLimit(storage, key, toStorageVersion(definition, object), undefined)
   return { object: viewOf(definition, entry).object, entry, changed: true }
 }
 

@@ -237,7 +237,7 @@ function* storeChanged(
   if (request.dryRun) return { object, changed: true }
   yield* prepareText(object)
   markWritten(definition, object)
-  const entry = core.store.put(storage, current.key, toStorageVersion(definition, object), current)
+  const entry = core.store.putWithinLimit(storage, current.key, toStorageVersion(definition, object), current)
   return { object: viewOf(definition, entry).object, entry, changed: true }
 }
 

@@ -82,7 +82,8 @@ export function toApiError(error: unknown): { error: ApiError; unforeseen: boole
   if (error instanceof StaleEntryError) {
     return { error: conflict({ group: '', plural: 'objects' }, '', MODIFIED), unforeseen: false }
   }
-  if (error instanceof StoreError) return { error: storageFailed(error.message, error), unforeseen: true }
+  if (error instanceof StoreError)
+    return { error: storageFailed(error.message, error), unforeseen: error.code !== 'Full' }
   return { error: internalError(error instanceof Error ? error.message : String(error), error), unforeseen: true }
 }
 

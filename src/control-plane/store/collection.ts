@@ -73,12 +73,18 @@ export class Collection {
   #remember(event: StoreEvent): void {
     this.#history.push(event)
     this.#historyBytes += event.entry.text.length
-    while (this.#overfull()) {
-      const dropped = this.#history.shift()
-      if (dropped === undefined) break
-      this.#historyBytes -= dropped.entry.text.length
-      this.#compacted = dropped.entry.revision
-    }
+    while (this.#overfull()) this.forgetOldest()
+  }
+
+  get historyBytes(): number {
+    return this.#historyBytes
+  }
+
+  forgetOldest(): void {
+    const dropped = this.#history.shift()
+    if (dropped === undefined) return
+    this.#historyBytes -= dropped.entry.text.length
+    this.#compacted = dropped.entry.revision
   }
 
   #overfull(): boolean {

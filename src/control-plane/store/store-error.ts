@@ -11,6 +11,8 @@ export type StoreErrorCode =
   | 'TooNew'
   /** A write did not reach the disk (disk full, I/O error); nothing was changed. */
   | 'WriteFailed'
+  /** The write would take the stored objects past their limit; nothing was changed. */
+  | 'Full'
 
 export class StoreError extends Error {
   override readonly name = 'StoreError'

@@ -11,6 +11,10 @@ import { DamagedObjects } from './damaged-objects.ts'
 import { Entry, type StoreEvent } from './entry.ts'
 import { objectText } from './object-text.ts'
 import type { Persistence } from './persistence.ts'
+import { StorageLimit } from './storage-limit.ts'
+
+/** Each resource bounds its own history, but there can be any number of resources. */
+const ALL_HISTORY_BYTES = 128 * 1024 * 1024
 
 export type StoreListener = (event: StoreEvent) => void
 
@@ -18,6 +22,8 @@ interface StoreOptions {
   readonly persistence: Persistence
   /** Past events kept per resource. */
   readonly watchHistory: number
+  /** For `putWithinLimit`. Default: no limit. */
+  readonly limitBytes?: number | undefined
   readonly onError: (error: unknown, context: string) => void
 }
 
@@ -37,6 +43,8 @@ export class Store {
   readonly #watchers = new Map<string, Set<StoreListener>>()
   readonly #undelivered: StoreEvent[] = []
   readonly #loaded: number
+  readonly #limit: StorageLimit
+  #historyBytes = 0
   #delivering = false
   #revision: number
 
@@ -47,9 +55,12 @@ export class Store {
     this.#onError = options.onError
     this.#loaded = options.persistence.revision
     this.#revision = this.#loaded
+    let used = 0
     for (const row of options.persistence.load()) {
       this.collection(row.resource).load(new Entry(row.key, row.revision, row.text))
+      used += row.text.length
     }
+    this.#limit = new StorageLimit(options.limitBytes ?? Number.POSITIVE_INFINITY, used)
     this.damaged = new DamagedObjects(options.persistence)
   }
 
@@ -83,7 +94,22 @@ export class Store {
    */
   put(resource: string, key: string, object: StoredObject, expected: Entry | undefined): Entry {
     this.#requireCurrent(resource, key, expected)
+    return this.#write(resource, renderEntry(key, this.#revision + 1, object), expected)
+  }
+
+  /**
+   * `put` for the creates and updates of clients. The server's own writes have no limit, because deletions depend on them.
+   * @throws StoreError `Full`, and what `put` throws
+   */
+  putWithinLimit(resource: string, key: string, object: StoredObject, expected: Entry | undefined): Entry {
+    this.#requireCurrent(resource, key, expected)
     const entry = renderEntry(key, this.#revision + 1, object)
+    this.#limit.requireRoom(entry, expected)
+    return this.#write(resource, entry, expected)
+  }
+
+  #write(resource: string, entry: Entry, expected: Entry | undefined): Entry {
+    const { key } = entry
     this.#persistence.put({ resource, key, revision: entry.revision, text: entry.text })
     this.#commit(
       expected === undefined
@@ -135,10 +161,21 @@ export class Store {
 
   #commit(event: StoreEvent): void {
     this.#revision = event.entry.revision
-    this.collection(event.resource).apply(event)
+    this.#limit.count(event)
+    this.#changeHistory(this.collection(event.resource), (collection) => collection.apply(event))
+    while (this.#historyBytes > ALL_HISTORY_BYTES) {
+      const largest = [...this.#collections.values()].reduce((a, b) => (b.historyBytes > a.historyBytes ? b : a))
+      this.#changeHistory(largest, (collection) => collection.forgetOldest())
+    }
     this.#undelivered.push(event)
     // A listener may write; its event waits its turn, so that everyone sees events in the order of revisions.
     if (!this.#delivering) this.#deliver()
+  }
+
+  #changeHistory(collection: Collection, change: (collection: Collection) => void): void {
+    this.#historyBytes -= collection.historyBytes
+    change(collection)
+    this.#historyBytes += collection.historyBytes
   }
 
   #deliver(): void {

@@ -47,7 +47,8 @@ export function reportError(error: unknown, request: FastifyRequest, reply: Fast
 /** A full host disk is the one infrastructure failure that the caller may be able to fix. */
 function withStorageHint(error: ApiError): ApiError {
   if (!isKubeError(error.cause) || error.cause.details.status !== INSUFFICIENT_STORAGE) return error
-  const detail = 'The host cluster cannot store anything: its disk is full. Free some space and retry'
+  const detail =
+    'The host cluster cannot store anything: its disk is full, or it has reached its storage limit. Free some space and retry'
   return new ApiError(error.reason, { ...error.details, detail, cause: error.cause })
 }
 

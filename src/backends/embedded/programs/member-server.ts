@@ -33,6 +33,9 @@ interface MemberServerOptions {
   readonly onError: (error: unknown, context: string) => void
 }
 
+/** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
+const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20 } as const
+
 /** The folder asks for another launch than this one, or for none. */
 export class SupersededError extends Error {
   override readonly name = 'SupersededError'
@@ -108,6 +111,7 @@ function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions)
     port: record.port,
     version: record.version,
     storage: record.storage === 'sqlite' ? sqlite : { type: 'memory' },
+    storageLimitBytes: STORAGE_LIMIT_BYTES[record.isolation],
     tls: { cert: pki('servingCert'), key: pki('servingKey') },
     clientCa: pki('caCert'),
     tokens: record.tokens,
