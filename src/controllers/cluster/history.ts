@@ -1,8 +1,11 @@
 /** Operations that have ended are kept as the history of their cluster, the newest ones. */
+import { parseTimestamp } from '../../api/timestamp.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
+import { earliest } from '../../base/earliest.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
+import { isKubeError } from '../../kube/errors.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
@@ -14,6 +17,41 @@ export async function forgetHistory(deps: Pick<NodeDeps, 'client' | 'caches'>, e
     .byIndex(BY_CLUSTER, spec.clusterRef.name)
     .filter((one) => one.metadata.namespace === metadata.namespace && one.metadata.uid !== metadata.uid)
   await remove(deps, endedOf(others))
+}
+
+/** The record of a Destroy outlives its cluster by this long. */
+const DESTROY_KEPT_MS = 86_400_000
+/** Long enough to read why an operation failed, which may be that its cluster does not exist. */
+const FAILURE_KEPT_MS = 300_000
+
+/** Deletes the ended operations of a cluster that is not in the cache. Returns the time until the next one is due. */
+export async function forgetOrphans(
+  deps: Pick<NodeDeps, 'client' | 'clock'>,
+  operations: readonly NodeOperation[],
+): Promise<number | undefined> {
+  const leftMs = (operation: NodeOperation): number => keptUntil(operation) - deps.clock.now()
+  const ended = endedOf(operations)
+  const due = ended.filter((operation) => leftMs(operation) <= 0)
+  const later = ended.filter((operation) => !due.includes(operation))
+  if (due[0] !== undefined && (await isClusterGone(deps, due[0]))) await remove(deps, due)
+  return earliest(...later.map((operation) => Math.max(1, leftMs(operation))))
+}
+
+function keptUntil({ metadata, spec, status }: NodeOperation): number {
+  const endedAt = parseTimestamp(status?.finishedAt ?? metadata.creationTimestamp) ?? 0
+  if (status?.phase !== 'Succeeded') return endedAt + FAILURE_KEPT_MS
+  return spec.type === 'Destroy' ? endedAt + DESTROY_KEPT_MS : 0
+}
+
+/** Asks the API server, because the cache may not show a new cluster yet. */
+async function isClusterGone({ client }: Pick<NodeDeps, 'client'>, operation: NodeOperation): Promise<boolean> {
+  try {
+    await client.get(MANAGED_CLUSTERS, { ...refOf(operation), name: operation.spec.clusterRef.name })
+    return false
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return true
+    throw error
+  }
 }
 
 /** For each cluster. */

@@ -25,6 +25,8 @@ import { createQueueWaker } from './queue-waker.ts'
 
 /** Bounds the immediate retries after lost races. */
 const MAX_PASSES = 20
+/** Requesters whose last turn is remembered. CI systems can have a new identity for every run. */
+const MOST_REMEMBERED = 10_000
 
 export function createLeaseController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
@@ -127,13 +129,21 @@ async function pass(deps: ControllerDeps, memory: LeaseMemory, key: string): Pro
     plan,
   )
   if (result === 'again' && plan.status.phase === 'Bound') {
-    lastServed.set(requester, now)
+    noteServed(lastServed, requester, now)
     queues.shrunk(observed.lease.spec.poolRef)
   }
   // With a finalizer on it the object stays, and there is more to do.
   const done = result === 'gone' && (finalizers.length === 0 || plan.actions.some(isLast))
   if (done && deps.caches.leases.get(namespace, name)?.metadata.uid === uid) gone.add(uid)
   return { result, requeueAfterMs: soonest(plan.requeueAfterMs, throttle.holdMs(observed.lease, plan.status)) }
+}
+
+/** A requester that is forgotten counts as never served, which sorts like the longest ago. */
+function noteServed(lastServed: Map<string, number>, requester: string, now: number): void {
+  lastServed.delete(requester)
+  lastServed.set(requester, now)
+  const [oldest] = lastServed.keys()
+  if (oldest !== undefined && lastServed.size > MOST_REMEMBERED) lastServed.delete(oldest)
 }
 
 /** `heldMs` 0: nothing was held back. */

@@ -24,19 +24,20 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
   const store = createLeaseStore({ cache: caches.leases, client, clock, namespace })
   const tokens = createConnectTokens({ ...deps, cache: caches.secrets })
   const waitTimes = createWaitTimes(caches, namespace)
+  const findPolicy = (name: string) => caches.policies.get(namespace, name)
   return {
     ...route,
     store,
     tokens,
     access: createLeaseAccess({ ...deps, cache: caches.instances }),
-    admission: createAdmission({ ...deps, store }),
+    admission: createAdmission({ ...deps, store, findPolicy }),
     writes: createLeaseWrites({
       client,
       clock,
       store,
       namespace,
       onStatusPruned: deps.onStatusPruned,
-      findPolicy: (name) => caches.policies.get(namespace, name),
+      findPolicy,
     }),
     outlooks: createOutlooks(clock, (pool) => ({
       instances: waitTimes.members(pool),

@@ -24,7 +24,7 @@ interface PoolSamples {
 }
 
 export function createWaitTimes(
-  { instances, leases }: Pick<Caches, 'instances' | 'leases'>,
+  { instances, leases, pools: poolCache }: Pick<Caches, 'instances' | 'leases' | 'pools'>,
   namespace: string,
 ): WaitTimes {
   const pools = new Map<string, PoolSamples>()
@@ -42,23 +42,32 @@ export function createWaitTimes(
     into.push(took)
     if (into.length > KEPT) into.shift()
   }
+  // Leases and members can name a pool that is gone, or that never existed.
+  const forgetIfGone = (pool: string): void => {
+    if (poolCache.get(namespace, pool) === undefined && pools.get(pool)?.members.size === 0) pools.delete(pool)
+  }
   const unsubscribe = [
+    poolCache.on(({ object }) => forgetIfGone(object.metadata.name)),
     instances.on(({ type, object }) => {
       if (!isOurs(object)) return
       const { name, uid } = object.metadata
-      const { creations, members } = measured(object.spec.poolRef?.name ?? '')
+      const pool = object.spec.poolRef?.name ?? ''
+      const { creations, members } = measured(pool)
       count(uid, creations, creationMs(object))
       if (type !== 'DELETED') members.set(name, object)
       else {
         members.delete(name)
         counted.delete(uid)
+        forgetIfGone(pool)
       }
     }),
     leases.on(({ type, object }) => {
       if (!isOurs(object)) return
       const { uid } = object.metadata
       count(uid, measured(object.spec.poolRef).holds, holdMs(object))
-      if (type === 'DELETED') counted.delete(uid)
+      if (type !== 'DELETED') return
+      counted.delete(uid)
+      forgetIfGone(object.spec.poolRef)
     }),
   ]
   return {

@@ -221,9 +221,8 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
     name: 'the record of admissions is replaced whoever wrote it last',
     breaks: 'I11',
     file: `${HTTP}/admission/admission-record.ts`,
-    find: 'await client.replace(CONFIG_MAPS, { ...record.object, data })',
-    replace:
-      'await client.replace(CONFIG_MAPS, { metadata: { ...record.object.metadata, resourceVersion: undefined }, data })',
+    find: 'await client.replace(CONFIG_MAPS, { ...record.object, metadata, data })',
+    replace: 'await client.replace(CONFIG_MAPS, { metadata: { ...metadata, resourceVersion: undefined }, data })',
     worlds: ['lease-cap-again'],
   },
   {

@@ -12,8 +12,12 @@
  */
 import { createHash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../../api/core-resources.ts'
+import { ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
+import type { PolicyFinder } from '../../../core/access/lease-grant.ts'
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
+import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../../../core/lease/admission/record.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 
@@ -38,26 +42,32 @@ export const ENTRY_TTL_MS = 60_000
 /** How long the API server may take for the creation of an admitted lease. */
 export const CREATE_TIMEOUT_MS = 15_000
 
-const DATA_KEY = 'admitted'
-
-export function createAdmissionRecords(client: KubeClient, namespace: string): AdmissionRecords {
+/** A record is owned by the principal's policy, and is deleted with it. */
+export function createAdmissionRecords(
+  client: KubeClient,
+  namespace: string,
+  findPolicy?: PolicyFinder,
+): AdmissionRecords {
   return {
     async read(principalKey) {
       try {
         const object = await client.get(CONFIG_MAPS, { name: recordName(principalKey), namespace })
-        return { object, entries: parseEntries(object.data?.[DATA_KEY]) }
+        return { object, entries: parseEntries(object.data?.[RECORD_KEY]) }
       } catch (error) {
         if (isKubeError(error, 'NotFound')) return { entries: [] }
         throw error
       }
     },
     async write(principalKey, record, entries) {
-      const data = { [DATA_KEY]: JSON.stringify(entries) }
+      const data = { [RECORD_KEY]: JSON.stringify(entries) }
+      const policy = findPolicy?.(principalKey.slice(0, principalKey.indexOf('/')))
+      const owned = policy && { ownerReferences: [ownerReference(ACCESS_POLICIES, policy.metadata)] }
+      const metadata = { ...metadataOf(principalKey, namespace), ...record.object?.metadata, ...owned }
       try {
         const object =
           record.object === undefined
-            ? await client.create(CONFIG_MAPS, { metadata: metadataOf(principalKey, namespace), data })
-            : await client.replace(CONFIG_MAPS, { ...record.object, data })
+            ? await client.create(CONFIG_MAPS, { metadata, data })
+            : await client.replace(CONFIG_MAPS, { ...record.object, metadata, data })
         return { object, entries }
       } catch (error) {
         if (isKubeError(error, 'Conflict', 'AlreadyExists', 'NotFound')) return undefined
@@ -68,26 +78,9 @@ export function createAdmissionRecords(client: KubeClient, namespace: string): A
 }
 
 function recordName(principalKey: string): string {
-  return `kobe-cluster-admission-${createHash('sha256').update(principalKey).digest('hex').slice(0, 16)}`
+  return `${RECORD_PREFIX}${createHash('sha256').update(principalKey).digest('hex').slice(0, 16)}`
 }
 
 function metadataOf(principalKey: string, namespace: string) {
   return { name: recordName(principalKey), namespace, labels: { [Label.managedBy]: OPERATOR_NAME } }
-}
-
-/** A corrupt record is treated as empty; the leases themselves still count. */
-function parseEntries(text: string | undefined): AdmissionEntry[] {
-  try {
-    const parsed: unknown = JSON.parse(text ?? '[]')
-    return Array.isArray(parsed) ? parsed.filter(isEntry) : []
-  } catch {
-    return []
-  }
-}
-
-function isEntry(value: unknown): value is AdmissionEntry {
-  if (typeof value !== 'object' || value === null) return false
-  return (
-    'id' in value && typeof value.id === 'string' && 'lease' in value && 'at' in value && typeof value.at === 'number'
-  )
 }

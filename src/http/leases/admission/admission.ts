@@ -6,6 +6,7 @@ import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import type { PolicyFinder } from '../../../core/access/lease-grant.ts'
 import { ownerKey, ownerOf } from '../../../core/access/owner.ts'
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
 import { type Candidate, type Decision, decide } from '../../../core/lease/admission/decide.ts'
@@ -45,6 +46,7 @@ interface Line {
 
 type Deps = Pick<HttpDeps, 'client' | 'clock' | 'log' | 'namespace' | 'random' | 'supportsVerifiedDestroy'> & {
   readonly store: LeaseStore
+  readonly findPolicy?: PolicyFinder
 }
 
 interface Round {
@@ -68,7 +70,7 @@ function sweep(lines: Map<string, Line>, now: number): void {
 const CONTENTION_LIMIT = 8
 
 export function createAdmission(deps: Deps): Admission {
-  const records = createAdmissionRecords(deps.client, deps.namespace)
+  const records = createAdmissionRecords(deps.client, deps.namespace, deps.findPolicy)
   const writer = createLeaseWriter(deps)
   const lines = new Map<string, Line>()
 

@@ -1,0 +1,22 @@
+/** How a principal's admissions are stored in a ConfigMap. The HTTP layer writes it, and the leader deletes it once it is idle. */
+import type { AdmissionEntry } from './decide.ts'
+
+export const RECORD_PREFIX = 'kobe-cluster-admission-'
+export const RECORD_KEY = 'admitted'
+
+/** A corrupt record is treated as empty; the leases themselves still count. */
+export function parseEntries(text: string | undefined): AdmissionEntry[] {
+  try {
+    const parsed: unknown = JSON.parse(text ?? '[]')
+    return Array.isArray(parsed) ? parsed.filter(isEntry) : []
+  } catch {
+    return []
+  }
+}
+
+function isEntry(value: unknown): value is AdmissionEntry {
+  if (typeof value !== 'object' || value === null) return false
+  return (
+    'id' in value && typeof value.id === 'string' && 'lease' in value && 'at' in value && typeof value.at === 'number'
+  )
+}
