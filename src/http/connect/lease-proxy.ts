@@ -3,6 +3,7 @@ import type { LeaseServices } from '../leases/lease-services.ts'
 import { createLeaseUse } from '../leases/lease-use.ts'
 import { createAuthorize } from './authorize.ts'
 import { createGuests } from './guest.ts'
+import { createPlaces } from './places.ts'
 import { type ConnectProxy, createConnectProxy } from './proxy.ts'
 import { createServiceAccounts } from './service-accounts.ts'
 import { createConnectSessions } from './sessions.ts'
@@ -44,6 +45,8 @@ export function createLeaseProxy(leases: LeaseServices): ConnectProxy {
     metrics,
     limits,
     authorize,
+    takePlace: createPlaces(leases),
+    refusals: leases.refusals,
     leaseOfToken: tokens.leaseOf,
   })
   return {

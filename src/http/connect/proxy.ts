@@ -5,14 +5,16 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
-import { type AuditEvent, audit } from '../../kube/audit.ts'
+import { audit } from '../../kube/audit.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
+import type { RefusalLog } from '../server/refusal-log.ts'
 import { requestIdOf } from '../server/request-id.ts'
 import type { Authorize, AuthorizedAccess } from './authorize.ts'
 import { forward } from './forward.ts'
 import type { Guests } from './guest.ts'
+import type { TakePlace } from './places.ts'
 import { refusalOf } from './refusal.ts'
 import { type ConnectRoute, routeOf } from './route.ts'
 import type { ConnectSessions } from './sessions.ts'
@@ -31,6 +33,8 @@ export interface ConnectProxy {
 interface ConnectProxyDeps extends Pick<HttpDeps, 'clock' | 'log' | 'random'> {
   readonly authorize: Authorize
   readonly leaseOfToken: (token: string) => string | undefined
+  readonly takePlace: TakePlace
+  readonly refusals: RefusalLog
   readonly guests: Guests
   readonly sessions: ConnectSessions
   readonly use: LeaseUse
@@ -50,6 +54,8 @@ interface ProxiedRequest {
   readonly abort: AbortController
   readonly startedAt: number
   passage?: AuthorizedAccess
+  /** Set once it is authorized and within the limits. */
+  admitted?: true
   /** Set if the lease ended during the request. */
   ended: boolean
 }
@@ -58,13 +64,9 @@ interface ProxiedRequest {
 const LONGEST_NAME = 253
 const LONGEST_PATH = 2000
 
-/** Only these count against the limit of tunnels. Java clients open a WebSocket for every watch, and plain watches have no limit. */
-const STREAM_INTO_CLUSTER = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(?:exec|attach|portforward|proxy)(?:[/?]|$)/
-
 const LEASE_ENDED: Refusal = { status: 410, message: 'the lease has ended', outcome: 'expired' }
 
 export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
-  const tunnels = new Set<ProxiedRequest>()
   return {
     route: (incoming) => routeOf(incoming, deps.leaseOfToken),
     async handle(route, incoming, outgoing) {
@@ -78,8 +80,7 @@ export function createConnectProxy(deps: ConnectProxyDeps): ConnectProxy {
       const visit = visitOf(deps, 'upgrade', route, incoming)
       client.on('error', () => client.destroy())
       client.once('close', () => visit.abort.abort())
-      await run(deps, visit, tunnelHandler(deps, visit, { client, head, tunnels }))
-      tunnels.delete(visit)
+      await run(deps, visit, tunnelHandler(deps, visit, client, head))
     },
     async close() {
       deps.sessions.closeAll()
@@ -110,23 +111,12 @@ function requestHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, outgoing:
   }
 }
 
-interface TunnelEnd {
-  readonly client: Duplex
-  readonly head: Buffer
-  /** Those that count against the limit. */
-  readonly tunnels: Set<ProxiedRequest>
-}
-
-function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, { client, head, tunnels }: TunnelEnd): Handler {
+function tunnelHandler(deps: ConnectProxyDeps, visit: ProxiedRequest, client: Duplex, head: Buffer): Handler {
   const { incoming, requestId, abort } = visit
   return {
     async pass({ guest }, target) {
-      if (STREAM_INTO_CLUSTER.test(target)) {
-        if (tunnels.size >= deps.limits.tunnels) throw tooManyTunnels()
-        tunnels.add(visit)
-      }
       // A session can last for hours, and its closing line is lost if the operator is killed.
-      auditRequest(deps, visit, {}, 'connect.open')
+      audit(deps.log, 'connect.open', auditFields(deps, visit, {}))
       return await tunnel({
         incoming,
         client,
@@ -164,6 +154,8 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
   try {
     const passage = await deps.authorize(visit.route)
     visit.passage = passage
+    ends.push(deps.takePlace(passage.leaseName, visit.kind === 'upgrade', visit.route.target))
+    visit.admitted = true
     const cut = (): void => {
       visit.ended = true
       visit.abort.abort()
@@ -171,7 +163,7 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
     ends.push(sessions.open(passage.leaseName, { cut }), use.begin(passage.leaseName))
     const status = await handler.pass(passage, visit.route.target)
     metrics.connectOutcomes.inc({ outcome: 'ok' })
-    auditRequest(deps, visit, visit.ended ? { status, cut: true } : { status })
+    audit(deps.log, 'connect', auditFields(deps, visit, visit.ended ? { status, cut: true } : { status }))
   } catch (error) {
     fail(deps, visit, handler, error)
   } finally {
@@ -188,18 +180,23 @@ function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, e
   const failed = answered || (error instanceof ConnectError && !visit.ended)
   const outcome = failed ? refusal.outcome : 'ok'
   deps.metrics.connectOutcomes.inc({ outcome })
-  if (outcome === 'backend_error') {
-    deps.metrics.connectErrors.inc({ reason: refusal.reason ?? 'other' })
-    deps.log.warn(
-      { requestId: visit.requestId, lease: leaseOf(visit), reason: refusal.reason, err: causeOf(error) },
-      'connect failed',
-    )
-  }
-  auditRequest(deps, visit, {
+  const logged = auditFailure(deps, visit, {
     outcome,
     ...(answered ? { status: refusal.status } : {}),
     ...(visit.ended ? { cut: true } : {}),
   })
+  if (outcome !== 'backend_error') return
+  deps.metrics.connectErrors.inc({ reason: refusal.reason ?? 'other' })
+  const fields = { requestId: visit.requestId, lease: leaseOf(visit), reason: refusal.reason, err: causeOf(error) }
+  if (logged) deps.log.warn(fields, 'connect failed')
+}
+
+/** A request that may have reached the cluster always gets its line. Returns false if a refused one was only counted. */
+function auditFailure(deps: ConnectProxyDeps, visit: ProxiedRequest, result: object): boolean {
+  const fields = auditFields(deps, visit, result)
+  if (!visit.admitted) return deps.refusals.record('connect', fields)
+  audit(deps.log, 'connect', fields)
+  return true
 }
 
 function observe({ metrics, clock }: ConnectProxyDeps, { kind, startedAt }: ProxiedRequest): void {
@@ -211,14 +208,9 @@ function causeOf(error: unknown): string {
   return cause instanceof Error ? cause.message : String(cause)
 }
 
-function auditRequest(
-  { log, clock }: ConnectProxyDeps,
-  visit: ProxiedRequest,
-  result: object,
-  event: AuditEvent = 'connect',
-): void {
+function auditFields({ clock }: ConnectProxyDeps, visit: ProxiedRequest, result: object) {
   const { kind, incoming, requestId, passage, route } = visit
-  audit(log, event, {
+  return {
     requestId,
     sourceIp: visit.sourceIp,
     kind,
@@ -229,7 +221,7 @@ function auditRequest(
     path: route.target.split('?', 1)[0]?.slice(0, LONGEST_PATH),
     ...result,
     durationMs: Math.round(clock.monotonic() - visit.startedAt),
-  })
+  }
 }
 
 const leaseOf = ({ passage, route }: ProxiedRequest): string | undefined =>
@@ -255,15 +247,4 @@ function answerRefusal(outgoing: ServerResponse, refusal: Refusal, requestId: st
   outgoing.writeHead(refusal.status, refusalHeaders(refusal, requestId, body))
   outgoing.end(body)
   return true
-}
-
-function tooManyTunnels(): ConnectError {
-  const message = 'too many exec, attach and port-forward sessions are open; try again in a moment'
-  return new ConnectError({
-    status: 503,
-    message,
-    outcome: 'backend_error',
-    reason: 'upgrade_capacity',
-    retryAfterSeconds: 5,
-  })
 }

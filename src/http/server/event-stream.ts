@@ -4,10 +4,14 @@ import type { RouteDeps } from './route-deps.ts'
 
 /** Keeps proxies and clients from taking silence for a dead connection. */
 const PING_MS = 15_000
+/** A reader that takes nothing for this long is disconnected. */
+const STALLED_MS = 15_000
 
 export interface Follower {
   /** Resolves true after a change since the last call, false when the stream is over. */
   next(): Promise<boolean>
+  /** Makes `next` resolve without a change. */
+  wake(): void
   stop(): void
 }
 
@@ -39,10 +43,14 @@ export async function streamEvents(
   // The client disconnected during the initial read.
   if (raw.destroyed) follower.stop()
   services.closing.addEventListener('abort', follower.stop, { once: true })
-  const cancelPing = ping(services, () => raw.write(': ping\n\n'))
+  const cancelPing = ping(services, () => {
+    raw.write(': ping\n\n')
+    // Each pass of `events` authenticates again, so an idle stream also ends once its credential is gone.
+    follower.wake()
+  })
   try {
     for await (const event of events(follower)) {
-      if (!raw.write(event)) await drained(raw, follower)
+      if (!raw.write(event)) await drained(services, raw)
     }
   } catch (error) {
     // The headers are already sent, so just end the stream and log the cause.
@@ -65,11 +73,13 @@ function follow(onChange: StreamedEvents['onChange']): Follower {
   let changed = false
   let stopped = false
   let wake = (): void => undefined
-  const unsubscribe = onChange(() => {
+  const onChanged = (): void => {
     changed = true
     wake()
-  })
+  }
+  const unsubscribe = onChange(onChanged)
   return {
+    wake: onChanged,
     async next() {
       if (!(changed || stopped)) {
         await new Promise<void>((resolve) => {
@@ -97,12 +107,15 @@ function ping({ deps }: RouteDeps, send: () => void): () => void {
 }
 
 /** Applies backpressure instead of buffering for a slow reader. */
-function drained(raw: FastifyReply['raw'], follower: Follower): Promise<void> {
+function drained({ deps }: RouteDeps, raw: FastifyReply['raw']): Promise<void> {
   return new Promise((resolve) => {
-    raw.once('drain', resolve)
-    raw.once('close', () => {
-      follower.stop()
+    const cancelTimer = deps.clock.setTimer(STALLED_MS, () => raw.destroy())
+    const finish = (): void => {
+      cancelTimer()
+      raw.off('drain', finish).off('close', finish)
       resolve()
-    })
+    }
+    raw.on('drain', finish).on('close', finish)
+    if (raw.destroyed) finish()
   })
 }

@@ -10,8 +10,8 @@ interface Source {
 }
 
 export interface RefusalLog {
-  /** Writes the audit line, or counts it for the source's `refused.summary` at the end of the minute. */
-  record(event: AuditEvent, fields: Source & Readonly<Record<string, unknown>>): void
+  /** Writes the audit line, or counts it for the source's `refused.summary` and returns false. */
+  record(event: AuditEvent, fields: Source & Readonly<Record<string, unknown>>): boolean
 }
 
 const WINDOW_MS = 60_000
@@ -21,7 +21,7 @@ const MOST_SOURCES = 50
 
 /** Writes the pending summaries when `closing` aborts. */
 export function createRefusalLog({ log, clock }: Pick<HttpDeps, 'log' | 'clock'>, closing: AbortSignal): RefusalLog {
-  const counts = new Map<string, { readonly source: Source; refused: number }>()
+  const counts = new Map<string, { readonly source: Source; readonly refused: number }>()
   let fromOthers = 0
   let cancelTimer = (): void => undefined
   const summarize = (): void => {
@@ -39,10 +39,14 @@ export function createRefusalLog({ log, clock }: Pick<HttpDeps, 'log' | 'clock'>
       const source = sourceOf(fields)
       const key = JSON.stringify(source)
       if (counts.size === 0 && !closing.aborted) cancelTimer = clock.setTimer(WINDOW_MS, summarize)
-      if (!counts.has(key) && counts.size < MOST_SOURCES) counts.set(key, { source, refused: 0 })
-      const count = counts.get(key)
-      if (count === undefined) fromOthers += 1
-      else if (++count.refused <= LINES_PER_SOURCE) audit(log, event, fields)
+      if (!counts.has(key) && counts.size >= MOST_SOURCES) {
+        fromOthers += 1
+        return false
+      }
+      const refused = (counts.get(key)?.refused ?? 0) + 1
+      counts.set(key, { source, refused })
+      if (refused <= LINES_PER_SOURCE) audit(log, event, fields)
+      return refused <= LINES_PER_SOURCE
     },
   }
 }

@@ -1,0 +1,39 @@
+/** Limits what the holder of leases has open through the proxy, over all its leases. */
+import { ownerOf } from '../../core/access/owner.ts'
+import type { LeaseServices } from '../leases/lease-services.ts'
+import { createShares } from '../server/shares.ts'
+import { ConnectError, type Refusal } from './status-body.ts'
+
+/** Returns the function that frees the place. Throws `ConnectError` if the holder has used up its share. */
+export type TakePlace = (leaseName: string, isUpgrade: boolean, target: string) => () => void
+
+/** Only these are tunnels. Java clients open a WebSocket for every watch, which counts like any other request. */
+const STREAM_INTO_CLUSTER = /^[^?]*\/(?:pods|services|nodes)\/[^/?]+\/(?:exec|attach|portforward|proxy)(?:[/?]|$)/
+
+const TOO_MANY_TUNNELS: Refusal = {
+  status: 503,
+  message:
+    'too many exec, attach and port-forward sessions are open on your leases; close some, or try again in a moment',
+  outcome: 'backend_error',
+  reason: 'upgrade_capacity',
+  retryAfterSeconds: 5,
+}
+const TOO_MANY_REQUESTS: Refusal = {
+  status: 429,
+  message: 'too many requests and watches are open on your leases; close some, or try again in a moment',
+  outcome: 'backend_error',
+  reason: 'request_capacity',
+  retryAfterSeconds: 1,
+}
+
+export function createPlaces({ limits, store }: LeaseServices): TakePlace {
+  const tunnels = createShares(limits.tunnels)
+  const requests = createShares(limits.proxiedRequests)
+  return (leaseName, isUpgrade, target) => {
+    const lease = store.peek(leaseName)
+    const isTunnel = isUpgrade && STREAM_INTO_CLUSTER.test(target)
+    const free = (isTunnel ? tunnels : requests).take(lease === undefined ? leaseName : ownerOf(lease))
+    if (free === undefined) throw new ConnectError(isTunnel ? TOO_MANY_TUNNELS : TOO_MANY_REQUESTS)
+    return free
+  }
+}
