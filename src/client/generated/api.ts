@@ -165,6 +165,10 @@ export interface Operations {
        * Only the leases with this alias.
        */
       alias?: string
+      /**
+       * Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.
+       */
+      all?: 'true' | 'false'
     }
     /**
      * Oldest first.
@@ -282,9 +286,13 @@ export interface Operations {
        */
       queue_timeout_seconds?: number
       /**
-       * Identity of the requester; only for own leases.
+       * Identity of the requester.
        */
       requester?: string
+      /**
+       * The AccessPolicy of the requester.
+       */
+      policy?: string
     }[]
   }
   /**
@@ -516,6 +524,12 @@ export interface Operations {
        * Id of the lease.
        */
       id: string
+    }
+    query?: {
+      /**
+       * Why somebody else's lease is ended, as one line. Its holder is shown this text.
+       */
+      reason?: string
     }
   }
   /**

@@ -28,6 +28,11 @@ export const LEASE_ERRORS = {
     'The lease cannot be extended',
     'No rule of an AccessPolicy covers the lease any more, or its record is incomplete.',
   ),
+  leases_forbidden: define(
+    403,
+    "Not allowed on other requesters' leases",
+    "The caller's rule does not list the verb under `leases`.",
+  ),
   lease_not_found: define(404, 'Lease not found', 'The lease does not exist, or belongs to someone else.'),
   diagnostics_not_found: define(
     404,
@@ -58,6 +63,11 @@ export const LEASE_ERRORS = {
     429,
     'Concurrent lease limit reached',
     "The caller has reached its policy's limit of active leases. No `Retry-After`: release one first.",
+  ),
+  receipts_unacknowledged: define(
+    429,
+    'Too many teardown receipts are not acknowledged',
+    'The caller has reached the limit of unacknowledged receipts, and asked for another VerifiedDestroy lease. No `Retry-After`: acknowledge some first.',
   ),
   admission_busy: define(
     503,

@@ -1,15 +1,16 @@
 /**
- * A requester's writes to its lease: release, extend, heartbeat. Each is a read-modify-write that retries on conflict, so
+ * Writes to a lease: release, extend, heartbeat. Each is a read-modify-write that retries on conflict, so
  * callers do not see conflicts.
  */
 
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
-import { releasedStatus } from '../../core/lease/lease-status.ts'
+import { endedStatus, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
@@ -19,8 +20,11 @@ import { decideExtension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
 export interface LeaseWrites {
-  /** A no-op for an ended lease. Throws `lease_not_found` if it does not exist. */
-  release(lease: ClusterLease): Promise<void>
+  /**
+   * A no-op for an ended lease. Throws `lease_not_found` if it does not exist.
+   * @param revocation set if somebody other than its holder ends it: what the holder is told
+   */
+  release(lease: ClusterLease, revocation?: string): Promise<void>
   /** Returns the lease with its new expiry. */
   extend(lease: ClusterLease, extensionMs: number): Promise<ClusterLease>
   heartbeat(lease: ClusterLease): Promise<ClusterLease>
@@ -48,8 +52,13 @@ const ATTEMPTS = 8
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   const { clock, findPolicy } = deps
   return {
-    async release(lease) {
-      await change(deps, lease, (now) => (isOver(now) ? undefined : releasedStatus(now, clock.now())))
+    async release(lease, revocation) {
+      await change(deps, lease, (now) => {
+        if (isOver(now)) return undefined
+        return revocation === undefined
+          ? releasedStatus(now, clock.now())
+          : endedStatus(now, 'Released', { reason: Reason.Revoked, message: revocation }, clock.now())
+      })
     },
     extend: async (lease, extensionMs) =>
       change(deps, await deps.store.recheck(lease), (now) => {

@@ -1,14 +1,17 @@
-/** Looks up the caller's lease by ID. Someone else's lease is indistinguishable from a missing one. */
+/** Which leases a caller may see and end. Without a grant, someone else's lease is indistinguishable from a missing one. */
+import type { LeaseVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { ownerKey } from '../../core/access/owner.ts'
+import { ownerKey, ownerOf } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
+import { mayUsePool } from '../../core/access/rule.ts'
 import { ApiError } from '../errors.ts'
 import { OBJECT_NAME } from '../server/read-object.ts'
 import type { LeaseStore } from './lease-store.ts'
 
+export const isOwn = (lease: ClusterLease, principal: Principal): boolean => ownerOf(lease) === ownerKey(principal)
+
 export async function ownLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
-  // Skip the lookup for an invalid object name.
-  return requireOwn(OBJECT_NAME.test(id) ? await store.find(id) : undefined, principal)
+  return requireOwn(await find(store, id), principal)
 }
 
 /** Like `visibleOperation`, from the cache only. */
@@ -16,7 +19,35 @@ export function ownLeaseNow(store: LeaseStore, principal: Principal, id: string)
   return requireOwn(store.peek(id), principal)
 }
 
+/** The caller's own lease, or one that its rule lets it end. */
+export async function releasableLease(store: LeaseStore, principal: Principal, id: string): Promise<ClusterLease> {
+  const lease = await find(store, id)
+  if (lease === undefined || isOwn(lease, principal) || !oversees(principal, lease)) return requireOwn(lease, principal)
+  requireVerb(principal, 'release')
+  return lease
+}
+
+/** The caller's own leases, and everybody's in the pools of its rule. */
+export function allVisibleLeases(store: LeaseStore, principal: Principal): ClusterLease[] {
+  requireVerb(principal, 'view')
+  return store.list().filter((lease) => isOwn(lease, principal) || oversees(principal, lease))
+}
+
+const oversees = ({ rule }: Principal, { spec }: ClusterLease): boolean =>
+  rule.leases?.includes('view') === true && mayUsePool(rule, spec.poolRef)
+
+function requireVerb({ rule }: Principal, verb: LeaseVerb): void {
+  if (rule.leases?.includes(verb)) return
+  const detail = `Your AccessPolicy rule does not list \`${verb}\` under \`leases\`; ask an administrator to add it`
+  throw new ApiError('leases_forbidden', { detail, field: 'authorization' })
+}
+
+/** Skips the lookup for an invalid object name. */
+const find = async (store: LeaseStore, id: string): Promise<ClusterLease | undefined> =>
+  OBJECT_NAME.test(id) ? await store.find(id) : undefined
+
 function requireOwn(lease: ClusterLease | undefined, principal: Principal): ClusterLease {
-  if (lease !== undefined && ownerKey(lease.spec.requester) === ownerKey(principal)) return lease
-  throw new ApiError('lease_not_found', { detail: 'You have no such lease; GET /v1/leases lists yours', field: 'id' })
+  if (lease !== undefined && isOwn(lease, principal)) return lease
+  const detail = 'You have no such lease; GET /v1/leases lists yours'
+  throw new ApiError('lease_not_found', { detail, field: 'id', hidden: lease !== undefined })
 }

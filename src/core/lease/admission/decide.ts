@@ -3,13 +3,15 @@
  * the order they came, the first that applies:
  *   1. its idempotency key has a lease already     -> that lease (or a refusal, when the request differs)
  *   2. the principal has as many leases as allowed -> quota_exhausted
- *   3. an active lease holds the alias             -> alias_in_use
- *   4. the pool cannot serve                       -> its reason
- *   5. admitted
+ *   3. it would add to too many unread receipts    -> receipts_unacknowledged
+ *   4. an active lease holds the alias             -> alias_in_use
+ *   5. the pool cannot serve                       -> its reason
+ *   6. admitted
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
 import { leaseName } from '../../../api/v1alpha1/labels.ts'
+import { isAcknowledged, isFinal } from '../../cleanup/receipt.ts'
 import { isActive } from '../lease-state.ts'
 import type { LeaseRequest } from './request.ts'
 import { isRefusal, type LeaseRefusal } from './request.ts'
@@ -28,7 +30,7 @@ export interface Candidate {
   /** Fresh random hex for the name of the lease; unused with an idempotency key. */
   readonly nameHex: string
   readonly entryId: string
-  /** Check 4: the pool, or why it cannot serve. */
+  /** Check 5: the pool, or why it cannot serve. */
   checkPool(): ClusterPool | LeaseRefusal
 }
 
@@ -61,7 +63,8 @@ function decideOne(candidate: Candidate, world: World): Decision {
   const name = nameFor(candidate)
   const same = request.idempotency === undefined ? undefined : replay(request, name, world)
   if (same !== undefined) return same
-  const pool = overQuota(request, world) ?? aliasTaken(request, world) ?? candidate.checkPool()
+  const pool =
+    overQuota(request, world) ?? tooManyReceipts(request, world) ?? aliasTaken(request, world) ?? candidate.checkPool()
   if (isRefusal(pool)) return { kind: 'refused', refusal: pool }
   const alias = request.alias === undefined ? {} : { alias: request.alias }
   return { kind: 'admitted', pool, entry: { id: candidate.entryId, lease: name, at: world.now, ...alias } }
@@ -99,6 +102,20 @@ function overQuota({ principal }: LeaseRequest, { leases, pending }: World): Lea
     reason: 'quota_exhausted',
     error: `Concurrent lease limit (${cap}) reached`,
     detail: `You have ${held} active leases; release one first`,
+  }
+}
+
+/** A receipt is never dropped unread, so the limit refuses the leases that would add more. */
+const MOST_UNACKNOWLEDGED = 100
+
+function tooManyReceipts({ cleanupMode }: LeaseRequest, { leases }: World): LeaseRefusal | undefined {
+  if (cleanupMode !== 'VerifiedDestroy') return undefined
+  const unread = leases.filter((lease) => isFinal(lease.status?.teardownReceipt) && !isAcknowledged(lease))
+  if (unread.length < MOST_UNACKNOWLEDGED) return undefined
+  return {
+    reason: 'receipts_unacknowledged',
+    detail: `You have ${unread.length} unacknowledged receipts, and the limit is ${MOST_UNACKNOWLEDGED}. Store and acknowledge them, for example with \`kobe receipt ${unread[0]?.metadata.name} --ack\`; \`kobe list --all\` shows their leases`,
+    field: 'cleanup_mode',
   }
 }
 

@@ -20,6 +20,7 @@ export interface LeaseRefusal {
   readonly reason:
     | 'idempotency_mismatch'
     | 'quota_exhausted'
+    | 'receipts_unacknowledged'
     | 'alias_in_use'
     | 'pool_not_found'
     | 'pool_deleting'

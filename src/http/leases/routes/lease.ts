@@ -2,6 +2,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { ownerOf } from '../../../core/access/owner.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { isActive, phaseOf } from '../../../core/lease/lease-state.ts'
@@ -13,7 +14,7 @@ import { leaseAnswer } from '../lease-answer.ts'
 import { durationField } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
-import { ownLease, ownLeaseNow } from '../own-lease.ts'
+import { isOwn, ownLease, ownLeaseNow, releasableLease } from '../own-lease.ts'
 
 export const LeaseParams = Type.Object({ id: Type.String({ description: 'Id of the lease.' }) })
 type Params = Static<typeof LeaseParams>
@@ -24,6 +25,16 @@ const WaitQuery = Type.Object({
     }),
   ),
 })
+const ReleaseQuery = Type.Object({
+  reason: Type.Optional(
+    Type.String({
+      description: "Why somebody else's lease is ended, as one line. Its holder is shown this text.",
+      maxLength: 200,
+      pattern: '^[^\\u0000-\\u001f\\u007f-\\u009f]*$',
+    }),
+  ),
+})
+type ReleaseRoute = { Params: Params; Querystring: Static<typeof ReleaseQuery> }
 
 export const COMMON = ['unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
 export const leaseOperation = (operationId: string, summary: string, description: string) => ({
@@ -74,9 +85,13 @@ const RELEASE_SCHEMA = {
   ...leaseOperation(
     'releaseLease',
     'Release a lease',
-    'Also cancels a pending lease. Releasing an ended lease is not an error.',
+    "Also cancels a pending lease. Releasing an ended lease is not an error. With `view` and `release` under `leases`, the caller can end anybody's lease in the pools of its rule.",
   ),
-  response: { 204: { type: 'null', description: 'Released.' }, ...errorResponses('conflict_retryable', ...COMMON) },
+  querystring: ReleaseQuery,
+  response: {
+    204: { type: 'null', description: 'Released.' },
+    ...errorResponses('leases_forbidden', 'conflict_retryable', 'invalid_request', ...COMMON),
+  },
 }
 const HEARTBEAT_SCHEMA = {
   ...leaseOperation(
@@ -111,10 +126,8 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
       return { expires_at: expiresAt }
     },
   )
-  app.delete<{ Params: Params }>('/v1/leases/:id', { ...options, schema: RELEASE_SCHEMA }, async (request, reply) => {
-    const lease = await own(request)
-    await writes.release(lease)
-    if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
+  app.delete<ReleaseRoute>('/v1/leases/:id', { ...options, schema: RELEASE_SCHEMA }, async (request, reply) => {
+    await releaseLease(services, request)
     return reply.status(204).send()
   })
   app.post<{ Params: Params }>(
@@ -153,4 +166,20 @@ async function getLease(
   const answer = await leaseAnswer(services, current, request)
   if (answer.phase === 'Pending') reply.header('retry-after', String(retryAfterSeconds(answer.estimate_seconds)))
   return answer
+}
+
+async function releaseLease(services: LeaseServices, request: FastifyRequest<ReleaseRoute>): Promise<void> {
+  const { sessions, store, writes } = services
+  const principal = sessions.principalOf(request)
+  const lease = await releasableLease(store, principal, request.params.id)
+  if (isOwn(lease, principal)) {
+    await writes.release(lease)
+    if (isActive(lease)) auditCall(services, request, 'lease.release', leaseAuditFields(lease))
+    return
+  }
+  const { reason } = request.query
+  const by = `ended by administrator ${principal.identity} (policy ${principal.policyName})`
+  await writes.release(lease, reason ? `${by}: ${reason}` : by)
+  if (isActive(lease))
+    auditCall(services, request, 'lease.revoke', { ...leaseAuditFields(lease), requester: ownerOf(lease), reason })
 }

@@ -2,7 +2,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { ownerKey } from '../../../core/access/owner.ts'
+import { ownerKey, splitType } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
@@ -10,12 +10,12 @@ import { byAge } from '../../../core/lease/lease-state.ts'
 import { findPool } from '../../pools/find-pool.ts'
 import { auditCall } from '../../server/audit-call.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
-import { createLeaseRequestGate } from '../../server/overload.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { parseLeaseRequest } from '../lease-request.ts'
 import { CreateLeaseBody, LeaseCreated, LeaseSummary } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { leaseSummary } from '../lease-view.ts'
+import { allVisibleLeases, isOwn } from '../own-lease.ts'
 import { waitingView } from '../waiting-view.ts'
 
 const CreateHeaders = Type.Object({
@@ -23,14 +23,30 @@ const CreateHeaders = Type.Object({
 })
 const ListQuery = Type.Object({
   alias: Type.Optional(Type.String({ description: 'Only the leases with this alias.' })),
+  all: Type.Optional(
+    Type.Unsafe<'true' | 'false'>({
+      type: 'string',
+      enum: ['true', 'false'],
+      description:
+        "Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.",
+    }),
+  ),
 })
+const ListedLease = Type.Object(
+  {
+    ...LeaseSummary.properties,
+    requester: Type.Optional(Type.String({ description: 'Identity of the requester.' })),
+    policy: Type.Optional(Type.String({ description: 'The AccessPolicy of the requester.' })),
+  },
+  { description: 'One lease in a list.' },
+)
 
 const CREATE_SCHEMA = {
   tags: ['leases'],
   operationId: 'createLease',
   summary: 'Request a cluster',
   description:
-    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `profile`, policy, `alias`, `ttl`, quota, alias in use, pool.',
+    'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
   security: BEARER,
   headers: CreateHeaders,
   querystring: FieldValidation,
@@ -55,6 +71,7 @@ const CREATE_SCHEMA = {
       'idempotency_mismatch',
       'cleanup_mode_unsupported',
       'quota_exhausted',
+      'receipts_unacknowledged',
       'rate_limited',
       'server_busy',
       'internal',
@@ -76,19 +93,15 @@ const LIST_SCHEMA = {
   security: BEARER,
   querystring: ListQuery,
   response: {
-    200: Type.Array(LeaseSummary, { description: 'Oldest first.' }),
-    ...errorResponses('unauthorized', 'invalid_request', 'internal', 'starting'),
+    200: Type.Array(ListedLease, { description: 'Oldest first.' }),
+    ...errorResponses('unauthorized', 'leases_forbidden', 'invalid_request', 'internal', 'starting'),
   },
 }
 
 export function leasesRoutes(app: FastifyInstance, services: LeaseServices): void {
-  const enter = createLeaseRequestGate(services.limits.leaseRequestsInFlight)
   app.post<{ Body: CreateLeaseBody; Headers: Static<typeof CreateHeaders> }>(
     '/v1/leases',
-    {
-      schema: CREATE_SCHEMA,
-      onRequest: [async (_request, reply) => enter(reply.raw), services.sessions.requireCounted],
-    },
+    { schema: CREATE_SCHEMA, onRequest: services.sessions.requireCounted },
     async (request, reply) => {
       const leaseRequest = parseLeaseRequest(
         services.sessions.principalOf(request),
@@ -116,12 +129,18 @@ export function leasesRoutes(app: FastifyInstance, services: LeaseServices): voi
     { schema: LIST_SCHEMA, onRequest: services.sessions.require },
     async (request) => {
       const principal = services.sessions.principalOf(request)
-      const { alias } = request.query
-      return services.store
-        .ofRequester(ownerKey(principal))
+      const { alias, all } = request.query
+      const { store } = services
+      return (all === 'true' ? allVisibleLeases(store, principal) : store.ofRequester(ownerKey(principal)))
         .filter((lease) => alias === undefined || lease.spec.alias === alias)
         .sort(byAge)
-        .map((lease) => ({ ...leaseSummary(lease, waitingView(services, lease)), requester: principal.identity }))
+        .map((lease) => ({
+          ...leaseSummary(lease, waitingView(services, lease)),
+          // Metadata is free text, and may hold its owner's secrets.
+          metadata: isOwn(lease, principal) ? lease.spec.metadata : undefined,
+          requester: lease.spec.requester.identity,
+          policy: splitType(lease.spec.requester.type).policyName,
+        }))
     },
   )
 }

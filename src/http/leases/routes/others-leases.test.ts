@@ -1,0 +1,77 @@
+import { afterEach, beforeEach, expect, test } from 'vitest'
+import { FakeClock } from '../../../../test/support/fake-clock.ts'
+import { createHttpWorld, type HttpWorld, NAMESPACE } from '../../../../test/support/http-world.ts'
+import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
+
+let world: HttpWorld
+let clock: FakeClock
+let id: string
+const as = (token: string, method: string, url: string) =>
+  world.call(method, url, undefined, { authorization: `Bearer ${token}` })
+
+beforeEach(async () => {
+  clock = new FakeClock(Date.now())
+  world = await createHttpWorld({ deps: { clock } })
+  await world.pool('a')
+  await world.policy('admin', 'admin', { leases: ['view', 'release'] })
+  await world.policy('auditor', 'auditor', { leases: ['view'] })
+  await world.policy('blind', 'blind', { leases: ['release'] })
+  await world.policy('elsewhere', 'elsewhere', { pools: ['b'], leases: ['view', 'release'] })
+  await world.policy('user', 'user')
+  await world.synced()
+  id = (await world.call('POST', '/v1/leases', { pool: 'a', metadata: { note: 'private' } })).body.id
+  await world.bind(id)
+  await world.synced()
+})
+afterEach(() => world[Symbol.asyncDispose]())
+
+test('`view` lists who holds what in the pools of the rule, and only on request', async () => {
+  const { body } = await as('auditor', 'GET', '/v1/leases?all=true')
+  expect(body).toMatchObject([{ id, phase: 'Bound', requester: 'ci', policy: 'ci' }])
+  expect(JSON.stringify(body)).not.toContain('private')
+  expect((await as('auditor', 'GET', '/v1/leases')).body).toEqual([])
+  expect((await as('elsewhere', 'GET', '/v1/leases?all=true')).body).toEqual([])
+  expect(await as('user', 'GET', '/v1/leases?all=true')).toMatchObject({
+    status: 403,
+    body: { reason: 'leases_forbidden' },
+  })
+})
+
+test.each(['', '/events', '/explain', '/receipt', '/diagnostics'])(
+  "an administrator cannot read another's lease at %j",
+  async (path) => {
+    expect((await as('admin', 'GET', `/v1/leases/${id}${path}`)).status).toBe(404)
+  },
+)
+
+test.each(['user', 'blind', 'elsewhere'])('%s cannot tell whether the lease exists', async (token) => {
+  const foreign = await as(token, 'DELETE', `/v1/leases/${id}`)
+  expect([foreign.status, foreign.body]).toEqual([404, (await as(token, 'DELETE', '/v1/leases/lease-0')).body])
+  expect((await world.call('GET', `/v1/leases/${id}`)).body.phase).toBe('Bound')
+})
+
+test('`release` ends the lease once, tells its holder who did it, and is audited', async () => {
+  expect((await as('auditor', 'DELETE', `/v1/leases/${id}`)).status).toBe(403)
+  expect((await as('admin', 'DELETE', `/v1/leases/${id}?reason=a%1B%0Ab`)).status).toBe(422)
+  expect((await as('admin', 'DELETE', `/v1/leases/${id}?reason=left+us`)).status).toBe(204)
+  expect((await as('admin', 'DELETE', `/v1/leases/${id}?reason=again`)).status).toBe(204)
+
+  const { body } = await world.call('GET', `/v1/leases/${id}`)
+  expect(body).toMatchObject({ phase: 'Released', message: 'ended by administrator admin (policy admin): left us' })
+  expect(body.conditions).toContainEqual(expect.objectContaining({ type: 'Bound', reason: 'Revoked' }))
+  expect(world.logs.filter(({ message }) => message === 'lease.revoke')).toMatchObject([
+    { fields: { lease: id, identity: 'admin', requester: 'ci/ci', reason: 'left us' } },
+  ])
+})
+
+test('an idle event stream ends at the next keep-alive after its credential is gone', async () => {
+  const stream = await world.app.inject({
+    url: `/v1/leases/${id}/events`,
+    headers: { authorization: 'Bearer token-of-ci' },
+    payloadAsStream: true,
+  })
+  await world.kube.delete(ACCESS_POLICIES, { name: 'ci', namespace: NAMESPACE })
+  await world.synced()
+  await clock.advance(15_000)
+  expect((await stream.stream().toArray()).join('')).toMatch(/: ping\n\n$/)
+})
