@@ -173,7 +173,7 @@ async function run(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handl
 }
 
 function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, error: unknown): void {
-  const refusal = visit.ended ? LEASE_ENDED : refusalOf(error)
+  const refusal = explainedRefusal(visit, error)
   const answered = handler.refuse(refusal)
   if (!answered) handler.drop()
   // Neither a client that hangs up nor a lease that ends under a watch is a failure: that is how every watch ends.
@@ -189,6 +189,11 @@ function fail(deps: ConnectProxyDeps, visit: ProxiedRequest, handler: Handler, e
   deps.metrics.connectErrors.inc({ reason: refusal.reason ?? 'other' })
   const fields = { requestId: visit.requestId, lease: leaseOf(visit), reason: refusal.reason, err: causeOf(error) }
   if (logged) deps.log.warn(fields, 'connect failed')
+}
+
+function explainedRefusal({ ended, passage }: ProxiedRequest, error: unknown): Refusal {
+  const bare = ended ? LEASE_ENDED : refusalOf(error)
+  return passage?.explain?.(bare) ?? bare
 }
 
 /** A request that may have reached the cluster always gets its line. Returns false if a refused one was only counted. */

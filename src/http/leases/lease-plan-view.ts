@@ -47,7 +47,7 @@ const upcoming = (observed: LeaseObserved, now: number): LeasePlan['upcoming'] =
 
 /** For a pending lease, what blocks it; otherwise, what bound or ended it. */
 function causeOf({ conditions, phase }: LeaseStatus): LeaseExplanation['because'] {
-  const decisive = phase === 'Pending' ? ConditionType.Satisfiable : ConditionType.Bound
+  const decisive = phase === 'Pending' ? ConditionType.Satisfiable : ConditionType.Ready
   const condition = findCondition(conditions, decisive) ?? findCondition(conditions, ConditionType.Bound)
   if (condition === undefined)
     return { reason: Reason.NotObserved, message: 'the operator has not reported a reason yet' }

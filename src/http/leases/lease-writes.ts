@@ -7,6 +7,7 @@ import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PolicyFinder } from '../../core/access/lease-grant.ts'
 import { usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
@@ -68,7 +69,7 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
       }),
     heartbeat: (lease) =>
       change(deps, lease, (now) => {
-        if (isOver(now)) throw new ApiError('lease_ended')
+        if (isOver(now)) throw new ApiError('lease_ended', omitUndefined({ detail: now.status?.message }))
         const last = parseTimestamp(now.status?.lastHeartbeat) ?? 0
         // Timestamps have whole seconds, so a second heartbeat within one is a no-op. A future timestamp is clock skew.
         return Math.abs(clock.now() - last) < 1000 ? undefined : { lastHeartbeat: formatTimestamp(clock.now()) }

@@ -14,6 +14,7 @@ import { leaseAnswer } from '../lease-answer.ts'
 import { durationField } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
+import { waitingOf } from '../lease-view.ts'
 import { isOwn, ownLease, ownLeaseNow, releasableLease } from '../own-lease.ts'
 
 export const LeaseParams = Type.Object({ id: Type.String({ description: 'Id of the lease.' }) })
@@ -136,11 +137,15 @@ export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void
     async (request): Promise<Partial<Static<typeof HeartbeatTaken>>> => {
       const lease = await writes.heartbeat(await own(request))
       const { metadata, status } = lease
+      const { ready, reason, message } = waitingOf(lease)
       return omitUndefined({
         id: metadata.name,
         phase: phaseOf(lease),
         expires_at: status?.expiresAt,
         last_heartbeat: status?.lastHeartbeat,
+        ready,
+        reason,
+        message,
       })
     },
   )
