@@ -113,4 +113,17 @@ describe('redact', () => {
     expect(JSON.stringify(redact(template))).toContain('"env":"prod"')
     expect(JSON.stringify(redact(template))).not.toContain('hunter2')
   })
+
+  it('leaves out arguments and the headers of probes, and keeps the program', () => {
+    const container = {
+      command: ['sh', '-c', 'login hunter2'],
+      args: ['--password=hunter2'],
+      livenessProbe: { httpGet: { httpHeaders: [{ name: 'Authorization', value: 'hunter2' }] } },
+      lifecycle: { preStop: { exec: { command: ['logout hunter2'] } } },
+    }
+    const withSecrets = { metadata: {}, spec: { containers: [container] } }
+    const text = JSON.stringify(redact(withSecrets))
+    expect(text).not.toContain('hunter2')
+    expect(text).toMatch(/"command":\["sh",.*"name":"Authorization"/)
+  })
 })

@@ -1,26 +1,29 @@
 /** Redacts objects for a bundle: removes bookkeeping and anything that may contain a credential. */
 import type { DraftObject } from '../../../api/resource.ts'
+import { isRecord } from '../../../base/is-record.ts'
 
 const LEFT_OUT = '(left out)'
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration'
 
-/** A copy. Literal values of environment variables are left out, and what kubectl keeps of the applied manifest. */
+/** Returns a copy without literal values of variables and probe headers, arguments, and kubectl's applied manifest. */
 export function redact(object: DraftObject): object {
   const { managedFields: _bookkeeping, annotations, ...metadata } = object.metadata as Record<string, unknown>
   const kept = Object.entries((annotations ?? {}) as Record<string, string>).filter(([key]) => key !== LAST_APPLIED)
   return withoutValues({ ...object, metadata: { ...metadata, annotations: Object.fromEntries(kept) } }) as object
 }
 
-/** `env: [{name, value}]` wherever it stands: in containers of pods and of every template of pods. */
-function withoutValues(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(withoutValues)
-  if (typeof value !== 'object' || value === null) return value
-  return Object.fromEntries(
-    Object.entries(value).map(([key, part]) => [key, key === 'env' ? withoutEnv(part) : withoutValues(part)]),
-  )
+/** These fields are redacted wherever they stand: in containers, probes and hooks of pods and of pod templates. */
+function withoutValues(value: unknown, key?: string): unknown {
+  if (Array.isArray(value)) {
+    if (key === 'env' || key === 'httpHeaders') return value.map(withoutValue)
+    if (key === 'args') return value.map(() => LEFT_OUT)
+    // The program's name is kept, because a wrong one is a common reason for a crash.
+    if (key === 'command') return value.map((word, index) => (index === 0 && !/\s/.test(word) ? word : LEFT_OUT))
+    return value.map((item) => withoutValues(item))
+  }
+  if (!isRecord(value)) return value
+  return Object.fromEntries(Object.entries(value).map(([name, part]) => [name, withoutValues(part, name)]))
 }
 
-function withoutEnv(env: unknown): unknown {
-  if (!Array.isArray(env)) return withoutValues(env)
-  return env.map((variable: object) => ('value' in variable ? { ...variable, value: LEFT_OUT } : variable))
-}
+const withoutValue = (pair: unknown): unknown =>
+  isRecord(pair) && 'value' in pair ? { ...pair, value: LEFT_OUT } : pair
