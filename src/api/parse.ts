@@ -80,7 +80,15 @@ export function createValidator(schema: StructuralSchema): ValidateFunction {
   const ajv = new Ajv({ strict: false, allErrors: true, meta: false, validateSchema: false })
   ajv.addFormat('date-time', (text: string) => parseTimestamp(text) !== undefined)
   for (const format of ['int32', 'int64', 'double']) ajv.addFormat(format, true)
-  return ajv.compile(schema)
+  return ajv.compile(lengthFirst(schema))
+}
+
+/** Matches a pattern only against text of an allowed length: some patterns take quadratic time. */
+function lengthFirst(schema: StructuralSchema): StructuralSchema {
+  const below = mapChildren(schema, lengthFirst)
+  const { pattern, ...rest } = below
+  if (pattern === undefined || rest.maxLength === undefined) return below
+  return Object.assign(rest, { if: { not: { maxLength: rest.maxLength } }, else: { pattern } })
 }
 
 /** The schema with every object closed for fields it does not name. */
@@ -96,7 +104,9 @@ const ALTERNATIVE = /^(.*\/anyOf\/\d+)\//
 /** One error per cause. Drops `anyOf` branches for other values of `type`, whose errors would be misleading. */
 function toParseErrors(errors: readonly ErrorObject[]): ParseError[] {
   const foreign = new Set(errors.filter((error) => error.keyword === 'enum').flatMap((error) => alternativeOf(error)))
-  const relevant = errors.filter((error) => alternativeOf(error).every((alternative) => !foreign.has(alternative)))
+  const relevant = errors.filter(
+    (error) => error.keyword !== 'if' && alternativeOf(error).every((alternative) => !foreign.has(alternative)),
+  )
   const specific = relevant.filter((error) => error.keyword !== 'anyOf')
   const shown = relevant.filter(
     (error) => error.keyword !== 'anyOf' || !specific.some((other) => isBelow(other, error)),
