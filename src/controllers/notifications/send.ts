@@ -5,11 +5,10 @@ import { type ClusterRef, payloadFor } from '../../core/notifications/payloads.t
 import type { Send, SendResult } from '../../core/notifications/plan-outbox.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { readClusterSecret, UnusableSecret } from '../../kube/cluster-secret.ts'
 import { retryAfterSeconds } from '../../kube/http-request.ts'
 import { PostError, type PostResponse, post } from '../../net/post.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
-import { UnusableSecret } from '../cluster/health/check.ts'
-import { secretReader } from '../cluster/health/secret.ts'
 
 export interface SendDeps {
   readonly client: KubeClient
@@ -38,7 +37,7 @@ export async function sendNotification(
 ): Promise<SendResult> {
   const timeout = AbortSignal.timeout(TIMEOUT_SECONDS * 1000)
   try {
-    const { url, routingKey, signingKeys, ca } = await readEndpoint(deps.client, cluster.namespace, receiver)
+    const { url, routingKey, signingKeys, ca } = await readEndpoint(deps.client, cluster, receiver)
     const body = JSON.stringify({ ...payloadFor(receiver.type, cluster, notification), routing_key: routingKey })
     const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
     const response = await post(url.href, {
@@ -67,14 +66,14 @@ function resultOf({ status, headers }: PostResponse): SendResult {
 }
 
 /** Read for each attempt, so that a corrected Secret takes effect. */
-async function readEndpoint(client: KubeClient, namespace: string, receiver: Receiver): Promise<Endpoint> {
+async function readEndpoint(client: KubeClient, cluster: ClusterRef, receiver: Receiver): Promise<Endpoint> {
   async function read<T>(
     ref: Receiver['urlSecretRef'],
     expected: string,
     parse: (text: string) => T | undefined,
   ): Promise<T | undefined> {
     if (ref === undefined) return undefined
-    const value = parse((await secretReader(client)({ namespace, name: ref.name }, ref.key)).trim())
+    const value = parse((await readClusterSecret(client, cluster, ref.name)).text(ref.key).trim())
     if (value === undefined) throw new UnusableSecret(`key ${ref.key} of Secret ${ref.name} must hold ${expected}`)
     return value
   }

@@ -22,11 +22,13 @@ const CLIENT_OPTIONS = {
 /** Clients are reused for their connections and role credentials, until the settings or the Secret change. */
 export function createSessions(client: KubeClient): (cluster: ClusterTarget) => Promise<AwsSession> {
   const sessions = new Map<string, { readonly key: string; readonly session: AwsSession }>()
-  return async ({ namespace, name, config: { awsAutoScaling } }) => {
+  return async (cluster) => {
+    const { namespace, name } = cluster
+    const { awsAutoScaling } = cluster.config
     const problem = awsSettingsProblem(awsAutoScaling)
     if (problem !== undefined) throw new ProviderError('Refused', problem.message)
     const { region, endpoint, groupNames, credentialsSecretRef } = awsAutoScaling as AwsSettings
-    const credentials = credentialsSecretRef && (await readCredentials(client, namespace, credentialsSecretRef.name))
+    const credentials = credentialsSecretRef && (await readCredentials(client, cluster, credentialsSecretRef.name))
     const [{ AutoScaling }, { EC2 }] = await Promise.all([
       import('@aws-sdk/client-auto-scaling'),
       import('@aws-sdk/client-ec2'),
@@ -46,8 +48,8 @@ export function createSessions(client: KubeClient): (cluster: ClusterTarget) => 
   }
 }
 
-async function readCredentials(client: KubeClient, namespace: string, name: string) {
-  const read = await readSecretKeys(client, namespace, name)
+async function readCredentials(client: KubeClient, cluster: ClusterTarget, name: string) {
+  const read = await readSecretKeys(client, cluster, name)
   return {
     accessKeyId: read(AWS_SECRET_KEYS.accessKeyId).trim(),
     secretAccessKey: read(AWS_SECRET_KEYS.secretAccessKey).trim(),

@@ -69,13 +69,13 @@ export class CloudStackClient {
   }
 
   secretKeys(name: string): Promise<(key: string) => string> {
-    return readSecretKeys(this.deps.client, this.target.namespace, name)
+    return readSecretKeys(this.deps.client, this.target, name)
   }
 
   readonly #credentials = once(async () => {
     const { secretRef, caSecretRef } = this.settings
     const secret = await this.secretKeys(secretRef.name)
-    const ca = caSecretRef && (await readSecret(this.deps.client, this.target.namespace, caSecretRef))
+    const ca = caSecretRef && (await readSecret(this.deps.client, this.target, caSecretRef))
     return { apikey: secret(API_KEY).trim(), secretKey: secret(SECRET_KEY).trim(), ca }
   })
 

@@ -45,10 +45,10 @@ export async function callWebhook(
   const origin = URL.parse(settings.url)?.origin
   if (origin === undefined) throw new ProviderError('Refused', 'provider.webhook.url is not a valid URL')
   // Read for each request, so that a rotated secret counts at once.
-  const keys = parseWebhookSecret(await readSecret(client, namespace, settings.secretRef))
+  const keys = parseWebhookSecret(await readSecret(client, cluster, settings.secretRef))
   if (keys === undefined)
     throw new ProviderError('Refused', `Secret ${settings.secretRef.name} must hold ${WEBHOOK_SECRET_FORMAT}`)
-  const ca = settings.caSecretRef ? await readSecret(client, namespace, settings.caSecretRef) : undefined
+  const ca = settings.caSecretRef ? await readSecret(client, cluster, settings.caSecretRef) : undefined
   const body = JSON.stringify({ version: PROTOCOL_VERSION, cluster: { namespace, name, uid }, ...message })
   const title = `webhook ${origin}: ${message.action}`
   const response = await send(settings, title, {

@@ -26,8 +26,8 @@ export interface Attempt {
   /** Aborts when the time of the check is over, and when the operator stops. */
   readonly signal: AbortSignal
   readonly timeoutMs: number
-  /** A value of a Secret of the host. @throws KubeError, UnusableSecret */
-  secret(ref: ObjectRef, key: string): Promise<string>
+  /** A value of a Secret that the cluster names. @throws KubeError, UnusableSecret */
+  secret(cluster: ObjectRef, ref: { readonly name: string; readonly key: string }): Promise<string>
   /** What was wrong with the workloads when the run began, by workload; recorded now when nothing is. @throws KubeError */
   recordedBefore(sight: CheckInput, now: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>>
   warn(fields: object, message: string): void
@@ -35,10 +35,6 @@ export interface Attempt {
 
 /** Queries an external source. A thrown error also counts as unhealthy. */
 export type AsyncCheck = (check: NodeHealthCheck, sight: CheckInput, attempt: Attempt) => Promise<CheckFailure>
-
-export class UnusableSecret extends Error {
-  override readonly name = 'UnusableSecret'
-}
 
 /** Maximum number of names in a message. */
 const NAMED = 3

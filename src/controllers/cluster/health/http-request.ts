@@ -29,7 +29,7 @@ export function shownUrl(url: string): string {
 /** @throws NoAnswer, KubeError, UnusableSecret */
 export async function ask(url: string, access: HttpAccess, from: ManagedCluster, attempt: Attempt): Promise<Answer> {
   const read = async (ref: HttpAccess['caSecretRef']): Promise<string | undefined> =>
-    ref && (await attempt.secret({ name: ref.name, namespace: from.metadata.namespace ?? '' }, ref.key))
+    ref && (await attempt.secret(from.metadata, ref))
   const [token, ca] = await Promise.all([read(access.bearerTokenSecretRef), read(access.caSecretRef)])
   try {
     const response = await open(url, { token, ca, signal: attempt.signal })

@@ -1,8 +1,9 @@
 /** Runs an asynchronous check with a timeout. */
 import type { Clock } from '../../../kube/clock.ts'
+import { UnusableSecret } from '../../../kube/cluster-secret.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
-import { type CheckFailure, UnusableSecret } from './check.ts'
+import type { CheckFailure } from './check.ts'
 import { NoAnswer } from './http-request.ts'
 
 export interface Limits {

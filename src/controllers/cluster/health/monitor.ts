@@ -14,6 +14,7 @@ import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/mana
 import type { HealthFacts } from '../../../core/nodes/model.ts'
 import type { KubeClient } from '../../../kube/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
+import { readClusterSecret } from '../../../kube/cluster-secret.ts'
 import type { Log } from '../../../kube/log.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { createBeforeRuns } from './before-run.ts'
@@ -25,7 +26,6 @@ import { http } from './http.ts'
 import { inTime } from './in-time.ts'
 import { job } from './job.ts'
 import { prometheus } from './prometheus.ts'
-import { secretReader } from './secret.ts'
 import { APART_MS, type CheckState, currentState, recordResult } from './state.ts'
 import { workloads } from './workloads.ts'
 
@@ -93,7 +93,7 @@ class Monitor implements HealthMonitor {
     const before = createBeforeRuns(options.client)
     this.#help = {
       clock: options.clock,
-      secret: secretReader(options.client),
+      secret: async (cluster, { name, key }) => (await readClusterSecret(options.client, cluster, name)).text(key),
       recordedBefore: (sight, now) => before.of(sight, now),
       warn: (fields, message) => options.log.warn(fields, message),
     }

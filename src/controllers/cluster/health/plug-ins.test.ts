@@ -85,7 +85,11 @@ describe('over TLS', () => {
 
   it.each<[string, (world: HealthWorld) => Promise<void> | undefined, RegExp]>([
     ['no Secret', () => undefined, /access/],
-    ['no key', (world) => world.secret('access', { 'ca.crt': certificates.ca }), /^Secret access has no value token$/],
+    [
+      'no key',
+      (world) => world.secret('access', { 'ca.crt': certificates.ca }),
+      /^there is no Secret kobe-system\/access with the key token$/,
+    ],
     [
       'a server that is not to be trusted',
       (world) => world.secret('access', { token: TOKEN, 'ca.crt': certificates.client.cert }),
