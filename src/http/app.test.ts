@@ -1,5 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { createHttpWorld, type HttpWorld, TOKEN } from '../../test/support/http-world.ts'
+import { SECRETS } from '../api/core-resources.ts'
 import { KubeError } from '../kube/errors.ts'
 
 let world: HttpWorld
@@ -78,6 +79,19 @@ describe('GET /v1/status', () => {
     const { body } = await world.call('GET', '/v1/status')
     expect(body.auth.sessions).toEqual([{ method: 'token', identity: 'ci', pools: ['*'] }])
     expect(body.pools).toEqual([{ name: 'p', ready: 2, leased: 1, creating: 1, total: 4 }])
+  })
+})
+
+describe('GET /metrics with --metrics-auth', () => {
+  it('takes only the token in the Secret kobe-metrics, and is closed without one', async () => {
+    await using closed = await createHttpWorld({ deps: { metricsAuth: true } })
+    const scrape = async (authorization: string) =>
+      (await closed.call('GET', '/metrics', undefined, { authorization })).status
+    expect([await scrape(''), await scrape('Bearer ')]).toEqual([401, 401])
+    const metadata = { name: 'kobe-metrics', namespace: 'kobe-system' }
+    await closed.kube.create(SECRETS, { metadata, data: { token: btoa('scraper\n') } })
+    await closed.synced()
+    expect([await scrape('Bearer scraper'), await scrape('Bearer token-of-ci')]).toEqual([200, 401])
   })
 })
 

@@ -1,5 +1,11 @@
-/** Probes and metrics: no credential, nothing about leases. */
-import type { FastifyInstance } from 'fastify'
+/** Probes, which need no credential, and metrics, which need one only with `--metrics-auth`. */
+import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
+import { METRICS_SECRET } from '../../api/v1alpha1/reserved-secrets.ts'
+import { bearerOf } from '../auth/bearer.ts'
+import { credentialText, matchesSecret } from '../auth/static-token.ts'
+import { ApiError } from '../errors.ts'
+import { errorResponses } from './openapi.ts'
 import type { RouteDeps } from './route-deps.ts'
 
 /** The prober would have timed out by then. */
@@ -22,6 +28,13 @@ const READY_QUERY = {
   },
 }
 const ALIVE = { 200: text('Empty body. Depends on nothing but the process.') }
+const METRICS_SCHEMA = {
+  ...health('getMetrics', 'Metrics in the Prometheus text format', {
+    200: text('Metrics.'),
+    ...errorResponses('unauthorized'),
+  }),
+  description: 'Open, unless the operator runs with `--metrics-auth`.',
+}
 
 export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
   const { deps } = services
@@ -52,11 +65,18 @@ export function healthRoutes(app: FastifyInstance, services: RouteDeps): void {
         .send(problems.join('; ') || 'ok')
     },
   )
-  app.get(
-    '/metrics',
-    { schema: health('getMetrics', 'Metrics in the Prometheus text format', { 200: text('Metrics.') }) },
-    async (_request, reply) => reply.type(deps.registry.contentType).send(await deps.registry.metrics()),
-  )
+  app.get('/metrics', { schema: METRICS_SCHEMA }, async (request, reply) => {
+    if (deps.metricsAuth === true) requireMetricsToken(services, request)
+    return reply.type(deps.registry.contentType).send(await deps.registry.metrics())
+  })
+}
+
+/** Metrics name every tenant's pools and clusters, so no AccessPolicy grants them. */
+function requireMetricsToken({ deps: { caches, namespace } }: RouteDeps, { headers }: FastifyRequest): void {
+  const expected = credentialText((name) => caches.secrets.get(namespace, name), METRICS_SECRET, POLICY_TOKEN_KEY)
+  if (matchesSecret(bearerOf(headers.authorization ?? '') ?? '', expected)) return
+  const detail = `Send the key \`${POLICY_TOKEN_KEY}\` of the Secret ${METRICS_SECRET} as a bearer token`
+  throw new ApiError('unauthorized', { detail, field: 'authorization' })
 }
 
 async function problemsOf({ deps, closing }: RouteDeps): Promise<string[]> {

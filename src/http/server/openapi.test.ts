@@ -70,7 +70,7 @@ describe('the OpenAPI document', () => {
     for (const [route, { security, responses }] of operations()) {
       const needsCredential = route.includes('/v1/') && !route.endsWith('/v1/status')
       expect(security !== undefined, route).toBe(needsCredential)
-      expect('401' in responses, route).toBe(needsCredential)
+      expect('401' in responses, route).toBe(needsCredential || route === 'GET /metrics')
     }
   })
 
