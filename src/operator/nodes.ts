@@ -1,9 +1,8 @@
 /** Wiring of the ManagedCluster and NodeOperation controllers. */
 
 import { Registry } from 'prom-client'
-import { CONFIG_MAPS, SECRETS } from '../api/core-resources.ts'
-import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
-import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import { CONFIG_MAPS } from '../api/core-resources.ts'
+import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { processEnv } from '../config.ts'
@@ -14,7 +13,7 @@ import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
 import { createNodeMeter } from '../controllers/cluster/meter.ts'
 import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
-import { type ClosableClient, createSessions } from '../controllers/cluster/sessions.ts'
+import { createSessions } from '../controllers/cluster/sessions.ts'
 import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { Controller } from '../controllers/engine/controller.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
@@ -23,19 +22,16 @@ import { createRotationController } from '../controllers/rotation/controller.ts'
 import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
 import type { KubeClient } from '../kube/client.ts'
 import type { Clock } from '../kube/clock.ts'
-import { KubeconfigError } from '../kube/connection.ts'
 import { createEventRecorder } from '../kube/event-recorder.ts'
-import { createFallbackClient, type FallbackOptions } from '../kube/fallback-client.ts'
+import type { FallbackOptions } from '../kube/fallback-client.ts'
 import { createInformer } from '../kube/informer.ts'
-import { createKubeClient } from '../kube/kube-client.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
-import { secretText } from '../kube/secret-data.ts'
 import { proxyFor } from '../net/proxy.ts'
 import type { Provider } from '../providers/provider.ts'
-import { KOBE_VERSION } from '../version.ts'
 import { ownWritesOf } from './caches.ts'
 import { createProviders } from './catalog.ts'
+import { connectCluster } from './connect-cluster.ts'
 
 export interface NodeDepsOptions extends Pick<NodeDeps, 'recorder' | 'metrics'> {
   readonly client: KubeClient
@@ -88,7 +84,7 @@ export async function startNodeCaches(
 export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
   const { client, caches, clock, log, recorder, metrics, ownNode } = options
   const sessions = createSessions({
-    connect: (cluster) => connect(client, cluster, { ...options.probing, clock }),
+    connect: (cluster) => connectCluster(client, cluster, { ...options.probing, clock }, log),
     recorderOf: (inner) =>
       createEventRecorder({ client: inner, component: OPERATOR_NAME, instance: options.identity ?? '', clock, log }),
     clock,
@@ -156,24 +152,4 @@ export async function runNodeControllers(deps: NodeDeps, signal: AbortSignal): P
   deps.providerLinks.close()
   await deps.health.stop()
   await deps.sessions.close()
-}
-
-/** @throws KubeconfigError, KubeError */
-async function connect(
-  host: KubeClient,
-  { metadata, spec }: ManagedCluster,
-  probing: FallbackOptions,
-): Promise<ClosableClient> {
-  const { inCluster, kubeconfigSecretRef, endpoints } = spec.connection
-  // The operator's shared client must stay open.
-  const keep = (): void => undefined
-  if (inCluster === true) return createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing)
-  const ref = { name: kubeconfigSecretRef?.name ?? '', namespace: metadata.namespace ?? '' }
-  const kubeconfig = secretText(await host.get(SECRETS, ref), KUBECONFIG_KEY)
-  if (kubeconfig === undefined) throw new KubeconfigError(`Secret ${ref.name} has no key ${KUBECONFIG_KEY}`)
-  const userAgent = `kobe/${KOBE_VERSION}`
-  const clients = [undefined, ...endpoints].map((server) =>
-    createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),
-  )
-  return createFallbackClient(clients, probing)
 }

@@ -5,6 +5,7 @@
 import type { ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
 import type { OperationType } from '../../api/v1alpha1/node-phases.ts'
 import type { Principal } from '../../core/access/principal.ts'
+import { type Authority, type DecidedField, hasAuthority } from '../../core/access/registration.ts'
 import { mayOnCluster } from '../../core/access/rule.ts'
 import { ApiError } from '../errors.ts'
 
@@ -17,17 +18,23 @@ export function requireVerbs({ rule }: Principal, cluster: string, ...verbs: rea
   throw new ApiError('cluster_forbidden', { detail, field: 'authorization' })
 }
 
-/**
- * The caller chooses the name of a new cluster, so a grant on some names must not reach real machines through the operator's own
- * credentials or network position. @throws ApiError `cluster_forbidden`
- */
-export function requireProviderAccess({ rule }: Principal, provider: string, hasOwnKubeconfig: boolean): void {
-  const usesOperatorAccess = provider === 'reboot' ? !hasOwnKubeconfig : provider !== 'simulated'
-  if (!usesOperatorAccess || (mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*'))) return
-  const alternative =
-    provider === 'reboot' ? 'upload your own kubeconfig' : 'ask an administrator to register the cluster'
-  const detail = `Provider ${provider} would act with the operator's access, which needs \`create\` and \`rollout\` on all clusters (\`*\`); ${alternative}`
-  throw new ApiError('cluster_forbidden', { detail, field: 'provider.type' })
+const GRANTS: Readonly<Record<Authority, string>> = {
+  create: '`create` on this cluster',
+  operate: '`rollout` and `set` on this cluster',
+  administrator: '`create` and `rollout` on all clusters (`*`)',
+}
+const MOST_NAMED = 5
+
+/** @throws ApiError `cluster_forbidden`, naming the fields of a registration that the principal may not set */
+export function requireAuthority({ rule }: Principal, cluster: string, fields: readonly DecidedField[]): void {
+  const refused = fields.filter(({ needs }) => !hasAuthority(rule, needs, cluster))
+  const [first] = refused
+  if (first === undefined) return
+  const reasons = refused
+    .slice(0, MOST_NAMED)
+    .map(({ field, because, needs }) => `${field} ${because}, so it needs ${GRANTS[needs]}`)
+  const detail = `${reasons.join('; ')}. Upload your own kubeconfig and do without the rest, or ask an administrator to register the cluster`
+  throw new ApiError('cluster_forbidden', { detail, field: first.field })
 }
 
 const VERBS: Readonly<Record<OperationType, ClusterVerb>> = {

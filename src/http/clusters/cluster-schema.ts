@@ -1,6 +1,6 @@
 /** Request and response schemas of the cluster routes (camelCase). */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
-import { PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
+import { ManagedClusterSchema, PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
@@ -95,9 +95,11 @@ export const AllowLastWorker = Type.Boolean({
 export const CreateClusterBody = Type.Object(
   {
     name: text('Name of the cluster; a DNS label.'),
+    labels: Type.Optional(Type.Record(Type.String(), Type.String(), { description: 'Labels of the ManagedCluster.' })),
+    annotations: Type.Optional(Type.Record(Type.String(), Type.String(), { description: 'Its annotations.' })),
     kubeconfig: Type.Optional(
       text(
-        "The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths.",
+        "The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths. At most 256 KiB and 5,000 YAML tokens.",
       ),
     ),
     kubeconfigSecret: Type.Optional(
@@ -109,6 +111,7 @@ export const CreateClusterBody = Type.Object(
     endpoints: Type.Optional(
       Type.Array(text('URL, https.'), {
         description: 'Other API servers of the cluster, tried in turn while the first is down.',
+        maxItems: 16,
       }),
     ),
     provider: Type.Unsafe<{ type: (typeof PROVIDER_TYPES)[number]; [block: string]: unknown }>({
@@ -135,17 +138,27 @@ export const CreateClusterBody = Type.Object(
         },
         { description: 'One group.' },
       ),
-      { description: 'The groups, as in `spec.nodeGroups` of a ManagedCluster.' },
+      { description: 'The groups, as in `spec.nodeGroups` of a ManagedCluster.', maxItems: 64 },
     ),
     drain: Type.Optional(partOfKind('As `spec.drain` of a ManagedCluster.')),
     nodeTimeout: Type.Optional(text('How long one batch may take. Default `1800s`.')),
     healthChecks: Type.Optional(
-      Type.Array(partOfKind('One check.'), { description: 'As `spec.healthChecks` of a ManagedCluster.' }),
+      Type.Array(partOfKind('One check.'), {
+        description: 'As `spec.healthChecks` of a ManagedCluster.',
+        maxItems: 32,
+      }),
     ),
     pace: Type.Optional(partOfKind('As `spec.pace` of a ManagedCluster.')),
     order: Type.Optional(
       Type.Array(text('A type or the name of a group.'), {
         description: 'Order of the groups. Default: etcd, control, worker.',
+      }),
+    ),
+    policy: Type.Optional(partOfKind('As `spec.policy` of a ManagedCluster.')),
+    notifications: Type.Optional(
+      Type.Array(partOfKind('One receiver.'), {
+        description: 'As `spec.notifications` of a ManagedCluster.',
+        maxItems: 8,
       }),
     ),
   },
@@ -155,6 +168,12 @@ export const CreateClusterBody = Type.Object(
   },
 )
 export type CreateClusterBody = Static<typeof CreateClusterBody>
+
+const { connection: _flattened, ...SPEC_FIELDS } = ManagedClusterSchema.properties.spec.properties
+
+/** The body with the kind's own schemas in place of the parts that the OpenAPI document leaves open. */
+export const CREATE_CLUSTER_FIELDS = Type.Object({ ...CreateClusterBody.properties, ...SPEC_FIELDS })
+export const SPEC_FIELD_NAMES: readonly string[] = Object.keys(SPEC_FIELDS)
 
 export const StoreSettingsBody = Type.Object(
   { groups: SettingsByGroup },
@@ -217,7 +236,7 @@ const clusterFields = {
     Type.Array(text('Name.'), { description: 'The first few nodes and machines that match no group.' }),
   ),
   sameClusterAs: Type.Optional(
-    Type.Array(text('Name.'), { description: 'Other registrations of the same Kubernetes cluster.' }),
+    Type.Array(text('Name.'), { description: 'Other registrations of the same Kubernetes cluster that you may view.' }),
   ),
   conditions: Type.Optional(Type.Array(ConditionView, { description: 'Absent when there are none.' })),
 }

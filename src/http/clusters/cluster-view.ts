@@ -2,20 +2,24 @@
 import type { ManagedCluster, NodeGroup } from '../../api/v1alpha1/managed-cluster.ts'
 import type { OperationNode } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { mayOnCluster } from '../../core/access/rule.ts'
 import { holderOf, stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { rotationFields } from '../rotation/rotation-view.ts'
 import type { ClusterDetail, ClusterView } from './cluster-schema.ts'
 
-export function clusterView(cluster: ManagedCluster): ClusterView {
+/** Other clusters are named only to a `viewer` who may see them. */
+export function clusterView(cluster: ManagedCluster, viewer?: Principal): ClusterView {
   const { metadata, spec, status = {} } = cluster
+  const same = status.sameClusterAs?.filter((name) => viewer !== undefined && mayOnCluster(viewer.rule, 'view', name))
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
     createdAt: metadata.creationTimestamp,
     state: stateOf(cluster),
     provider: spec.provider.type,
-    sameClusterAs: status.sameClusterAs,
+    sameClusterAs: same?.length ? same : undefined,
     operation: holderView(cluster),
     lastOperation: lastOperation(cluster),
     ...rotationFields(cluster),
@@ -47,11 +51,12 @@ function groupView({ status }: ManagedCluster, { name, type, settings, maxUnavai
 /** `steps`: the nodes of the operation that holds the cluster. */
 export function clusterDetail(
   cluster: ManagedCluster,
+  viewer: Principal,
   rows: readonly NodeRow[],
   steps: readonly OperationNode[],
 ): ClusterDetail {
   const byName = new Map(steps.map((node) => [node.name, node]))
-  return { ...clusterView(cluster), nodes: rows.map((row) => nodeView(row, byName.get(row.name))) }
+  return { ...clusterView(cluster, viewer), nodes: rows.map((row) => nodeView(row, byName.get(row.name))) }
 }
 
 function nodeView(row: NodeRow, at: OperationNode | undefined): ClusterDetail['nodes'][number] {

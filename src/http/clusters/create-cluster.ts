@@ -5,35 +5,58 @@ import { parseObject } from '../../api/parse.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
+import { reservedFor, uploadSecretName } from '../../api/v1alpha1/reserved-secrets.ts'
 import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import { isRecord } from '../../base/is-record.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Principal } from '../../core/access/principal.ts'
+import { type DecidedField, decidedFields, ownMachines } from '../../core/access/registration.ts'
+import { isAdministrator } from '../../core/access/rule.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
+import { parseKubeconfig } from '../../kube/kubeconfig.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { encodeSecretData } from '../../kube/secret-data.ts'
+import { requireAuthority, requireVerbs } from '../auth/cluster-access.ts'
 import { ApiError } from '../errors.ts'
 import { DNS_LABEL } from '../leases/lease-request.ts'
 import { readObject } from '../server/read-object.ts'
 import { refusedByServer } from '../server/refused-by-server.ts'
-import type { CreateClusterBody } from './cluster-schema.ts'
+import { type CreateClusterBody, SPEC_FIELD_NAMES } from './cluster-schema.ts'
 import type { ClusterServices } from './cluster-services.ts'
-import { refuseKubeconfig } from './kubeconfig-check.ts'
+import { isHttpsUrl, refuseKubeconfig } from './kubeconfig-check.ts'
 import { providerSecrets } from './provider-secrets.ts'
 import { invalid, webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
+const MOST_ERRORS = 10
+
 /** @throws ApiError, leaving nothing behind */
-export async function createCluster(services: Stores, body: CreateClusterBody): Promise<ManagedCluster> {
+export async function createCluster(
+  services: Stores,
+  principal: Principal,
+  body: CreateClusterBody,
+): Promise<ManagedCluster> {
   const { deps } = services
+  requireVerbs(principal, body.name, 'create')
   if (!DNS_LABEL.test(body.name))
     throw invalid('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
-  const secretName = `${body.name}-kubeconfig-${deps.random.hex(3)}`
+  // This precedes every read of a Secret, so that no answer reveals which ones exist.
+  const named = decidedFields({ ...body, ...parsedUpload(body) })
+  requireAuthority(principal, body.name, named)
+  const secretName = uploadSecretName(body.name, deps.random.hex(3))
   const { entries, provider } = webhookCredentials(body, secretName)
-  const cluster = parseCluster(services, { ...body, provider }, secretName)
+  const cluster = parseCluster(
+    services,
+    { ...body, provider: withOwnMachines(provider, body.name, principal) },
+    secretName,
+  )
   refuseUnknownProviderFields(cluster)
   const { type } = cluster.spec.provider
   if (!deps.providerTypes.includes(type))
     throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
+  await refuseReservedSecrets(services, named)
   await checkConnection(services, body)
   await checkProviderSecrets(services, cluster, secretName)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
@@ -50,8 +73,23 @@ export async function createCluster(services: Stores, body: CreateClusterBody): 
   }
 }
 
+function parsedUpload({ kubeconfig: text }: CreateClusterBody): { kubeconfig?: object } {
+  if (text === undefined) return {}
+  requireSafe(text, 'kubeconfig')
+  return { kubeconfig: parseKubeconfig({ text }) }
+}
+
+type ProviderBody = CreateClusterBody['provider']
+
+/** The kind's default ConfigMap holds the machines of the demo cluster, which only an administrator may reach. */
+function withOwnMachines(provider: ProviderBody, cluster: string, { rule }: Principal): ProviderBody {
+  const simulated = provider['simulated'] ?? {}
+  if (provider.type !== 'simulated' || isAdministrator(rule) || !isRecord(simulated)) return provider
+  return { ...provider, simulated: { ...simulated, configMap: ownMachines(cluster) } }
+}
+
 function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: string): ManagedCluster {
-  const { name, kubeconfig, kubeconfigSecret, inCluster, endpoints = [], ...spec } = body
+  const { name, labels, annotations, kubeconfig, kubeconfigSecret, inCluster, endpoints = [], ...spec } = body
   const ref = kubeconfig === undefined ? kubeconfigSecret : secretName
   const connection = {
     endpoints,
@@ -61,14 +99,15 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
   const object: ManagedClusterInput = {
     apiVersion: API_VERSION,
     kind: MANAGED_CLUSTERS.kind,
-    metadata: { name, namespace: deps.namespace },
+    metadata: omitUndefined({ name, namespace: deps.namespace, labels, annotations }),
     spec: { ...known(spec), connection } as ManagedClusterInput['spec'],
   }
   const parsed = parseObject('ManagedCluster', object)
   if (parsed.ok) return parsed.value
   const [first] = parsed.errors
   const field = (first?.field ?? '').replace(/^spec\./, '')
-  throw invalid(field, parsed.errors.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
+  const shown = parsed.errors.slice(0, MOST_ERRORS)
+  throw invalid(field, shown.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
 }
 
 /** The API server would drop a misspelt `command`, and the default one would run on the nodes. */
@@ -81,18 +120,34 @@ function refuseUnknownProviderFields(cluster: ManagedCluster): void {
   throw invalid(field, `${field} ${unknown.message}`)
 }
 
-const FIELDS = ['provider', 'nodeGroups', 'drain', 'nodeTimeout', 'healthChecks', 'pace', 'order'] as const
-
 /** Drops unknown fields, which the `Warning` header has already reported. */
 const known = (spec: Readonly<Record<string, unknown>>): Record<string, unknown> =>
-  Object.fromEntries(FIELDS.filter((name) => spec[name] !== undefined).map((name) => [name, spec[name]]))
+  Object.fromEntries(SPEC_FIELD_NAMES.filter((name) => spec[name] !== undefined).map((name) => [name, spec[name]]))
+
+/** The controllers refuse these too, when they read them; this tells the caller at once. */
+async function refuseReservedSecrets({ deps }: Stores, named: readonly DecidedField[]): Promise<void> {
+  const credentials = named.filter(({ isSecretRef, field }) => isSecretRef && !field.endsWith('.caSecretRef'))
+  for (const { field, value } of credentials) {
+    const name = String(isRecord(value) ? value['name'] : value)
+    const secret = await readObject(deps.client, SECRETS, { name, namespace: deps.namespace })
+    const owner = secret && reservedFor(secret, '', deps.caches.policies.list())
+    if (owner === undefined) continue
+    const detail = `${field}: Secret ${name} belongs to ${owner} and is never sent anywhere; use another Secret`
+    throw new ApiError(field === 'kubeconfigSecret' ? 'invalid_kubeconfig' : 'invalid_request', { detail, field })
+  }
+}
 
 async function checkConnection(services: Stores, body: CreateClusterBody): Promise<void> {
-  const { kubeconfig, kubeconfigSecret, inCluster } = body
+  const { kubeconfig, kubeconfigSecret, inCluster, endpoints = [] } = body
+  const plain = endpoints.findIndex((endpoint) => !isHttpsUrl(endpoint))
+  if (plain >= 0)
+    throw invalid(
+      `endpoints[${plain}]`,
+      `endpoints[${plain}] must be an https:// URL: it gets the credentials of the kubeconfig`,
+    )
   const ways = [kubeconfig !== undefined, kubeconfigSecret !== undefined, inCluster === true].filter(Boolean)
   if (ways.length !== 1)
     throw invalid('kubeconfig', 'set exactly one of kubeconfig, kubeconfigSecret and inCluster: true')
-  if (kubeconfig !== undefined) requireSafe(kubeconfig, 'kubeconfig')
   if (kubeconfigSecret !== undefined) requireSafe(await kubeconfigIn(services, kubeconfigSecret), 'kubeconfigSecret')
 }
 

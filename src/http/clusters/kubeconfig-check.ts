@@ -1,8 +1,8 @@
 /** Validates an uploaded kubeconfig. The operator will use it, so it must be self-contained: no programs and no file paths. */
-import { parse } from 'yaml'
+import { Lexer } from 'yaml'
 import { systemClock } from '../../kube/clock.ts'
 import { KubeconfigError } from '../../kube/connection.ts'
-import { kubeconfigConnection } from '../../kube/kubeconfig.ts'
+import { kubeconfigConnection, parseKubeconfig } from '../../kube/kubeconfig.ts'
 
 /** Forbidden fields, and what to use instead. */
 const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, string>>>> = {
@@ -10,6 +10,7 @@ const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, str
     exec: 'it would run a program: give a token or a client certificate',
     'auth-provider': 'it would run a cloud login: give a token or a client certificate',
     tokenFile: 'it names a file: put the token itself under token',
+    'token-file': 'it names a file: put the token itself under token',
     'client-certificate': 'it names a file: put the certificate itself under client-certificate-data',
     'client-key': 'it names a file: put the key itself under client-key-data',
   },
@@ -20,39 +21,46 @@ const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, str
 
 const PARTS = { users: 'user', clusters: 'cluster' } as const
 
-/** Returns why the kubeconfig is rejected, if it is. Checks unused entries too, and never quotes the content. */
+/** The parser runs on the thread that serves every request. A context with its cluster and user takes about 100 tokens. */
+const MAX_KIB = 256
+const MAX_TOKENS = 5_000
+const SMALLER = '`kubectl config view --flatten --minify --raw` writes one with only the current context'
+
+export const isHttpsUrl = (text: string): boolean => URL.parse(text)?.protocol === 'https:'
+
+/** Returns why the kubeconfig is rejected, if it is. Never quotes the content. */
 export function refuseKubeconfig(text: string): string | undefined {
-  const config = parsed(text)
-  if (config === undefined) return 'neither YAML nor JSON'
-  const found = (['users', 'clusters'] as const).flatMap((list) =>
-    entriesOf(config[list]).flatMap((entry) => refusedFields(list, fieldsOf(entry[PARTS[list]]))),
-  )
-  return found[0] ?? unusable(text)
-}
-
-function refusedFields(list: 'users' | 'clusters', fields: Readonly<Record<string, unknown>>): string[] {
-  return Object.entries(REFUSED[list])
-    .filter(([name]) => fields[name] !== undefined && fields[name] !== null && fields[name] !== '')
-    .map(([name, why]) => `${list}[].${PARTS[list]}.${name} is refused: ${why}`)
-}
-
-function unusable(text: string): string | undefined {
+  if (Buffer.byteLength(text) > MAX_KIB * 1024) return `it is larger than ${MAX_KIB} KiB; ${SMALLER}`
+  if (hasTooManyTokens(text)) return `it has more than ${MAX_TOKENS} YAML tokens; ${SMALLER}`
   try {
+    // The fields come first, because making the connection would read the files that they name.
+    const refused = refusedField(parseKubeconfig({ text }))
+    if (refused !== undefined) return refused
     const { server } = kubeconfigConnection({ text }, systemClock)
-    return server.startsWith('https://') ? undefined : 'clusters[].cluster.server must begin with https://'
+    return isHttpsUrl(server) ? undefined : 'clusters[].cluster.server must begin with https://'
   } catch (error) {
     if (error instanceof KubeconfigError) return error.message
     throw error
   }
 }
 
-function parsed(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    return fieldsOf(parse(text))
-  } catch {
-    // The parser's message quotes the offending line, which may contain a key.
-    return undefined
-  }
+function hasTooManyTokens(text: string): boolean {
+  let count = 0
+  for (const _token of new Lexer().lex(text)) if (++count > MAX_TOKENS) return true
+  return false
+}
+
+/** Returns the first field that would run a program or read a file, also in entries that no context uses. */
+export function refusedField(config: Readonly<Record<string, unknown>>): string | undefined {
+  return (['users', 'clusters'] as const).flatMap((list) =>
+    entriesOf(config[list]).flatMap((entry) => refusedFields(list, fieldsOf(entry[PARTS[list]]))),
+  )[0]
+}
+
+function refusedFields(list: 'users' | 'clusters', fields: Readonly<Record<string, unknown>>): string[] {
+  return Object.entries(REFUSED[list])
+    .filter(([name]) => fields[name] !== undefined && fields[name] !== null && fields[name] !== '')
+    .map(([name, why]) => `${list}[].${PARTS[list]}.${name} is refused: ${why}`)
 }
 
 const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>

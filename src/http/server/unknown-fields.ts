@@ -4,6 +4,7 @@
  */
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { isRecord } from '../../base/is-record.ts'
 import { ApiError } from '../errors.ts'
 
 /** The query of the routes that take a body. */
@@ -18,30 +19,70 @@ export const FieldValidation = Type.Object({
   ),
 })
 
+/** The part of a schema that says which fields exist. */
+interface Fields {
+  readonly properties?: Readonly<Record<string, Fields>>
+  readonly items?: Fields
+  readonly additionalProperties?: unknown
+}
+
+declare module 'fastify' {
+  interface FastifyContextConfig {
+    /** For a route whose body schema leaves parts open. */
+    readonly knownFields?: object
+  }
+}
+
 const MOST_NAMED = 5
 
 export function installUnknownFields(app: FastifyInstance): void {
   app.addHook('preHandler', async (request, reply) => {
-    const [first, ...others] = unknownFields(request)
+    const names = firstUnknownFields(request)
+    const [first] = names
     if (first === undefined) return
     const { fieldValidation = 'Warn' } = request.query as { fieldValidation?: string }
-    if (fieldValidation === 'Strict') {
-      const detail = `${first} is not a field of this request; GET /openapi.json lists them`
-      throw new ApiError('invalid_request', { detail, field: first })
-    }
-    if (fieldValidation === 'Warn') {
-      const warnings = [first, ...others].slice(0, MOST_NAMED).map((name) => `299 - "unknown field: ${name}"`)
-      reply.header('warning', warnings.join(', '))
-    }
+    if (fieldValidation === 'Strict') throw refusal(first, names)
+    if (fieldValidation === 'Warn')
+      reply.header('warning', names.map((name) => `299 - "unknown field: ${name}"`).join(', '))
   })
 }
 
-function unknownFields({ body, routeOptions }: FastifyRequest): string[] {
-  const { properties } = (routeOptions.schema?.body ?? {}) as { properties?: object }
-  if (properties === undefined || typeof body !== 'object' || body === null) return []
-  return Object.keys(body)
-    .filter((name) => !Object.hasOwn(properties, name))
-    .map(printable)
+function firstUnknownFields({ body, routeOptions: { config, schema } }: FastifyRequest): string[] {
+  const names: string[] = []
+  for (const name of unknownFields(config.knownFields ?? schema?.body ?? {}, body, '')) {
+    if (names.push(name) === MOST_NAMED) break
+  }
+  return names
+}
+
+function refusal(field: string, names: readonly string[]): ApiError {
+  const problem = names.length === 1 ? 'is not a field' : 'are not fields'
+  const detail = `${names.join(', ')} ${problem} of this request; GET /openapi.json lists them`
+  return new ApiError('invalid_request', { detail, field })
+}
+
+function* unknownFields(
+  { properties, items, additionalProperties }: Fields,
+  value: unknown,
+  path: string,
+): Generator<string> {
+  if (Array.isArray(value) && items !== undefined) {
+    for (const [index, item] of value.entries()) yield* unknownFields(items, item, `${path}[${index}]`)
+  } else if (isRecord(value) && properties !== undefined && additionalProperties !== true) {
+    yield* unknownKeys(properties, value, path === '' ? '' : `${path}.`)
+  }
+}
+
+function* unknownKeys(
+  known: Readonly<Record<string, Fields>>,
+  value: Record<string, unknown>,
+  prefix: string,
+): Generator<string> {
+  for (const name of Object.keys(value)) {
+    const field = prefix + printable(name)
+    if (Object.hasOwn(known, name)) yield* unknownFields(known[name] ?? {}, value[name], field)
+    else yield field
+  }
 }
 
 /** It ends up in a header. */

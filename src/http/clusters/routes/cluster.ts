@@ -104,7 +104,12 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     async (request) => {
       const found = await visible(request)
       const holder = operations.peek(holderOf(found)?.name ?? '')
-      return clusterDetail(found, await deps.insight.nodes(found), holder?.status?.nodes ?? [])
+      return clusterDetail(
+        found,
+        sessions.principalOf(request),
+        await deps.insight.nodes(found),
+        holder?.status?.nodes ?? [],
+      )
     },
   )
   app.get<{ Params: ClusterParams; Querystring: Static<typeof PlanQuery> }>(
@@ -137,7 +142,7 @@ export function clusterRoutes(app: FastifyInstance, services: ClusterServices): 
     async (request) => {
       const found = await visible(request)
       const stored = await storeAsCaller(services, request, found, request.body.groups)
-      return clusterView(stored)
+      return clusterView(stored, sessions.principalOf(request))
     },
   )
 }

@@ -210,14 +210,14 @@ describe('POST /v1/clusters', () => {
     await world.synced()
     const reboot = { ...BODY, name: 'test-1', provider: { type: 'reboot', reboot: {} } }
     const inCluster = { ...reboot, kubeconfig: undefined, inCluster: true }
-    for (const request of [
-      inCluster,
-      { ...reboot, kubeconfig: undefined, kubeconfigSecret: 'prod' },
-      { ...reboot, provider: { type: 'webhook', webhook: { url: 'https://machines.invalid' } } },
-      { ...reboot, provider: { type: 'awsAutoScaling' } },
-    ]) {
+    for (const [request, field] of [
+      [inCluster, 'inCluster'],
+      [{ ...reboot, kubeconfig: undefined, kubeconfigSecret: 'prod' }, 'kubeconfigSecret'],
+      [{ ...reboot, provider: { type: 'webhook', webhook: { url: 'https://machines.invalid' } } }, 'provider.type'],
+      [{ ...reboot, provider: { type: 'awsAutoScaling' } }, 'provider.type'],
+    ] as const) {
       const { status, body } = await post(request, 'token-of-few')
-      expect([status, body.field]).toEqual([403, 'provider.type'])
+      expect([status, body.field]).toEqual([403, field])
     }
     expect((await post(reboot, 'token-of-few')).status).toBe(201)
     expect((await post({ ...inCluster, name: 'host' })).status).toBe(201)

@@ -1,9 +1,8 @@
 /** `/v1/clusters`: lists and registers managed clusters. */
 import type { FastifyInstance } from 'fastify'
-import { requireProviderAccess, requireVerbs } from '../../auth/cluster-access.ts'
 import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
-import { ClusterList, ClusterView, CreateClusterBody } from '../cluster-schema.ts'
+import { ClusterList, ClusterView, CREATE_CLUSTER_FIELDS, CreateClusterBody } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
 import { clusterView } from '../cluster-view.ts'
 import { createCluster } from '../create-cluster.ts'
@@ -23,7 +22,7 @@ const CREATE_SCHEMA = {
   operationId: 'createCluster',
   summary: 'Register an existing cluster',
   description:
-    'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`.',
+    'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`; Secrets, URLs, `inCluster` and most providers also need `create` and `rollout` on `*`.',
   security: BEARER,
   querystring: FieldValidation,
   body: CreateClusterBody,
@@ -49,19 +48,18 @@ const CREATE_SCHEMA = {
 
 export function clustersRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions } = services
-  app.get('/v1/clusters', { schema: LIST_SCHEMA, onRequest: sessions.require }, async (request) => ({
-    clusters: visibleClusters(services, sessions.principalOf(request)).map(clusterView),
-  }))
+  app.get('/v1/clusters', { schema: LIST_SCHEMA, onRequest: sessions.require }, async (request) => {
+    const principal = sessions.principalOf(request)
+    return { clusters: visibleClusters(services, principal).map((cluster) => clusterView(cluster, principal)) }
+  })
   app.post<{ Body: CreateClusterBody }>(
     '/v1/clusters',
-    { schema: CREATE_SCHEMA, onRequest: sessions.requireCounted },
+    { schema: CREATE_SCHEMA, config: { knownFields: CREATE_CLUSTER_FIELDS }, onRequest: sessions.requireCounted },
     async (request, reply) => {
       const principal = sessions.principalOf(request)
-      requireVerbs(principal, request.body.name, 'create')
-      requireProviderAccess(principal, request.body.provider.type, request.body.kubeconfig !== undefined)
-      const cluster = await createCluster(services, request.body)
+      const cluster = await createCluster(services, principal, request.body)
       recordChange(services, request, { ManagedCluster: request.body.name, change: 'create' })
-      return reply.status(201).send(clusterView(cluster))
+      return reply.status(201).send(clusterView(cluster, principal))
     },
   )
 }

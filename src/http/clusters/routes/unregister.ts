@@ -46,7 +46,7 @@ export function unregisterRoute(app: FastifyInstance, services: ClusterServices)
       requireVerbs(principal, name, 'destroy')
       const cluster = await unregister(services, name)
       recordChange(services, request, { ManagedCluster: name, change: 'delete' })
-      return clusterView(cluster)
+      return clusterView(cluster, principal)
     },
   )
 }

@@ -1,0 +1,54 @@
+/** Connects to the API servers of a ManagedCluster. */
+import { KUBECONFIG_KEY } from '../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
+import { processEnv } from '../config.ts'
+import type { ClosableClient } from '../controllers/cluster/sessions.ts'
+import { isHttpsUrl, refusedField } from '../http/clusters/kubeconfig-check.ts'
+import type { KubeClient } from '../kube/client.ts'
+import { readClusterSecret, UnusableSecret } from '../kube/cluster-secret.ts'
+import { KubeconfigError } from '../kube/connection.ts'
+import { createFallbackClient, type FallbackOptions } from '../kube/fallback-client.ts'
+import { createKubeClient } from '../kube/kube-client.ts'
+import { parseKubeconfig } from '../kube/kubeconfig.ts'
+import type { Log } from '../kube/log.ts'
+import { objectKey } from '../kube/object-key.ts'
+import { KOBE_VERSION } from '../version.ts'
+
+/** @throws KubeconfigError, KubeError */
+export async function connectCluster(
+  host: KubeClient,
+  cluster: ManagedCluster,
+  probing: FallbackOptions,
+  log: Log,
+): Promise<ClosableClient> {
+  const { inCluster, endpoints } = cluster.spec.connection
+  // The operator's shared client must stay open.
+  const keep = (): void => undefined
+  if (inCluster === true) return createFallbackClient([{ ...host, close: keep, disconnect: keep }], probing)
+  const kubeconfig = await kubeconfigOf(host, cluster)
+  const secure = endpoints.filter(isHttpsUrl)
+  if (secure.length < endpoints.length)
+    log.warn(
+      { cluster: objectKey(cluster) },
+      'skipping the entries of spec.connection.endpoints that are not https URLs',
+    )
+  const userAgent = `kobe/${KOBE_VERSION}`
+  const clients = [undefined, ...secure].map((server) =>
+    createKubeClient(omitUndefined({ kubeconfig, userAgent, env: processEnv(), server })),
+  )
+  return createFallbackClient(clients, probing)
+}
+
+async function kubeconfigOf(host: KubeClient, { metadata, spec }: ManagedCluster): Promise<string> {
+  const secret = await readClusterSecret(host, metadata, spec.connection.kubeconfigSecretRef?.name ?? '')
+  try {
+    const text = secret.text(KUBECONFIG_KEY)
+    // An upload may have been stored under less strict rules.
+    const refused = secret.isUpload ? refusedField(parseKubeconfig({ text })) : undefined
+    if (refused !== undefined) throw new KubeconfigError(`kubeconfig: ${refused}`)
+    return text
+  } catch (cause) {
+    throw cause instanceof UnusableSecret ? new KubeconfigError(cause.message, { cause }) : cause
+  }
+}
