@@ -1,42 +1,74 @@
 /** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
-import { readFileSync } from 'node:fs'
+import { DEFAULT_NAMESPACE } from '../../api/v1alpha1/labels.ts'
+import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { isRecord } from '../../base/is-record.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { type FieldPath, type ParsedFile, parseYaml, readUserFile } from '../../client/user-file.ts'
+import type { CommandContext } from '../define-command.ts'
 
 export type ClusterDescription = Input<'createCluster'>['body']
+type Fields = Readonly<Record<string, unknown>>
 
-export async function readDescription(path: string): Promise<Partial<ClusterDescription>> {
-  const value = await parse(path)
-  const spec = isRecord(value['spec']) ? value['spec'] : value
-  const { connection, ...rest } = spec
-  return { ...rest, ...(isRecord(connection) ? connectionOf(connection) : {}) } as Partial<ClusterDescription>
-}
+/** The API server sets these, so a file from `kubectl get` has them and a new object cannot. */
+const SERVER_SET = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields']
 
-async function parse(path: string): Promise<Readonly<Record<string, unknown>>> {
-  try {
-    const value: unknown = (await import('yaml')).parse(readFileSync(path, 'utf8'))
-    if (isRecord(value)) return value
-  } catch (cause) {
-    throw unreadable(path, cause)
-  }
-  throw unreadable(path, undefined)
-}
-
-function unreadable(path: string, cause: unknown): UserError {
-  return new UserError(`${path} is not a valid ManagedCluster file`, {
-    why: cause instanceof Error ? cause.message : 'it is not a mapping of fields',
-    fix: 'write a ManagedCluster, or its spec, in YAML or JSON: docs/reference/kinds.md',
-    exitCode: EXIT.usage,
-    cause,
+/** Refuses what the request cannot carry. The server checks the fields of the spec. */
+export async function readDescription(
+  { cwd, output }: Pick<CommandContext, 'cwd' | 'output'>,
+  path: string,
+  cluster: string,
+): Promise<Partial<ClusterDescription>> {
+  const file = await parseYaml(readUserFile(path, { cwd }))
+  const isObject = 'spec' in file.value
+  if (isObject) checkObject(file)
+  const specPath = isObject ? ['spec'] : []
+  const { connection: _flattened, ...spec } = fieldsAt(file, specPath)
+  const metadata = isObject
+    ? fieldsAt(file, ['metadata'], ['name', 'namespace', 'labels', 'annotations', ...SERVER_SET])
+    : {}
+  const { name = spec['name'] ?? cluster, namespace = DEFAULT_NAMESPACE, labels, annotations } = metadata
+  if (name !== cluster) output.note(`${path} names the cluster ${String(name)}; it is registered as ${cluster}`)
+  if (namespace !== DEFAULT_NAMESPACE)
+    output.note(
+      `${path} names the namespace ${String(namespace)}; clusters are always registered in the operator's own`,
+    )
+  const given = omitUndefined<Record<string, unknown>>({
+    labels: labels ?? undefined,
+    annotations: annotations ?? undefined,
   })
+  return { ...spec, ...given, ...connectionOf(file, [...specPath, 'connection']) } as Partial<ClusterDescription>
 }
 
-/** As it is called on the wire. */
-function connectionOf({ kubeconfigSecretRef: ref, inCluster, endpoints }: Readonly<Record<string, unknown>>): object {
-  return {
-    ...(isRecord(ref) ? { kubeconfigSecret: ref['name'] } : {}),
-    ...(inCluster === undefined ? {} : { inCluster }),
-    ...(endpoints === undefined ? {} : { endpoints }),
+function checkObject(file: ParsedFile): void {
+  const fields = fieldsAt(file, [], ['apiVersion', 'kind', 'metadata', 'spec', 'status'])
+  for (const [field, wanted] of Object.entries({ kind: MANAGED_CLUSTERS.kind, apiVersion: API_VERSION })) {
+    if ((fields[field] ?? wanted) !== wanted) throw file.mistake([field], `must be ${wanted}`)
   }
+}
+
+/** Returns the connection's fields under their names in the request. */
+function connectionOf(file: ParsedFile, path: FieldPath): object {
+  const { kubeconfigSecretRef, inCluster, endpoints } = fieldsAt(file, path, [
+    'kubeconfigSecretRef',
+    'inCluster',
+    'endpoints',
+  ])
+  const { name } = fieldsAt(file, [...path, 'kubeconfigSecretRef'], ['name'])
+  if (kubeconfigSecretRef !== undefined && name === undefined)
+    throw file.mistake([...path, 'kubeconfigSecretRef'], 'needs a name')
+  return omitUndefined({ kubeconfigSecret: name, inCluster, endpoints })
+}
+
+/** Returns the mapping at `path`, which is empty if the file has none. With `known`, any other field is refused. */
+function fieldsAt(file: ParsedFile, path: FieldPath, known?: readonly string[]): Fields {
+  const value = path.reduce<unknown>((parent, key) => (isRecord(parent) ? parent[key] : undefined), file.value) ?? {}
+  if (!isRecord(value)) throw file.mistake(path, 'must be a mapping of fields')
+  const other = known && Object.keys(value).find((key) => !known.includes(key))
+  if (other === undefined) return value
+  throw file.mistake(
+    [...path, other],
+    'is not a field that can be registered',
+    'correct or remove it, or use kubectl apply',
+  )
 }

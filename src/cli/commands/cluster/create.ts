@@ -1,6 +1,5 @@
-import { readFileSync } from 'node:fs'
-import { resolve } from 'node:path'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import { parseCertificates, parseYaml, readUserFile } from '../../../client/user-file.ts'
 import {
   type CommandContext,
   type CommandInput,
@@ -12,7 +11,7 @@ import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
 import { PROVIDER_OPTIONS, providerOf, usage } from '../../nodes/provider-options.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { EXIT } from '../../user-error.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
 type GroupType = (typeof TYPES)[number]
@@ -21,7 +20,7 @@ export const createClusterCommand = defineCommand({
   details: [
     'Registers an existing cluster so that Kobe can manage its nodes. The cluster itself is not changed. Whatever the',
     'options do not say comes from --file: a ManagedCluster, or only its spec, in YAML or JSON; docs/reference/kinds.md has every',
-    'field. Without any group there are `control` and `workers`, and for CloudStack `etcd`.',
+    'field, and an unknown one is refused. Without any group there are `control` and `workers`, and for CloudStack `etcd`.',
     '',
     'A kubeconfig is kept in a Secret and never shown again. One that runs programs, signs in through a provider, or names files is',
     'refused: `kubectl config view --flatten --minify --raw` writes one that holds everything itself.',
@@ -58,64 +57,71 @@ export const createClusterCommand = defineCommand({
     const { output, format, signal } = context
     const body = await bodyOf(context, input)
     const api = await context.api()
-    const cluster = await aboutCluster(body.name, api.call('createCluster', { body }, { signal }))
+    const query = { fieldValidation: 'Strict' } as const
+    const cluster = await aboutCluster(body.name, api.call('createCluster', { body, query }, { signal }))
     if (format === 'json' || format === 'yaml') await output.data(cluster, format)
     else printClusters(context, [cluster])
     return EXIT.ok
   },
 })
 
-async function bodyOf({ cwd }: CommandContext, input: CommandInput): Promise<ClusterDescription> {
+async function bodyOf(context: CommandContext, input: CommandInput): Promise<ClusterDescription> {
+  const { cwd } = context
+  const [name = ''] = input.args
   const file = stringOption(input, 'file')
   const { kubeconfig, kubeconfigSecret, inCluster, ...described } =
-    file === undefined ? {} : await readDescription(resolve(cwd, file))
+    file === undefined ? {} : await readDescription(context, file, name)
   const endpoints = listOption(input, 'apiServer')
   const secretFile = stringOption(input, 'webhookSecretFile')
   const caFile = stringOption(input, 'webhookCaFile')
-  const connection = givenConnection(input, cwd) ?? describedConnection({ kubeconfig, kubeconfigSecret, inCluster })
+  const connection =
+    (await givenConnection(input, cwd)) ?? describedConnection({ kubeconfig, kubeconfigSecret, inCluster })
   const provider = providerOf(input, described.provider)
   return omitUndefined({
     ...described,
     ...connection,
     ...(endpoints.length === 0 ? {} : { endpoints: [...endpoints] }),
-    name: input.args[0] ?? '',
+    name,
     provider,
     nodeGroups: groupsOf(input, described.nodeGroups ?? [], provider.type),
     webhookSecret:
-      secretFile === undefined ? described.webhookSecret : readText('--webhook-secret-file', secretFile, cwd),
-    webhookCa: caFile === undefined ? described.webhookCa : readText('--webhook-ca-file', caFile, cwd),
+      secretFile === undefined
+        ? described.webhookSecret
+        : readUserFile(secretFile, { flag: '--webhook-secret-file', cwd }).text,
+    webhookCa:
+      caFile === undefined
+        ? described.webhookCa
+        : parseCertificates(readUserFile(caFile, { flag: '--webhook-ca-file', cwd })),
   })
 }
 
 type Connection = Pick<ClusterDescription, 'kubeconfig' | 'kubeconfigSecret' | 'inCluster'>
 type Nullable<T> = { readonly [K in keyof T]: T[K] | undefined }
 
-function describedConnection({ kubeconfig, kubeconfigSecret, inCluster }: Nullable<Connection>): Connection {
-  if (kubeconfig !== undefined) return { kubeconfig }
-  if (kubeconfigSecret !== undefined) return { kubeconfigSecret }
-  if (inCluster === true) return { inCluster }
+/** Passes on all that the file has, so that the server refuses a file with two ways to connect. */
+function describedConnection(described: Nullable<Connection>): Connection {
+  const { kubeconfig, kubeconfigSecret, inCluster } = described
+  if ((kubeconfig ?? kubeconfigSecret) !== undefined || inCluster === true) return omitUndefined(described)
   throw usage('how is the cluster reached?', 'add --kubeconfig, --kubeconfig-secret or --in-cluster')
 }
 
 /** Options go before the file. */
-function givenConnection(input: CommandInput, cwd: string): Connection | undefined {
+async function givenConnection(input: CommandInput, cwd: string): Promise<Connection | undefined> {
   const path = stringOption(input, 'kubeconfig')
   const secret = stringOption(input, 'kubeconfigSecret')
   const isInside = input.options['inCluster'] === true
   const given = [path !== undefined, secret !== undefined, isInside].filter(Boolean)
   if (given.length > 1) throw usage('the connection is given twice', 'keep one of the options')
-  if (path !== undefined) return { kubeconfig: readText('--kubeconfig', path, cwd) }
+  if (path !== undefined) return { kubeconfig: await readKubeconfig(path, cwd) }
   if (secret !== undefined) return { kubeconfigSecret: secret }
   return isInside ? { inCluster: true } : undefined
 }
 
-function readText(option: string, path: string, cwd: string): string {
-  try {
-    return readFileSync(path === '-' ? 0 : resolve(cwd, path), 'utf8')
-  } catch (cause) {
-    const why = cause instanceof Error ? cause.message : undefined
-    throw new UserError(`${option} ${path} cannot be read`, { why, fix: 'name a file that you can read', cause })
-  }
+/** Parses it here too, to report a mistake with its line. */
+async function readKubeconfig(path: string, cwd: string): Promise<string> {
+  const file = readUserFile(path, { flag: '--kubeconfig', cwd })
+  await parseYaml(file)
+  return file.text
 }
 
 function groupsOf(
@@ -133,7 +139,7 @@ function groupsOf(
 }
 
 function groupOf(text: string): ClusterDescription['nodeGroups'][number] {
-  const [name = '', type = ''] = text.split('=', 2)
+  const [, name = '', type] = /^([^=]*)=(.*)$/.exec(text) ?? []
   const known = TYPES.find((one): one is GroupType => one === type)
   if (known !== undefined && name !== '') return { name, type: known }
   throw usage(`--group ${text} is not a name and a type`, 'write it like --group workers=worker')
