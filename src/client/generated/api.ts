@@ -2230,7 +2230,7 @@ export interface Operations {
          */
         ungrouped?: string[]
         /**
-         * Other registrations of the same Kubernetes cluster.
+         * Other registrations of the same Kubernetes cluster that you may view.
          *
          * Items: Name.
          */
@@ -2285,7 +2285,19 @@ export interface Operations {
        */
       name: string
       /**
-       * The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths.
+       * Labels of the ManagedCluster.
+       */
+      labels?: {
+        [k: string]: string
+      }
+      /**
+       * Its annotations.
+       */
+      annotations?: {
+        [k: string]: string
+      }
+      /**
+       * The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths. At most 256 KiB and 5,000 YAML tokens.
        */
       kubeconfig?: string
       /**
@@ -2298,6 +2310,8 @@ export interface Operations {
       inCluster?: boolean
       /**
        * Other API servers of the cluster, tried in turn while the first is down.
+       *
+       * @maxItems 16
        *
        * Items: URL, https.
        */
@@ -2322,6 +2336,8 @@ export interface Operations {
       webhookCa?: string
       /**
        * The groups, as in `spec.nodeGroups` of a ManagedCluster.
+       *
+       * @maxItems 64
        *
        * Items: One group.
        */
@@ -2404,6 +2420,8 @@ export interface Operations {
       /**
        * As `spec.healthChecks` of a ManagedCluster.
        *
+       * @maxItems 32
+       *
        * Items: One check.
        */
       healthChecks?: {
@@ -2421,6 +2439,22 @@ export interface Operations {
        * Items: A type or the name of a group.
        */
       order?: string[]
+      /**
+       * As `spec.policy` of a ManagedCluster.
+       */
+      policy?: {
+        [k: string]: unknown
+      }
+      /**
+       * As `spec.notifications` of a ManagedCluster.
+       *
+       * @maxItems 8
+       *
+       * Items: One receiver.
+       */
+      notifications?: {
+        [k: string]: unknown
+      }[]
     }
     /**
      * One cluster.
@@ -2652,7 +2686,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
@@ -2927,7 +2961,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
@@ -3280,7 +3314,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
@@ -4258,7 +4292,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
@@ -5273,7 +5307,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
@@ -5554,7 +5588,7 @@ export interface Operations {
        */
       ungrouped?: string[]
       /**
-       * Other registrations of the same Kubernetes cluster.
+       * Other registrations of the same Kubernetes cluster that you may view.
        *
        * Items: Name.
        */
