@@ -12,7 +12,7 @@ export const rolloutCommand = defineCommand({
     '-o json one JSON value per line, {"event": "plan" | "operation" | "note" | "end", ...}, all of it on stdout.',
     '',
     'Ctrl-C, SIGTERM and --timeout stop watching and not the rollout. A connection that breaks is opened again.',
-    'Codes: 0 done, 9 failed, 10 cancelled, 11 refused (another operation holds the cluster), 5 --timeout, 8 --exit-on-freeze, 130 Ctrl-C.',
+    'Codes: 0 done, 9 failed, 10 cancelled, 11 refused, 5 --timeout, 8 --exit-on-freeze, 130 Ctrl-C.',
   ].join('\n'),
   examples: [
     ['kobe node rollout prod-1', 'to the settings that are stored'],

@@ -7,8 +7,10 @@ import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/repair.ts'
 import type { Member } from '../model.ts'
+import { notInService } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
 import { isAutomatic } from '../rotation/gate.ts'
-import { isServing, momentOf, type RunFacts, replacementTarget } from '../run/run-facts.ts'
+import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget } from '../run/run-facts.ts'
 import { named, type Problem } from './preflight.ts'
 
 /** An upgrade repairs nothing: it needs every node. */
@@ -45,9 +47,10 @@ export function imageChangesWith(facts: RunFacts, member: Member | undefined): M
   return [...others, { group, from, to }]
 }
 
-/** Whether these nodes are dead. A replacement that is still booting may be among them. */
+/** Whether these nodes are dead, or replacements that never went into service. One that is still booting may be among them. */
 export const isRepair = (facts: RunFacts, going: readonly Member[]): boolean =>
-  going.some((member) => isDead(facts, member)) && !going.some(isServing)
+  going.every((member) => notInService(facts.observed, member) !== undefined) &&
+  going.some((member) => isDead(facts, member) || (isReplace(facts.observed) && hasFailedToJoin(facts, member)))
 
 const MAX_DOWN_SHARE = 0.2
 
