@@ -5,7 +5,7 @@
  */
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { phaseOf, usableUntil } from '../../core/lease/lease-state.ts'
+import { usableUntil } from '../../core/lease/lease-state.ts'
 import { REVOKED_TOKEN } from '../../core/lease/token-secret.ts'
 import { endedByOperator, whyNotReady } from '../../core/lease/trouble.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -131,10 +131,9 @@ async function findIssuer(
 
 /** Undefined unless the token is the revoked one of this lease. */
 async function revokedOn(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<ClusterLease | undefined> {
-  if (isRevokedToken(lease, token)) return lease
   // The cache of Secrets may show the deletion before the cache of leases shows the digest.
-  const isSettled = lease.metadata.annotations?.[REVOKED_TOKEN] !== undefined || phaseOf(lease) === 'Pending'
-  const current = isSettled ? undefined : await deps.store.refresh(lease.metadata.name)
+  const hasDigest = lease.metadata.annotations?.[REVOKED_TOKEN] !== undefined
+  const current = hasDigest ? lease : await deps.store.refresh(lease.metadata.name)
   return current !== undefined && isRevokedToken(current, token) ? current : undefined
 }
 
