@@ -58,6 +58,8 @@ export interface WorldConfig {
   readonly lagging?: readonly LagKind[]
   /** What may stand still, die or lose answers between its writes. Default: both. */
   readonly faulty?: readonly ('operator' | 'replica')[]
+  /** `hands` sets bound leases back to Pending instead of changing members. */
+  readonly resetsLeases?: boolean
   /** What may be deleted by hand. Default: both. */
   readonly deletes?: readonly ('lease' | 'member')[]
 }

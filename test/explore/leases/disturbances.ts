@@ -1,7 +1,9 @@
 /** What people do, and what breaks: each as often as the budget of the world allows. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
+import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
+import { leaseStatusOf, NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { LeaseWrites } from '../../../src/http/leases/lease-writes.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from '../pools/by-hand.ts'
@@ -111,6 +113,10 @@ function deletes(world: World): Step<World>[] {
 
 function hands(world: World): Step<World>[] {
   if (world.budget.hands === 0) return []
+  if (world.config.resetsLeases)
+    return leasesOf(world)
+      .filter(isBound)
+      .flatMap((lease) => resets(world, lease))
   return membersOf(world).flatMap((instance) => {
     const { name, uid } = instance.metadata
     return [...changesByHand(instance, leasesOf(world), world.now)].map(([what, status]) => {
@@ -124,6 +130,21 @@ function hands(world: World): Step<World>[] {
         spend({ ...world, serial, objects, recycledByHand }, 'hands'),
       )
     })
+  })
+}
+
+function resets(world: World, lease: ClusterLease): Step<World>[] {
+  const { metadata } = lease
+  const { binding: _binding, clusterName: _name, ...unpaired } = leaseStatusOf(lease)
+  const statuses = { Pending: { ...unpaired, phase: 'Pending' }, new: NEW_LEASE_STATUS }
+  return Object.entries(statuses).map(([what, status]) => {
+    const serial = world.serial + 1
+    const changed = { ...lease, status, metadata: { ...metadata, resourceVersion: String(serial) } }
+    const objects = new Map(world.objects).set(keyOf('clusterleases', metadata.name), changed)
+    return disturbance(
+      `${metadata.name} is made to look ${what} by hand`,
+      spend({ ...world, serial, objects }, 'hands'),
+    )
   })
 }
 

@@ -100,9 +100,7 @@ export function judgeWrite(
   )
   next = blame(next, !again || isItsOwn, `I2: used member ${name} is leased again`)
   if (phase === 'Leased' && !wasUsed) next = { ...next, used: [...next.used, uid] }
-  const inUse = leasesOf(world).some(
-    (lease) => isBound(lease) && (lease.status?.binding?.instance.name ?? lease.status?.clusterName) === name,
-  )
+  const inUse = leasesOf(world).some((lease) => uses(world, lease, before as ClusterInstance))
   const ends = after === undefined || phase === 'Recycling'
   next = blame(
     next,
@@ -110,6 +108,12 @@ export function judgeWrite(
     `I6: ${name} is ${after === undefined ? 'deleted' : 'recycled'} under a live lease`,
   )
   return after === undefined ? { ...next, used: next.used.filter((other) => other !== uid) } : next
+}
+
+/** Where the status of a lease may be reset, only the member knows whose it is. */
+function uses({ config }: World, lease: ClusterLease, { metadata, status }: ClusterInstance): boolean {
+  if (config.resetsLeases) return isActive(lease) && status?.leaseRef?.uid === lease.metadata.uid
+  return isBound(lease) && (lease.status?.binding?.instance.name ?? lease.status?.clusterName) === metadata.name
 }
 
 /**

@@ -72,6 +72,7 @@ export const SMALL_LEASE_WORLDS: readonly WorldConfig[] = [
   { name: 'lease-kubectl', members: 2, asks: [annByKubectl, annByKubectl], caps: { ann: 1 }, budget: { pauses: 1 } },
   { name: 'lease-by-hand', members: 1, asks: [ann], budget: { deletes: 1, pauses: 1 }, faulty: ['operator'] },
   { name: 'lease-changed', members: 1, asks: [ann, bob], budget: { hands: 1, releases: 1 } },
+  { name: 'lease-reset', members: 2, asks: [ann], budget: { hands: 1, releases: 1 }, resetsLeases: true },
 ]
 
 export const LEASE_WORLDS: readonly WorldConfig[] = [

@@ -107,6 +107,22 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['lease-pruned'],
   },
   {
+    name: 'a lease that was set back to Pending takes another member',
+    breaks: 'I6',
+    file: 'src/core/lease/plan-lease.ts',
+    find: 'restoreBinding(observed, now) ?? ',
+    replace: '',
+    worlds: ['lease-reset'],
+  },
+  {
+    name: 'the member of a lease that was set back to Pending is recycled',
+    breaks: 'I6',
+    file: 'src/core/instance/lease-holds.ts',
+    find: 'status?.phase === InstancePhase.Leased && Boolean(status.binding)',
+    replace: 'false',
+    worlds: ['lease-reset'],
+  },
+  {
     name: 'a lease that lost its binding ends',
     breaks: 'I6',
     file: 'src/controllers/lease/observe.ts',
