@@ -73,7 +73,7 @@ export interface BackendCapabilities {
 export interface BackendRenderer {
   readonly type: string
   /** Source 4 of the spec hash: what this backend would make now of a template, as plain JSON without names or secrets. */
-  fingerprint(spec: BackendSpec, cluster: ClusterTemplate): unknown
+  fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
   /** Gates of a pool that names none; empty when a member that answers is ready. [C] */
   defaultGates(cluster: ClusterTemplate): readonly ReadinessGate[]
 }

@@ -49,6 +49,8 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   /** Base URL in kubeconfigs. Default: the HTTPS listener. */
   readonly publicUrl?: string
   readonly installCrds: boolean
+  /** Migrates stored objects around the update of their CRDs, which it has to call. */
+  readonly migrate?: (installCrds: () => Promise<void>) => Promise<void>
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
   /** The Node this process runs on; it is rolled last. */
@@ -108,7 +110,8 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       log,
     }),
   )
-  if (options.installCrds) await installCrds(deps, nodes)
+  const { migrate = (install) => install() } = options
+  if (options.installCrds) await migrate(() => installCrds(deps, nodes))
   const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
   forgetDeletedPools(deps)
   const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])

@@ -9,9 +9,11 @@ import type { ClosableKubeClient } from '../kube/kube-client.ts'
 import { type BackendContext, createBackends } from '../operator/catalog.ts'
 import { readHostFeatures } from '../operator/host-features.ts'
 import { compileCacheDir } from './compile-cache.ts'
+import { keepWorkloadsOff } from './workloads-migration.ts'
 
 export interface OpenBackends {
   readonly all: readonly Backend[]
+  migrate(installCrds: () => Promise<void>): Promise<void>
   /** Removes members on this machine whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
   /** Ends the members on this machine and keeps their data. */
@@ -30,10 +32,12 @@ export async function openBackends(options: OpenBackendsOptions): Promise<OpenBa
   const inCluster = [IN_CLUSTER_SERVER, inClusterServer(processEnv())].includes(options.client.server)
   const context = { ...options, inCluster, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
   const host = await readHostFeatures(options.client)
-  const all = await createBackends(host, { simulateWorkloads: !host.real, ...context })
+  const { simulateWorkloads = !host.real } = options
+  const all = await createBackends(host, { ...context, simulateWorkloads })
   const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')
   return {
     all,
+    migrate: (installCrds) => (simulateWorkloads ? keepWorkloadsOff(options, installCrds) : installCrds()),
     async destroyOrphans() {
       if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
     },

@@ -64,6 +64,7 @@ export async function runOperatorCommand(options: OperatorCommandOptions, signal
         listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
         installCrds: options.installCrds,
         ...readServing(processEnv(), stateless ? undefined : stateDir),
+        migrate: backends.migrate,
         onLeading: backends.destroyOrphans,
         publicUrl: options.publicUrl,
         metricsAuth: options.metricsAuth,

@@ -2,7 +2,7 @@
 
 import { rmSync } from 'node:fs'
 import type { HostHandle } from '../backends/embedded/host-process.ts'
-import { writePrivate } from '../client/kubeconfig-file.ts'
+import { writePrivate } from '../client/save-file.ts'
 import { processEnv } from '../config.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { systemClock } from '../kube/clock.ts'

@@ -2,7 +2,7 @@
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { writePrivate } from '../client/kubeconfig-file.ts'
+import { writePrivate } from '../client/save-file.ts'
 import { isRenewalDue, SERVING_LIFETIME_MS } from '../core/certificates/plan-certificates.ts'
 import { type AuthorityStore, endOf, trustBundle } from './authority/authority.ts'
 import { directoryStore, readEntry } from './authority/directory-store.ts'

@@ -5,7 +5,7 @@
 import type { HostHandle } from '../backends/embedded/host-process.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import type { CommandContext } from '../cli/define-command.ts'
-import { writePrivate } from '../client/kubeconfig-file.ts'
+import { writePrivate } from '../client/save-file.ts'
 import { processEnv } from '../config.ts'
 import { systemClock } from '../kube/clock.ts'
 import { createKubeClient } from '../kube/kube-client.ts'
@@ -161,6 +161,7 @@ async function startOperatorFor(
         signal: up.context.signal,
         cacheTimeoutMs: 60_000,
         ...readServing(processEnv(), dir.path),
+        migrate: backends.migrate,
         onLeading: backends.destroyOrphans,
         clock: systemClock,
         log: up.operatorLog.log,

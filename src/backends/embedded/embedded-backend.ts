@@ -6,6 +6,7 @@
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../api/v1alpha1/cluster-pool.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { gatesFor } from '../../api/v1alpha1/pool-policy.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -73,7 +74,8 @@ export function createEmbeddedBackend(options: EmbeddedBackendOptions): Embedded
   return {
     type: 'embedded',
     capabilities: (spec) => capabilities(spec, options),
-    fingerprint: (spec, cluster) => fingerprint(spec, cluster, options),
+    fingerprint: (spec, cluster, annotations) =>
+      fingerprint(spec, cluster, options, annotations?.[Annotation.workloadsMigration] === 'done'),
     ignoredSettings,
     defaultGates: () => [],
     ensure: (target) => ensure(launcher, target, options),
@@ -111,11 +113,18 @@ function capabilities(spec: BackendSpec, options: EmbeddedBackendOptions): Backe
   }
 }
 
-function fingerprint(spec: BackendSpec, cluster: ClusterTemplate, options: EmbeddedBackendOptions): unknown {
+function fingerprint(
+  spec: BackendSpec,
+  cluster: ClusterTemplate,
+  options: EmbeddedBackendOptions,
+  migrated: boolean,
+): unknown {
   const version = gitVersion(cluster.version) ?? cluster.version
   const nodes = simulatedNodesOf(spec, options)
   // The default is left out: pools that were stored without the setting keep their hash, and so their members.
-  const simulatedNodes = nodes === simulatedNodesOf({ type: 'embedded' }, options) ? undefined : nodes
+  // A migrated pool was stored when the default was no nodes.
+  const defaultNodes = migrated ? 0 : simulatedNodesOf({ type: 'embedded' }, options)
+  const simulatedNodes = nodes === defaultNodes ? undefined : nodes
   return omitUndefined({
     type: 'embedded',
     ...settings(spec),

@@ -77,7 +77,7 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
     pool,
     operator: syncImage === undefined ? {} : { kobeSyncImage: syncImage },
     bootstraps: found,
-    fingerprint: deps.renderers.get(backend.type)?.fingerprint(backend, cluster),
+    fingerprint: deps.renderers.get(backend.type)?.fingerprint(backend, cluster, pool.metadata.annotations),
   })
   const hash = specHash(inputs, sha256Hex)
   const changes = compare(pool, hash, inputs)

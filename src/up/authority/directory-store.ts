@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 import { isDeepStrictEqual } from 'node:util'
 import { systemErrorCode } from '../../backends/embedded/records/atomic-file.ts'
-import { writePrivate } from '../../client/kubeconfig-file.ts'
 import { makeFolder } from '../../client/make-folder.ts'
+import { writePrivate } from '../../client/save-file.ts'
 import { type AuthorityStore, ENTRY_NAMES, type Entries } from './authority.ts'
 
 /** A write takes milliseconds, so an older lock was left by a crash. */

@@ -1,21 +1,41 @@
-/** What the previous release left in a state folder, and the kubeconfigs that it wrote, work with this one. */
+/** What earlier releases left in a state folder, and the kubeconfigs that they wrote, work with this one. */
 import { spawnSync } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
 import { openBaseline } from '../../../bench/support/baseline.ts'
+import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
+import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { createTestKobe, ON_REAL_HOST } from '../../support/kobe.ts'
 import { eventually, hasKubectl, kubectl, NODE, ok, ROOT, start } from '../../support/run.ts'
+import { isNamedRun, shellOk } from '../first-hour/shell.ts'
+import { commandsUnder } from '../install/support.ts'
 
-const RELEASE = '2a887e5'
-/** A shallow clone does not have it. */
-const hasRelease = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: ROOT }).status === 0
+const RELEASES = [
+  { commit: '2a887e5', simulates: false },
+  { commit: '3a7d871', simulates: true },
+]
+/** A shallow clone does not have them. */
+const hasReleases = RELEASES.every(
+  ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status === 0,
+)
 
-test.runIf(hasKubectl && hasRelease && !ON_REAL_HOST && process.env['KOBE_E2E_LONG'] === '1')(
-  `a state folder and kubeconfigs made by ${RELEASE} keep working`,
-  { timeout: 300_000 },
-  async () => {
-    const release = openBaseline(RELEASE)
+/** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */
+async function isSimulated(guest: (...args: string[]) => Promise<string>): Promise<boolean> {
+  await guest('create', 'job', 'fails', '--image=busybox', '--', 'false')
+  await eventually('the cluster reacts to a Job', 60_000, async () =>
+    /WorkloadsDisabled|pod\/fails/.test(
+      (await guest('get', 'events,pods', '-o=jsonpath={..reason}')) + (await guest('get', 'pods', '-o=name')),
+    ),
+  )
+  return (await guest('get', 'nodes,pods', '-o=name')) !== ''
+}
+
+test.runIf(hasKubectl && hasReleases && !ON_REAL_HOST && isNamedRun).each(RELEASES)(
+  'a state folder and kubeconfigs made by $commit keep working, and no pool rolls',
+  { timeout: 400_000 },
+  async ({ commit, simulates }) => {
+    const release = openBaseline(commit)
     const kobe = createTestKobe()
     onTestFinished(() => kobe.dispose().finally(release.remove))
     const options = { cwd: kobe.dir, env: kobe.env }
@@ -27,31 +47,60 @@ test.runIf(hasKubectl && hasRelease && !ON_REAL_HOST && process.env['KOBE_E2E_LO
       async () => old.child.exitCode !== null || old.output().includes('Kobe is ready'),
     )
     expect(old.output()).toContain('Kobe is ready')
-    const lease = JSON.parse(await ok(NODE, [main, 'lease', 'ci-small', '--idle-timeout', '1h', '-o', 'json'], options))
-    const guest = (...args: string[]) => kubectl(lease.kubeconfigPath, args, options)
+    const leaseWithOldCli = async () => {
+      const lease = JSON.parse(
+        await ok(NODE, [main, 'lease', 'ci-small', '--idle-timeout', '1h', '-o', 'json'], options),
+      )
+      return { id: lease.id, guest: (...args: string[]) => kubectl(lease.kubeconfigPath, args, options) }
+    }
+    const { id, guest } = await leaseWithOldCli()
     await guest('create', 'configmap', 'work', '--from-literal=by=old')
     const hostKubeconfig = join(kobe.dir, 'old-host.kubeconfig')
     copyFileSync(kobe.hostKubeconfig, hostKubeconfig)
-    const expectIntact = async (label: string): Promise<void> => {
+    const host = (...args: string[]) => kubectl(hostKubeconfig, ['-n', 'kobe-system', ...args], options)
+    const pool = async (): Promise<ClusterPool> => JSON.parse(await host('get', 'clusterpool/ci-small', '-o=json'))
+    const members = () =>
+      eventually('one member is leased, and two are idle and current', 90_000, async () => {
+        const { metadata, status } = await pool()
+        const items: ClusterInstance[] = JSON.parse(await host('get', 'clusterinstances', '-o=json')).items
+        const isSettled =
+          status?.observedGeneration === metadata.generation &&
+          items
+            .map((one) => one.status?.phase)
+            .sort()
+            .join() === 'Leased,Ready,Ready' &&
+          items.every((one) => one.status?.phase === 'Leased' || one.status?.specHash === status?.currentSpecHash)
+        return isSettled && items.map((one) => `${one.metadata.uid} ${one.status?.specHash}`)
+      })
+    const before = await members()
+    const expectIntact = async (label: string, ttl: string): Promise<void> => {
       const read = () => guest('get', 'configmap', 'work', '-o', 'jsonpath={.data.by}')
       expect(await eventually('the leased cluster responds', 60_000, read)).toBe('old')
       await guest('label', 'configmap', 'work', `${label}=yes`)
-      expect(await kubectl(hostKubeconfig, ['get', 'clusterlease', lease.id, '-n', 'kobe-system'], options)).toContain(
-        'Bound',
-      )
+      expect(await host('get', 'clusterlease', id)).toContain('Bound')
+      // The new operator has planned the pool when it has observed an edit.
+      await host('patch', 'clusterpool/ci-small', '--type=merge', '-p', JSON.stringify({ spec: { ttl } }))
+      expect(await members()).toEqual(before)
     }
 
     // First the processes of the old release are adopted, then its files are opened by new ones.
     old.child.kill('SIGKILL')
     await old.exited
     await kobe.up()
-    await expectIntact('adopted')
+    await expectIntact('adopted', '3h')
     await kobe.cliOk('down')
     await kobe.up()
-    await expectIntact('reopened')
+    await expectIntact('reopened', '4h')
+    expect(await isSimulated(guest)).toBe(simulates)
+    expect((await pool()).spec.backend.embedded?.workloads).toBe(simulates ? undefined : 'none')
 
-    await kobe.cliOk('release', lease.id)
-    const fresh = JSON.parse(await ok(NODE, [main, 'lease', 'ci-small', '-o', 'json'], options))
-    expect(await kubectl(fresh.kubeconfigPath, ['get', 'namespaces'], options)).toContain('default')
+    await kobe.cliOk('release', id)
+    const idle = await leaseWithOldCli()
+    expect(await isSimulated(idle.guest)).toBe(simulates)
+    if (simulates) return
+
+    await shellOk(kobe, commandsUnder('upgrading.md', 'Turn on simulated workloads'))
+    await members()
+    expect(await isSimulated((await leaseWithOldCli()).guest)).toBe(true)
   },
 )
