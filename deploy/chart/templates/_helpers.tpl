@@ -18,8 +18,10 @@ namespace: {{ .Release.Namespace | quote }}
 labels: {{- include "kobe.labels" . | nindent 2 }}
 {{- end }}
 
+{{/* Argo CD honours Helm's annotation when an Application is deleted, but not when it prunes. */}}
 {{- define "kobe.keep" -}}
 helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
 {{- end }}
 
 {{- define "kobe.container" -}}
