@@ -9,6 +9,7 @@ import { Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { sweepAdmissionRecords } from '../controllers/admission-records.ts'
 import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
@@ -190,7 +191,11 @@ async function lead(
           role.isLeader = true
           deps.metrics.leading.set(1)
           await options.onLeading?.()
-          await Promise.all([runControllers(deps, leading), runNodeControllers(nodes, leading)])
+          await Promise.all([
+            runControllers(deps, leading),
+            runNodeControllers(nodes, leading),
+            sweepAdmissionRecords(deps, namespace, leading),
+          ])
           deps.metrics.clearPoolGauges()
         },
         onStopped: (reason) => {
