@@ -77,13 +77,13 @@ async function runLocked(up: UpContext): Promise<void> {
   context.output.hint('Everything is stopped.')
 }
 
-function damageNote(damaged: readonly string[], kubeconfig: string): string {
+function damageNote(damaged: readonly string[], kubeconfig: string): string[] {
   return [
     'The storage of the host API is damaged. These objects were set aside:',
     ...damaged.map((object) => `  ${object}`),
     'Everything else is available, and the clusters of these objects are kept. To restore an object, create it again from a backup.',
     `To discard it and its clusters: kubectl --kubeconfig ${kubeconfig} delete <kind> <name> -n <namespace>`,
-  ].join('\n')
+  ]
 }
 
 interface HostContext {
