@@ -26,15 +26,27 @@ test('a start that crashed after updating the CRDs is continued, for the old emb
   const createPool = (name: string, type: Backend['type']) =>
     client.create(
       CLUSTER_POOLS,
-      withClusterPoolDefaults({ metadata: { name, namespace }, spec: { backend: { type }, cluster: { version: 'v1.36.0' } } }),
+      withClusterPoolDefaults({
+        metadata: { name, namespace },
+        spec: { backend: { type }, cluster: { version: 'v1.36.0' } },
+      }),
     )
   const settings = async () =>
-    Object.fromEntries((await client.list(CLUSTER_POOLS)).items.map(({ metadata, spec }) => [metadata.name, spec.backend.embedded?.workloads]))
+    Object.fromEntries(
+      (await client.list(CLUSTER_POOLS)).items.map(({ metadata, spec }) => [
+        metadata.name,
+        spec.backend.embedded?.workloads,
+      ]),
+    )
   await client.create(CUSTOM_RESOURCE_DEFINITIONS, { metadata: { name }, spec: crdSpec({}) })
   await createPool('old', 'embedded')
   await createPool('k3s', 'k3s')
   const crash = async (): Promise<void> => {
-    await client.patch(CUSTOM_RESOURCE_DEFINITIONS, { name }, { type: 'merge', body: { spec: crdSpec({ workloads: {} }) } })
+    await client.patch(
+      CUSTOM_RESOURCE_DEFINITIONS,
+      { name },
+      { type: 'merge', body: { spec: crdSpec({ workloads: {} }) } },
+    )
     throw new Error('crash')
   }
   await expect(keepWorkloadsOff(context, crash)).rejects.toThrow('crash')

@@ -13,7 +13,12 @@ metadata:
   name: kobe-admin
   {{- include "kobe.metadata" . | nindent 2 }}
 data:
-  rules.json: {{ toJson .Values.admin.rules | b64enc }}
+  {{- $rules := deepCopy .Values.admin.rules }}
+  {{- /* `helm upgrade --reuse-values` brings the previous default, which could do everything. Other rules are never widened. */}}
+  {{- if eq (toJson $rules) `[{"clusters":[{"names":["*"],"verbs":["view","create","set","rollout","power","destroy"]}],"maxConcurrentLeases":100,"maxExtensions":10,"maxTtl":"24h","pools":["*"],"quarantine":["view","retry","release"]}]` }}
+  {{- $_ := set (first $rules) "leases" (list "view" "release") }}
+  {{- end }}
+  rules.json: {{ toJson $rules | b64enc }}
   {{- $given := has .Values.tls.source (list "secret" "certManager") | ternary (include "kobe.tlsSecret" .) "" }}
   settings.json: {{ dict "publicUrl" .Values.publicUrl "tlsSecret" $given "tlsOffload" (eq .Values.tls.source "offload") | toJson | b64enc }}
 {{- end }}

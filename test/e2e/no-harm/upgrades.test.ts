@@ -3,6 +3,7 @@ import { readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parseAllDocuments } from 'yaml'
+import { ADMIN_RULE } from '../../../src/up/seed.ts'
 import { CHART, deployChart, helm, NAMESPACE, startReplica } from '../../support/helm.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
 import { hasControllerManager, startRealPair } from '../../support/real-pair.ts'
@@ -65,6 +66,21 @@ describe.runIf(canInstall)('the chart', () => {
       'Secret',
     ])
     expect((await kept('crds.keep=false')).sort()).toEqual(['Namespace', 'Secret'])
+  })
+
+  test('the previous default admin rule gains the new verbs, and a narrowed one does not', async () => {
+    const rendered = async (rule: object): Promise<unknown> => {
+      const values = [
+        '--set=image.repository=kobe,crds.enabled=false',
+        `--set-json=admin.rules=${JSON.stringify([rule])}`,
+      ]
+      const [, rules = ''] =
+        /rules\.json: (\S+)/.exec(await helm('/dev/null', 'template', 'kobe', CHART, ...values)) ?? []
+      return JSON.parse(atob(rules))[0]
+    }
+    const { leases: _, ...previous } = ADMIN_RULE
+    expect(await rendered(previous)).toEqual(ADMIN_RULE)
+    expect(await rendered({ ...previous, pools: ['ci'] })).not.toHaveProperty('leases')
   })
 
   test.runIf(hasControllerManager)(
