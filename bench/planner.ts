@@ -1,6 +1,7 @@
 /**
- * CPU time of the planners: reconciles of a pool of 200 members, settled and in the middle of an upgrade, and passes over a cluster
- * of 5,000 nodes; argument: how many. `--baseline <commit>`: beside those of that commit, at most a tenth above.
+ * CPU time of the planners: reconciles of a pool of 200 members, settled and in the middle of an upgrade, passes over a cluster
+ * of 5,000 nodes, and placing the pods of a batch among its 150,000; argument: how many reconciles and passes.
+ * `--baseline <commit>`: beside those of that commit, at most a tenth above.
  */
 import { parseArgs } from 'node:util'
 
@@ -11,6 +12,7 @@ import { planPool } from '../src/core/pool/plan-pool.ts'
 import { aPool, aReady, HASH_B, observedPool, T0 } from '../test/support/objects/builders.ts'
 import { compareWithBaseline } from './support/beside-baseline.ts'
 import { NODES, nodePasses, PASS_LIMIT_MS } from './support/node-passes.ts'
+import { placementTimes } from './support/placement.ts'
 import { summarize } from './support/statistics.ts'
 
 const { values, positionals } = parseArgs({ options: { baseline: { type: 'string' } }, allowPositionals: true })
@@ -46,6 +48,7 @@ function measureAll(): number {
   const settled = measure(observedOf(false))
   const upgrading = measure(observedOf(true))
   const nodes = nodePasses(RECONCILES)
+  const placement = placementTimes()
   console.log(
     JSON.stringify(
       {
@@ -56,6 +59,7 @@ function measureAll(): number {
         settled,
         upgrading,
         nodes: { count: NODES, ...nodes },
+        placement: placement.figures,
       },
       null,
       2,
@@ -70,7 +74,8 @@ function measureAll(): number {
     console.error(`a pass over ${NODES} nodes (${what}) took ${p50} ms of CPU, more than ${PASS_LIMIT_MS} ms`)
     ok = false
   }
-  return ok ? 0 : 1
+  for (const problem of placement.problems) console.error(problem)
+  return ok && placement.problems.length === 0 ? 0 : 1
 }
 
 interface Printed {

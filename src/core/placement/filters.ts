@@ -8,7 +8,7 @@ import type { PlacementPod } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
 import { hostPortsOf, portsCollide, requestsOf } from './requests.ts'
-import { freeOn, type Snapshot } from './snapshot.ts'
+import { freeOn, type Snapshot, tally } from './snapshot.ts'
 import { CORDON_TAINT, isTolerated, NO_SCHEDULE, NOT_READY_TAINT, untolerated } from './taints.ts'
 import { topologySpread } from './topology-spread.ts'
 import { volumeAffinity, volumeLimits, volumeZone } from './volume-filters.ts'
@@ -17,23 +17,19 @@ export const DEFAULT_SCHEDULER = 'default-scheduler'
 export const UNSCHEDULABLE = 'node(s) were unschedulable'
 export const NOT_READY = 'node(s) were not ready'
 
-const unschedulable: Filter = ({ spec }) =>
-  isTolerated(CORDON_TAINT, spec?.tolerations)
-    ? undefined
-    : rejectUnless(({ node }) => node.spec?.unschedulable !== true, UNSCHEDULABLE)
-
-/** The scheduler only sees the taint, which follows the condition a moment later. */
-const notReady: Filter = ({ spec }) =>
-  isTolerated({ key: NOT_READY_TAINT, effect: NO_SCHEDULE }, spec?.tolerations)
-    ? undefined
-    : rejectUnless(({ node }) => hasReadyCondition(node), NOT_READY)
-
-const taints: Filter =
-  ({ spec }) =>
-  ({ node }) => {
-    const taint = node.spec?.taints && untolerated(node.spec.taints, spec?.tolerations)
+/** The scheduler sees only the taint of a node that is not Ready, which follows the condition a moment later. */
+const taints: Filter = ({ spec }) => {
+  const tolerations = spec?.tolerations
+  const ignoresCordon = isTolerated(CORDON_TAINT, tolerations)
+  const ignoresReadiness = isTolerated({ key: NOT_READY_TAINT, effect: NO_SCHEDULE }, tolerations)
+  return ({ node, isOpen }) => {
+    if (isOpen) return undefined
+    if (node.spec?.unschedulable && !ignoresCordon) return [UNSCHEDULABLE]
+    if (!hasReadyCondition(node) && !ignoresReadiness) return [NOT_READY]
+    const taint = untolerated(node.spec?.taints, tolerations)
     return taint && [`node(s) had untolerated taint {${taint.key}: ${taint.value ?? ''}}`]
   }
+}
 
 const nodeAffinity: Filter = ({ spec }) =>
   spec?.nodeSelector === undefined && spec?.affinity?.nodeAffinity === undefined
@@ -53,23 +49,21 @@ const hostPorts: Filter = (pod) => {
 
 /** Unlike the other filters, it reports everything that is missing. */
 const resources: Filter = (pod) => {
-  const wanted = [...requestsOf(pod)].flatMap(([resource, amount]) =>
-    amount > 0
-      ? { resource, amount, reasons: [resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`] }
-      : [],
-  )
+  const wanted = [...requestsOf(pod)]
+    .filter(([, amount]) => amount > 0)
+    .map(([resource, amount]) => ({ resource, amount, reasons: [shortageOf(resource)] }))
   return (host) => {
     const free = freeOn(host)
     let missing: readonly string[] | undefined
     for (const { resource, amount, reasons } of wanted)
-      if (amount > (free.get(resource) ?? 0)) missing = missing?.concat(reasons) ?? reasons
+      if (amount > (free.get(resource) ?? 0)) missing = missing === undefined ? reasons : [...missing, ...reasons]
     return missing
   }
 }
 
+const shortageOf = (resource: string): string => (resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`)
+
 const FILTERS: readonly Filter[] = [
-  unschedulable,
-  notReady,
   taints,
   nodeAffinity,
   hostPorts,
@@ -96,8 +90,15 @@ export function checkFor(pod: PlacementPod, snapshot: Snapshot): NodeCheck {
 }
 
 /** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu` */
-export function describeRejections(nodes: number, counts: ReadonlyMap<string, number>): string {
-  if (nodes === 0) return 'no nodes available to schedule pods'
+export function describeRejections(byNode: ReadonlyArray<readonly string[]>): string {
+  if (byNode.length === 0) return 'no nodes available to schedule pods'
+  const counts = new Map<string, number>()
+  // Thousands of nodes in a row often have the same answer, which is counted in one step.
+  for (let from = 0, to = 1; from < byNode.length; to++) {
+    if (byNode[to] === byNode[from]) continue
+    for (const reason of byNode[from] ?? []) tally(counts, reason, to - from)
+    from = to
+  }
   const texts = [...counts].map(([reason, count]) => `${count} ${reason}`)
-  return `0/${nodes} nodes are available: ${texts.toSorted().join(', ')}`
+  return `0/${byNode.length} nodes are available: ${texts.toSorted().join(', ')}`
 }

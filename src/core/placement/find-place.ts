@@ -5,12 +5,12 @@ import type { NodeCheck } from './filter.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY } from './filters.ts'
 import { INLINE_DISKS, type Judgement, type PlacementPod } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
-import { type Host, type Snapshot, tally } from './snapshot.ts'
+import type { Host, Snapshot } from './snapshot.ts'
 import { volumesOf } from './volume-filters.ts'
 
 export interface Search {
-  /** Names of nodes that take no pods whatever the filters say, each with the reason. */
-  readonly closed: ReadonlyMap<string, readonly string[]>
+  /** By `Host.at`: why a node takes no pods, whatever the filters say. */
+  readonly closed: ReadonlyMap<number, readonly string[]>
   /** Tried first. */
   readonly preferred: readonly Host[]
   /** The other nodes are tried backwards from this position, as those before a batch have usually been renewed. */
@@ -26,9 +26,7 @@ export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search)
   const filters = checkFor(pod, snapshot)
   // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
   const check: NodeCheck = (host) =>
-    search.closed.get(host.node.metadata.name) ??
-    filters(host) ??
-    (hasReadyCondition(host.node) ? undefined : [NOT_READY])
+    search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
   const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search.before)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
@@ -43,17 +41,15 @@ export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search)
 
 /** The first node that passes, or why none does. */
 function scan({ hosts }: Snapshot, check: NodeCheck, before: number): Host | string {
-  const counts = new Map<string, number>()
-  let nodes = 0
+  const rejections: (readonly string[])[] = []
   for (let step = 1; step <= hosts.length; step++) {
-    const host = hosts.at(before - step)
+    const host = hosts[(before - step + hosts.length) % hosts.length]
     if (!host?.exists) continue
     const reasons = check(host)
     if (reasons === undefined) return host
-    nodes++
-    for (const reason of reasons) tally(counts, reason, 1)
+    rejections.push(reasons)
   }
-  return describeRejections(nodes, counts)
+  return describeRejections(rejections)
 }
 
 /** The filters may be wrong either way. */

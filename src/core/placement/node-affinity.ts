@@ -1,12 +1,12 @@
 /** Whether a node is one that a pod asks for: `nodeSelector` and required node affinity. */
-import { isMet, labelsMatch } from '../../api/label-selector.ts'
+import { isMet } from '../../api/label-selector.ts'
 import type { NodeConstraints, NodeSelectorTerm, PlacementNode } from './model.ts'
 
 export const HOSTNAME_LABEL = 'kubernetes.io/hostname'
 export const NAME_FIELD = 'metadata.name'
 
 export function nodeMatches({ nodeSelector, affinity }: NodeConstraints, node: PlacementNode): boolean {
-  if (nodeSelector !== undefined && !labelsMatch(nodeSelector, node.metadata.labels)) return false
+  for (const key in nodeSelector) if (node.metadata.labels?.[key] !== nodeSelector[key]) return false
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution
   return required === undefined || required.nodeSelectorTerms.some((term) => termMatches(term, node))
 }

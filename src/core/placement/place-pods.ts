@@ -62,22 +62,24 @@ function movePods(facts: SchedulingFacts, request: PlacementRequest): PodPlaceme
   const leaving = request.leaving.flatMap((name) => snapshot.host(name) ?? [])
   const { coming = [], afterwards = [], notInService = [] } = request
   uncordon(snapshot, request.uncordoned)
-  const closed = new Map([...notInService].map((name) => [name, ['node(s) were not in service']]))
+  const closed = close(snapshot, notInService, 'node(s) were not in service')
   const before = leaving[0]?.at ?? 0
   const joined = coming.map((node) => addNode(snapshot, node))
   const movers = leaving.flatMap((host) => evict(snapshot, host)).toSorted(hardestFirst)
-  const duringDrain = new Map([
-    ...closed,
-    ...request.leaving.map((name): [string, string[]] => [name, [UNSCHEDULABLE]]),
-  ])
+  const duringDrain = new Map([...closed, ...close(snapshot, request.leaving, UNSCHEDULABLE)])
   const unplaced = placeAll(snapshot, movers, { closed: duringDrain, preferred: joined, before })
 
   const back = afterwards.map((node) => addNode(snapshot, node))
   for (const host of leaving) if (!back.includes(host)) snapshot.removeNode(host)
-  for (const { node } of back) closed.delete(node.metadata.name)
+  for (const { at } of back) closed.delete(at)
   letWait(snapshot, unplaced, { closed, preferred: back, before })
   enforceBudgets(unplaced, facts.budgets)
   return movers.map(placementOf).toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
+}
+
+function close(snapshot: Snapshot, names: Iterable<string>, reason: string): Map<number, readonly string[]> {
+  const reasons = [reason]
+  return new Map([...names].flatMap((name) => snapshot.host(name) ?? []).map(({ at }) => [at, reasons]))
 }
 
 export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void {

@@ -1,9 +1,11 @@
 /** A working copy of a cluster in which pods can be moved and nodes exchanged, and in which a trial can be undone. */
+import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isFinished } from '../drain/pod.ts'
 import type { CsiNode, PersistentVolume, PlacementNode, PlacementPod, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
 import { type Amounts, addQuantities, requestsOf } from './requests.ts'
+import { untolerated } from './taints.ts'
 
 /** A node with its pods. Only the snapshot changes it. */
 export interface Host {
@@ -12,6 +14,8 @@ export interface Host {
   node: PlacementNode
   /** False once the node has been removed. */
   exists: boolean
+  /** Ready, not cordoned and without a taint that keeps pods away, as most nodes are. */
+  isOpen: boolean
   residents: Resident[]
   free: Amounts | undefined
 }
@@ -110,7 +114,7 @@ export class Snapshot {
   setNode(node: PlacementNode): Host {
     const { name } = node.metadata
     const known = this.#byName.get(name)
-    const host = known ?? { at: this.hosts.length, node, exists: false, residents: [], free: undefined }
+    const host = known ?? { at: this.hosts.length, node, exists: false, isOpen: false, residents: [], free: undefined }
     if (known === undefined) {
       this.hosts.push(host)
       this.#byName.set(name, host)
@@ -156,7 +160,8 @@ export class Snapshot {
       if (existed) tally(sizes, domainOf(former), -1)
       if (exists) tally(sizes, domainOf(node), 1)
     }
-    Object.assign(host, { node, exists, free: undefined })
+    const isOpen = hasReadyCondition(node) && !node.spec?.unschedulable && untolerated(node.spec?.taints) === undefined
+    Object.assign(host, { node, exists, isOpen, free: undefined })
     this.#undo?.push(() => this.#change(host, former, existed))
   }
 }

@@ -6,7 +6,7 @@
 
 import { checkFor, DEFAULT_SCHEDULER, describeRejections } from '../../core/placement/filters.ts'
 import { addQuantities } from '../../core/placement/requests.ts'
-import { freeOn, type Host, Snapshot, type SnapshotFacts, tally } from '../../core/placement/snapshot.ts'
+import { freeOn, type Host, Snapshot, type SnapshotFacts } from '../../core/placement/snapshot.ts'
 import { isTolerated } from '../../core/placement/taints.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { PODS, type Pod } from '../kinds.ts'
@@ -29,8 +29,9 @@ export function planBinding(observed: ObservedPending, now: number): Plan {
   const { pod } = observed
   if (!isPending(pod)) return { actions: [], notes: [] }
   const snapshot = new Snapshot(observed)
-  const reasons = snapshot.hosts.map(checkFor(pod, snapshot))
-  const [best] = snapshot.hosts.filter(({ at }) => reasons[at] === undefined).toSorted(byPreference(pod))
+  const check = checkFor(pod, snapshot)
+  const reasons = snapshot.hosts.map((host) => check(host) ?? [])
+  const [best] = snapshot.hosts.filter(({ at }) => reasons[at]?.length === 0).toSorted(byPreference(pod))
   if (best === undefined) return unschedulable(pod, unschedulableMessage(reasons), now)
   const node = best.node.metadata.name
   const { namespace, name } = pod.metadata
@@ -50,12 +51,9 @@ function unschedulable(pod: Pod, message: string, now: number): Plan {
 }
 
 /** `0/3 nodes are available: 1 node(s) were unschedulable, 2 Insufficient cpu. preemption: ...` */
-function unschedulableMessage(reasons: ReadonlyArray<readonly string[] | undefined>): string {
-  const total = reasons.length
-  const counts = new Map<string, number>()
-  for (const reason of reasons.flat()) tally(counts, reason, 1)
-  const preemption = describeRejections(total, new Map([['Preemption is not helpful for scheduling', total]]))
-  return `${describeRejections(total, counts)}${total === 0 ? '' : `. preemption: ${preemption}.`}`
+function unschedulableMessage(reasons: ReadonlyArray<readonly string[]>): string {
+  const preemption = describeRejections(reasons.map(() => ['Preemption is not helpful for scheduling']))
+  return `${describeRejections(reasons)}${reasons.length === 0 ? '' : `. preemption: ${preemption}.`}`
 }
 
 function byPreference(pod: Pod): (a: Host, b: Host) => number {
