@@ -37,14 +37,14 @@ rules:
   # No machine is terminated with the only copy of a volume. Without this right, none is terminated at all.
   - apiGroups: [""]
     resources: [persistentvolumes]
-    verbs: [list]
+    verbs: [list, watch]
   # Where evicted pods fit, and whether a load balancer needs time to let go of a node. The plan names those that are missing.
   - apiGroups: [""]
     resources: [persistentvolumeclaims, namespaces, services]
-    verbs: [list]
+    verbs: [list, watch]
   - apiGroups: [storage.k8s.io]
     resources: [csinodes]
-    verbs: [list]
+    verbs: [list, watch]
   # Health checks that are Jobs; leave it out where there are none.
   - apiGroups: [batch]
     resources: [jobs]

@@ -3,6 +3,7 @@ import { type ContainerState, PODS } from '../api/core-resources.ts'
 import type { KubeClient } from '../kube/client.ts'
 import { createInformer } from '../kube/informer.ts'
 import type { Log } from '../kube/log.ts'
+import { parseReplicaIdentity } from '../kube/replica-pod.ts'
 
 /** The name of the container in the chart. The exit of a sidecar says nothing about the operator. */
 const CONTAINER = 'operator'
@@ -15,13 +16,14 @@ export const replicaIdentity = (hostname: string, pid: number, startedAt: number
  * same node's clock. A missing pod proves nothing: after a forced deletion the process may still run.
  */
 export async function hasReplicaExited(client: KubeClient, namespace: string, identity: string): Promise<boolean> {
-  const [, pod, startedAt] = /^([a-z0-9-]+)-\d+-(\d+)$/.exec(identity) ?? []
-  if (pod === undefined) return false
+  const replica = parseReplicaIdentity(identity)
+  if (replica === undefined) return false
+  const { pod, startedAt } = replica
   const { items } = await client.list(PODS, { namespace, fieldSelector: `metadata.name=${pod}` })
   const status = items[0]?.status?.containerStatuses?.find(({ name }) => name === CONTAINER)
   const exitedSince = (state: ContainerState | undefined): boolean =>
     state?.terminated?.reason !== 'ContainerStatusUnknown' &&
-    Date.parse(state?.terminated?.finishedAt ?? '') > Number(startedAt)
+    Date.parse(state?.terminated?.finishedAt ?? '') > startedAt
   return exitedSince(status?.state) || exitedSince(status?.lastState)
 }
 

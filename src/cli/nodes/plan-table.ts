@@ -19,16 +19,23 @@ export function printPlan(context: CommandContext, plan: RolloutPlan): void {
     ['Estimate', plan.totalNodes === 0 ? undefined : `${elapsed(plan.estimateMs)} (${plan.estimateBasis})`],
   ])
   output.line()
-  if (plan.batches.length === 0) output.line('Nothing to roll.')
+  if (plan.batches.length === 0) output.line(awaitedAnswers(plan) ?? 'Nothing to roll.')
   else {
     output.table(
       ['BATCH', 'NODE', 'GROUP', 'BECAUSE', 'BLOCKED BY', 'ESTIMATE'],
       plan.batches.flatMap((batch, index) => batchRows(batch, index + 1)),
     )
   }
+  printPods(context, plan)
   printFindings(context, plan)
   printLeftOut(context, plan)
   printNotes(output, plan.notes, format === 'wide')
+}
+
+/** An operation waits for these answers, so it may restart nodes that its plan does not list. */
+function awaitedAnswers({ leftOut }: RolloutPlan): string | undefined {
+  const count = leftOut.filter(({ reason }) => reason === 'RestartUnknown').length
+  return count === 0 ? undefined : `whether ${count} node(s) need a restart is not known yet: their answers are pending`
 }
 
 function batchRows({ group, nodes, estimateMs }: Batch, number: number): string[][] {
@@ -50,6 +57,27 @@ const SHOWN = 2
 function few(names: readonly string[]): string {
   const more = names.length - SHOWN
   return more <= 0 ? names.join(', ') : `${names.slice(0, SHOWN).join(', ')} and ${more} more`
+}
+
+const MOST_PODS = 50
+
+/** In a long list, the pods that simply fit give way to the others. */
+function printPods({ output, format }: CommandContext, { batches }: RolloutPlan): void {
+  const all = batches.flatMap(({ nodes }) =>
+    nodes.flatMap(({ name, pods = [] }) => pods.map((pod) => ({ ...pod, from: name }))),
+  )
+  if (all.length === 0) return
+  const rank = ({ verdict }: (typeof all)[number]): number =>
+    ['DoesNotFit', 'Unknown', 'Waits', 'Fits'].indexOf(verdict)
+  const shown = new Set(format === 'wide' ? all : all.toSorted((a, b) => rank(a) - rank(b)).slice(0, MOST_PODS))
+  output.line()
+  output.table(
+    ['POD', 'FROM', 'VERDICT', 'TO', 'DETAILS'],
+    all
+      .filter((pod) => shown.has(pod))
+      .map(({ pod, from, verdict, to = '-', reason = '' }) => [pod, from, verdict, to, reason]),
+  )
+  if (shown.size < all.length) output.line(`and ${all.length - shown.size} more: -o wide lists all`)
 }
 
 /** What the drains would meet, and what the run would wait for, in whole sentences. */
@@ -78,15 +106,22 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
 /** A few lines, for before the work begins. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
-  if (totalNodes === 0) output.line(`${cluster}: no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`)
-  else output.line(`${cluster}: ${totalNodes} node(s) in ${batches.length} batch(es), about ${elapsed(estimateMs)}`)
+  const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`
+  const work = `${totalNodes} node(s) in ${batches.length} batch(es), about ${elapsed(estimateMs)}`
+  output.line(`${cluster}: ${totalNodes === 0 ? nothing : work}`)
   for (const { group, names, most } of groupsOf(batches)) {
     output.line(`  ${group}: ${few(names)}${most > 1 ? `, up to ${most} at a time` : ', one at a time'}`)
   }
   for (const { node, message } of leftOut.slice(0, SHOWN)) output.line(`  left out: ${node}: ${message}`)
   if (leftOut.length > SHOWN) output.line(`  left out: ${leftOut.length - SHOWN} more`)
+  for (const { message } of plan.notes.filter(isToldInShort)) output.line(`  warning: ${message}`)
   printBlocked(output, batches, type === 'Rollout' ? `kobe node plan ${cluster}` : '--dry-run')
 }
+
+const TOLD_IN_SHORT: ReadonlySet<string> = new Set(['Overridden', 'NoRoom', 'LocalData', 'NoData', 'Provisioning'])
+
+const isToldInShort = ({ level, reason }: RolloutPlan['notes'][number]): boolean =>
+  level === 'Warning' && TOLD_IN_SHORT.has(reason)
 
 function printBlocked(output: CommandContext['output'], batches: readonly Batch[], preview: string): void {
   const blocked = batches.flatMap(({ nodes }) => nodes).filter(({ findings }) => findings.some(({ blocks }) => blocks))

@@ -30,6 +30,7 @@ import { previewDrains } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
+import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from './observe-cluster.ts'
 import type { ClusterSession } from './sessions.ts'
@@ -110,9 +111,10 @@ interface Planner {
 
 async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan> {
   const { deps } = planner
-  const seen = await observeCluster(deps, cluster, {
+  const seen = await observeCluster(await asLeader(deps, cluster.metadata.namespace ?? ''), cluster, {
     freshMachines: true,
     freshControlPlane: true,
+    freshVolumes: true,
     timeoutMs: PROVIDER_TIMEOUT_MS,
   })
   const verdict = await askProvider(seen, cluster, request.settings)
@@ -187,7 +189,11 @@ async function validateSettings(
   cluster: ManagedCluster,
   { settings, rollout }: SettingsCheck,
 ): Promise<ValidatedSettings> {
-  const seen = await observeCluster(deps, cluster, { freshMachines: true, timeoutMs: PROVIDER_TIMEOUT_MS })
+  const seen = await observeCluster(deps, cluster, {
+    freshMachines: true,
+    withoutScheduling: true,
+    timeoutMs: PROVIDER_TIMEOUT_MS,
+  })
   const { refusal, problems, unknown, nodeGroups } = await askProvider(seen, cluster, settings)
   if (unknown.length > 0) return { nodeGroups, refusals: unknown }
   if (refusal !== undefined) return { nodeGroups, refusals: [refusal] }

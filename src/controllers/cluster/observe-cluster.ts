@@ -7,6 +7,7 @@ import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { workloadOf } from '../../core/nodes/limits/workload.ts'
 import type { ClusterFacts, EtcdFacts, Member } from '../../core/nodes/model.ts'
 import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts.ts'
+import { isReplace } from '../../core/nodes/replace/strategy.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import type { KubeClient } from '../../kube/client.ts'
@@ -34,15 +35,16 @@ export interface ObservedCluster {
 
 const NO_CAPABILITIES: Capabilities = { restart: false, replace: false, changes: new Set<never>() }
 
-export const capabilitiesOf = ({ link, target }: ObservedCluster): Capabilities =>
+export const capabilitiesOf = ({ link, target }: Pick<ObservedCluster, 'link' | 'target'>): Capabilities =>
   link?.provider.capabilities(target.config) ?? NO_CAPABILITIES
 
 /** Each field set bypasses a cache. */
 export interface ObserveOptions {
   readonly freshNodes?: boolean
   readonly freshMachines?: boolean
-  /** etcd, the API servers and the volumes. */
+  /** etcd and the API servers; also the volumes, while an operation terminates machines. */
   readonly freshControlPlane?: boolean
+  readonly freshVolumes?: boolean
   /** How long to wait for each fresh read from the provider. */
   readonly timeoutMs?: number
   /** For callers that move no pods. */
@@ -59,7 +61,7 @@ export async function observeCluster(
   const [etcd, serving, scheduling] = await Promise.all([
     readEtcd(seen, freshWithinMs),
     readServing(seen, freshWithinMs),
-    readScheduling(cluster, seen, options),
+    readScheduling(deps, cluster, seen, options),
   ])
   const facts = {
     ...seen.facts,
@@ -107,10 +109,19 @@ export async function observeMembers(
   const scalingGroups = link?.scalingGroups
   const { nodes, error: nodesError = error } = await readNodes(session, options)
   const machines = listed?.value ?? []
+  const runsEtcd = (node: string): boolean =>
+    session?.pods.get('kube-system', `etcd-${node}`)?.metadata.labels?.['component'] === 'etcd'
   const facts = omitUndefined<ObservedMembers['facts']>({
     ...groupMembers(
       cluster,
-      omitUndefined({ machines, scalingGroups, nodes: nodes ?? [], ownNode: deps.ownNode, now: deps.clock.now() }),
+      omitUndefined({
+        machines,
+        scalingGroups,
+        nodes: nodes ?? [],
+        ownNode: deps.ownNode,
+        runsEtcd,
+        now: deps.clock.now(),
+      }),
     ),
     scalingGroups,
     requestFailures: link?.requests.failures(requestScope(cluster)),
@@ -168,12 +179,22 @@ async function readNodes(
 }
 
 async function readScheduling(
+  { caches }: NodeDeps,
   cluster: ManagedCluster,
-  { session, nodes }: ObservedMembers,
-  { freshControlPlane: fresh = false, withoutScheduling }: ObserveOptions,
+  seen: ObservedMembers,
+  { freshControlPlane, freshVolumes, withoutScheduling }: ObserveOptions,
 ): Promise<SchedulingFacts | undefined> {
+  const { session, nodes } = seen
   if (session === undefined || nodes === undefined || withoutScheduling) return undefined
-  return { ...(await session.scheduling({ fresh, isHeld: holderOf(cluster) !== undefined })), nodes }
+  const holder = holderOf(cluster)
+  const operation = holder && caches.operations.get(cluster.metadata.namespace, holder.name)
+  const keepsMachines =
+    operation !== undefined &&
+    operation.spec.type !== 'Scale' &&
+    !isReplace({ operation, capabilities: capabilitiesOf(seen) })
+  // A lagging watch must not hide a volume from a termination. A restart loses no data, so it spares the API server the list.
+  const fresh = freshVolumes ?? (freshControlPlane === true && holder !== undefined && !keepsMachines)
+  return { ...(await session.scheduling({ fresh, isHeld: holder !== undefined })), nodes }
 }
 
 async function readEtcd(

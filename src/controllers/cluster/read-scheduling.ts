@@ -1,6 +1,6 @@
 /**
- * The objects beside pods and nodes that decide where pods can run. They are listed on demand and not watched: an idle cluster
- * costs nothing, and a role that may only list them is enough. Only the fields that are read outlive a page.
+ * The objects beside pods and nodes that decide where pods can run. None of them is required for a session: a kind whose watch
+ * is not open, for example under a role that may only list it, is listed on demand, and one that cannot be listed is named.
  */
 import { NAMESPACES, SERVICES } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
@@ -12,50 +12,87 @@ import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../node-operation/drain/kinds.ts'
 import { listIfServed } from './list-in-pages.ts'
-import { trimClaim, trimCsiNode, trimNamespace, trimVolume } from './trim.ts'
+import { trimClaim, trimCsiNode, trimNamespace, trimService, trimVolume } from './trim.ts'
 
-/** Whatever cannot be undone is preceded by a fresh read. */
+/** How long a list stands in for a watch. */
 const MAX_AGE_MS = 15_000
 
 export type ListedFacts = Omit<SchedulingFacts, 'nodes' | 'pods' | 'budgets' | 'daemonSets'>
 
+interface Sources {
+  readonly client: KubeClient
+  readonly clock: Clock
+  /** Starts a cache. The function returns its objects, or undefined while it is not in sync. */
+  watch<T extends KubeObject>(type: ResourceType<T>, trim: (object: T) => T): () => readonly T[] | undefined
+}
+
+interface Reading<T> {
+  readonly objects?: readonly T[]
+  readonly problem?: Unreadable
+}
+
+interface Need {
+  /** Asked only if the kind has to be listed. */
+  readonly isNeeded?: () => boolean
+  readonly fresh?: boolean
+}
+
+/** With `fresh`, the volumes and their claims are read from the API server. */
 export function createSchedulingReader(
-  client: KubeClient,
-  clock: Clock,
-  pods: () => readonly PlacementPod[],
-): (fresh: boolean) => Promise<ListedFacts> {
-  let last: { readonly at: number; readonly facts: Promise<ListedFacts> } | undefined
-  return (fresh) => {
-    const now = clock.monotonic()
-    if (fresh || last === undefined || now - last.at >= MAX_AGE_MS) last = { at: now, facts: listAll(client, pods()) }
-    return last.facts
+  sources: Sources,
+): (pods: readonly PlacementPod[], fresh: boolean) => Promise<ListedFacts> {
+  const read = {
+    volumes: createReader(sources, PERSISTENT_VOLUMES, trimVolume),
+    claims: createReader(sources, VOLUME_CLAIMS, trimClaim),
+    csiNodes: createReader(sources, CSI_NODES, trimCsiNode),
+    namespaces: createReader(sources, NAMESPACES, trimNamespace),
+    services: createReader(sources, SERVICES, trimService),
+  }
+  return async (pods, fresh) => {
+    const volumes = await read.volumes({ fresh })
+    const { objects: known = [] } = volumes
+    const [claims, csiNodes, namespaces, services] = await Promise.all([
+      read.claims({ fresh, isNeeded: () => known.length > 0 }),
+      read.csiNodes({ isNeeded: () => known.some(({ spec }) => spec?.csi) }),
+      read.namespaces({ isNeeded: () => pods.some(selectsNamespaces) }),
+      read.services({}),
+    ])
+    return {
+      volumes: volumes.objects,
+      claims: claims.objects,
+      csiNodes: csiNodes.objects,
+      namespaces: namespaces.objects,
+      hasLoadBalancer: services.objects?.some(({ spec }) => spec?.type === 'LoadBalancer'),
+      unreadable: [volumes, claims, csiNodes, namespaces, services].flatMap(({ problem }) => problem ?? []),
+    }
   }
 }
 
-async function listAll(client: KubeClient, pods: readonly PlacementPod[]): Promise<ListedFacts> {
-  const unreadable: Unreadable[] = []
-  const list = async <T extends KubeObject, R>(type: ResourceType<T>, keep: (object: T) => R) => {
+function createReader<T extends KubeObject>(
+  { client, clock, watch }: Sources,
+  type: ResourceType<T>,
+  trim: (object: T) => T,
+): (need: Need) => Promise<Reading<T>> {
+  const cached = watch(type, trim)
+  const list = async (): Promise<Reading<T>> => {
     try {
-      return await listIfServed(client, type, keep)
+      return { objects: await listIfServed(client, type, trim) }
     } catch (error) {
       if (!isKubeError(error)) throw error
-      unreadable.push({
-        resource: type.plural,
-        forbidden: error.code === 'Forbidden',
-        message: truncate(error.message),
-      })
-      return undefined
+      const forbidden = error.code === 'Forbidden'
+      return { problem: { resource: type.plural, forbidden, message: truncate(error.message) } }
     }
   }
-  const [volumes, balanced, namespaces] = await Promise.all([
-    list(PERSISTENT_VOLUMES, trimVolume),
-    list(SERVICES, ({ spec }) => spec?.type === 'LoadBalancer'),
-    pods.some(selectsNamespaces) ? list(NAMESPACES, trimNamespace) : undefined,
-  ])
-  const [claims, csiNodes] = await Promise.all([
-    volumes?.length ? list(VOLUME_CLAIMS, trimClaim) : undefined,
-    volumes?.some(({ spec }) => spec?.csi) ? list(CSI_NODES, trimCsiNode) : undefined,
-  ])
-  unreadable.sort((a, b) => (a.resource < b.resource ? -1 : 1))
-  return { volumes, claims, csiNodes, namespaces, hasLoadBalancer: balanced?.includes(true), unreadable }
+  let last: { readonly at: number; readonly reading: Promise<Reading<T>> } | undefined
+  return async ({ fresh = false, isNeeded = () => true }) => {
+    const objects = fresh ? undefined : cached()
+    if (objects !== undefined) {
+      last = undefined
+      return { objects }
+    }
+    if (!isNeeded()) return {}
+    const now = clock.monotonic()
+    if (fresh || last === undefined || now - last.at >= MAX_AGE_MS) last = { at: now, reading: list() }
+    return await last.reading
+  }
 }

@@ -27,7 +27,7 @@ interface WorkloadCaches {
 }
 
 interface SchedulingOptions {
-  /** Lists the volumes again. */
+  /** Reads the volumes from the API server. */
   readonly fresh: boolean
   /** An operation holds the cluster. Until a call says otherwise, pods that it may wait for trigger a reconcile. */
   readonly isHeld: boolean
@@ -60,6 +60,14 @@ interface CachesOptions {
   readonly log: Log
 }
 
+interface StartedCache {
+  readonly informer: Informer<KubeObject>
+  readonly filled: Promise<void>
+}
+
+const isInSync = (followed: FollowedClient, informer: Informer<KubeObject>): boolean =>
+  informer.hasSynced() && followed.isFollowing(informer.type)
+
 export function startSessionCaches({
   followed,
   untrimmed,
@@ -68,7 +76,7 @@ export function startSessionCaches({
   log,
 }: CachesOptions): SessionCaches & { stop(): Promise<void> } {
   const stopping = new AbortController()
-  const started: { informer: Informer<KubeObject>; filled: Promise<void> }[] = []
+  const started: StartedCache[] = []
   const errors = new Map<string, string>()
   const cache = <T extends KubeObject>(
     type: ResourceType<T>,
@@ -82,8 +90,7 @@ export function startSessionCaches({
     started.push({ informer, filled: informer.start(stopping.signal) })
     return informer
   }
-  const inSync = (informer: Informer<KubeObject>): boolean =>
-    informer.hasSynced() && followed.isFollowing(informer.type)
+  const inSync = (informer: Informer<KubeObject>): boolean => isInSync(followed, informer)
   const watched = {
     nodes: cache(NODES, trimNode),
     pods: cache(DRAIN_PODS, createPodTrimmer(), { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) }),
@@ -94,7 +101,7 @@ export function startSessionCaches({
   const ownNodes = createOwnWrites<Node>()
   let isHeld = false
   subscribe({ ...watched, ownNodes }, notify, () => isHeld)
-  const readListed = createSchedulingReader(followed.client, clock, () => watched.pods.list())
+  const optional = startOptionalCaches(followed, clock, stopping.signal)
   let workloads: WorkloadCaches | undefined
   return {
     ...watched,
@@ -103,8 +110,8 @@ export function startSessionCaches({
     lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
     async scheduling(options) {
       isHeld = options.isHeld
-      const listed = await readListed(options.fresh)
       const { pods, budgets, daemonSets } = watched
+      const listed = await optional.read(pods.list(), options.fresh)
       return { ...listed, pods: pods.list(), budgets: budgets.list(), daemonSets: daemonSets.list() }
     },
     workloads() {
@@ -113,9 +120,28 @@ export function startSessionCaches({
     },
     async stop() {
       stopping.abort()
-      await Promise.all(started.flatMap(({ informer, filled }) => [filled, informer.stopped()]))
+      await Promise.all(
+        [...started, ...optional.started].flatMap(({ informer, filled }) => [filled, informer.stopped()]),
+      )
     },
   }
+}
+
+/** Such a cache gives up once it is refused, and logs nothing: the reader lists the kind instead, and reports that error. */
+function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: AbortSignal) {
+  const started: StartedCache[] = []
+  const read = createSchedulingReader({
+    client: followed.client,
+    clock,
+    watch(type, trim) {
+      const refused = new AbortController()
+      const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
+      const informer = createInformer(trimmingClient(followed.client, trim), type, { clock, hooks })
+      started.push({ informer, filled: informer.start(AbortSignal.any([stop, refused.signal])) })
+      return () => (isInSync(followed, informer) ? informer.list() : undefined)
+    },
+  })
+  return { read, started }
 }
 
 /** A large cluster never stops changing. Heartbeats, and pods that no operation waits for, trigger no reconcile. */

@@ -1,5 +1,5 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
-import type { Node } from '../../api/core-resources.ts'
+import type { Node, Service } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -113,18 +113,25 @@ const trimmer =
   (object: T): T =>
     select(object, fields) as T
 
-const IDENTITY = { name: true, namespace: true, uid: true } as const
+const IDENTITY = { name: true, namespace: true, uid: true, resourceVersion: true } as const
 
 export const trimNode = trimmer<Node>(NODE_FIELDS)
 export const trimVolume = trimmer<PersistentVolume>({
   metadata: { ...IDENTITY, labels: each(Object.keys(ZONE_LABELS)) },
-  spec: { claimRef: IDENTITY, nodeAffinity: true, local: {}, hostPath: {}, csi: { driver: true } },
+  spec: {
+    claimRef: each(['name', 'namespace', 'uid']),
+    nodeAffinity: true,
+    local: {},
+    hostPath: {},
+    csi: { driver: true },
+  },
   status: { phase: true },
 })
 export const trimClaim = trimmer<KubeObject>({
   metadata: { ...IDENTITY, ownerReferences: true, annotations: each([SELECTED_NODE]) },
 })
 export const trimCsiNode = trimmer<CsiNode>({ metadata: IDENTITY, spec: { drivers: each(['name', 'allocatable']) } })
+export const trimService = trimmer<Service>({ metadata: IDENTITY, spec: { type: true } })
 export const trimNamespace = trimmer<KubeObject>({ metadata: { ...IDENTITY, labels: true } })
 
 const MAX_SHARED = 20_000

@@ -2,12 +2,16 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { isMemberBudget } from '../../core/drain/member-budgets.ts'
 import { type Finding, type FindingKind, previewDrain } from '../../core/drain/preview.ts'
 import { describeTrials, podsToTry, trialFindings } from '../../core/drain/trial.ts'
 import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
+import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
+import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
-import { isStopped, runFacts } from '../../core/nodes/run/run-facts.ts'
+import { isStopped, type RunFacts, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import type { Note } from '../../core/plan.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
@@ -19,8 +23,6 @@ import type { OperationView } from './observe.ts'
 
 /** A run over a large cluster says the worst of it, not everything. */
 const MOST_NOTES = 20
-/** Only the first nodes are previewed: later ones will have changed by their turn. */
-const MOST_NODES = 500
 
 interface DrainsPreview {
   readonly findings: readonly Finding[]
@@ -37,20 +39,24 @@ interface PreviewSubject {
 }
 
 export async function previewDrains(
-  { clock }: Pick<NodeDeps, 'clock'>,
+  { clock, client: host }: Pick<NodeDeps, 'clock' | 'client'>,
   { cluster, session, members, request = {} }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
-  const nodes = drained.slice(0, MOST_NODES)
+  const nodes = drained.slice(0, MOST_PREVIEWED_NODES)
   const info = (message: string): Note => ({ reason: NodeReason.DrainPreview, level: 'Info', message })
   const part = `the drains of the first ${nodes.length} of ${drained.length} nodes were previewed`
   const notes = nodes.length < drained.length ? [info(part)] : []
+  const budgets = session.budgets.list()
+  const { namespace = '' } = cluster.metadata
+  const leases = budgets.some(isMemberBudget) ? (await host.list(CLUSTER_LEASES, { namespace })).items : []
   const previews = previewDrain(
     {
       nodes,
       pods: session.pods.list(),
-      budgets: session.budgets.list(),
+      budgets,
+      leases,
       daemonSets: namesOf(session.daemonSets.list()),
       policy: { ...drainPolicyOf(cluster), ...forcedAfter(request) },
     },
@@ -72,14 +78,15 @@ interface Previews {
   forget(operationUid: string): void
 }
 
-export function createPreviews(deps: Pick<NodeDeps, 'clock'>): Previews {
+export function createPreviews(deps: Pick<NodeDeps, 'clock' | 'client'>): Previews {
   const made = new Map<string, Promise<readonly Note[]>>()
   return {
     async notesFor(view) {
-      const subject = subjectOf(view, deps.clock.now())
-      if (subject === undefined) return []
+      const { session } = view
+      const facts = factsAtStart(view, deps.clock.now())
+      if (facts === undefined || session === undefined) return []
       const uid = view.observed.operation.metadata.uid
-      const notes = made.get(uid) ?? previewDrains(deps, subject).then(notesOf)
+      const notes = made.get(uid) ?? previewRun(deps, facts, session)
       made.set(uid, notes)
       try {
         return await notes
@@ -95,17 +102,27 @@ export function createPreviews(deps: Pick<NodeDeps, 'clock'>): Previews {
 }
 
 /** Undefined unless the operation has just taken its cluster, and has not begun with a node. */
-function subjectOf({ observed, session }: OperationView, now: number): PreviewSubject | undefined {
-  const { cluster, operation } = observed
-  const holder = cluster.status?.operation
-  if (session === undefined || holder?.uid !== operation.metadata.uid) return undefined
+function factsAtStart({ observed }: OperationView, now: number): RunFacts | undefined {
+  const holder = observed.cluster.status?.operation
+  if (holder?.uid !== observed.operation.metadata.uid) return undefined
   const isNew = holder.batch === undefined && holder.done === undefined && holder.outcome === undefined
-  if (!isNew) return undefined
-  const facts = runFacts(observed, holder, now)
-  if (holder.scale !== undefined) return { cluster, session, members: leavingMembers(facts, holder.scale) }
-  if (holder.wanted === undefined && holder.type !== 'Upgrade') return undefined
-  const { queue } = workOf(facts)
-  return { cluster, session, request: operation.spec, members: queue.flatMap(({ candidates }) => candidates) }
+  const drains = holder.scale !== undefined || holder.wanted !== undefined || holder.type === 'Upgrade'
+  return isNew && drains ? runFacts(observed, holder, now) : undefined
+}
+
+async function previewRun(
+  deps: Pick<NodeDeps, 'clock' | 'client'>,
+  facts: RunFacts,
+  session: ClusterSession,
+): Promise<readonly Note[]> {
+  const { cluster, operation, scheduling } = facts.observed
+  const { scale } = facts.holder
+  const work = scale === undefined ? workOf(facts) : { queue: [], leftOut: [] }
+  const members =
+    scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
+  const placements = predictBatches(facts, work, MOST_PREVIEWED_NODES).flatMap((batch) => batch.placements)
+  const drains = await previewDrains(deps, { cluster, session, members, request: operation.spec })
+  return [...(members.length === 0 ? [] : placementNotes(scheduling, placements)), ...notesOf(drains)]
 }
 
 /** Nearly every pod has an emptyDir: that it goes is no news. */

@@ -1,9 +1,11 @@
 /** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
 import { hasReadyCondition } from '../../api/node-facts.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { someOf } from './blockers.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
+import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
 import type { DisruptionBudget, DrainPod, DrainPolicy } from './model.ts'
 import { hasEmptyDir, isFinished, podName, toleratesCordon } from './pod.ts'
 
@@ -55,6 +57,8 @@ export interface PreviewInput {
   readonly budgets: readonly DisruptionBudget[]
   readonly daemonSets: ReadonlySet<string> | undefined
   readonly policy: DrainPolicy
+  /** Of the pool members that run on this cluster. */
+  readonly leases?: readonly ClusterLease[]
 }
 
 export interface NodePreview {
@@ -90,7 +94,11 @@ function previewNode(input: PreviewContext, node: string, pods: readonly DrainPo
   }
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
-  const findings = [...found].map(([kind, group]) => finding(input, { kind, node, group }))
+  const findings = [...found].flatMap(([kind, pods]) =>
+    [...Map.groupBy(pods, (pod) => whyOf(kind, pod, input))].map(([why, group]) =>
+      finding(input, { kind, node, group, why }),
+    ),
+  )
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings }
 }
 
@@ -140,6 +148,12 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
   ServerError: 'the API server returned an error for its eviction',
 }
 
+function whyOf(kind: DrainFindingKind, pod: DrainPod, input: PreviewContext): string {
+  const isHeld = kind === 'ZeroBudget' || kind === 'ClosedBudget'
+  const own = isHeld ? budgetsOf(pod, budgetsNear(pod, input)).find(isMemberBudget) : undefined
+  return own === undefined ? WHY[kind] : describeMemberBudget(own, input.leases ?? [])
+}
+
 const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
   'ZeroBudget',
   'SeveralBudgets',
@@ -150,7 +164,7 @@ const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
 
 function finding(
   input: PreviewContext,
-  { kind, node, group }: { kind: DrainFindingKind; node: string; group: readonly DrainPod[] },
+  { kind, node, group, why }: { kind: DrainFindingKind; node: string; why: string; group: readonly DrainPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, budgetsNear(pod, input))).map(budgetName))].toSorted()
@@ -159,5 +173,5 @@ function finding(
     policy.onTimeout !== 'Force' && (ALWAYS_BLOCKS.has(kind) || (kind === 'EmptyDir' && !policy.deleteEmptyDirData))
   const ofBudget = kind === 'ZeroBudget' || kind === 'ClosedBudget' || kind === 'SeveralBudgets'
   const subject = ofBudget ? `${someOf(pods)} (PodDisruptionBudget ${names.join(', ')})` : someOf(pods)
-  return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message: `${subject}: ${WHY[kind]}` }
+  return { kind, node, pods, budgets: ofBudget ? names : [], blocks, message: `${subject}: ${why}` }
 }

@@ -61,7 +61,8 @@ const resources: Filter = (pod) => {
   }
 }
 
-const shortageOf = (resource: string): string => (resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`)
+export const shortageOf = (resource: string): string =>
+  resource === 'pods' ? 'Too many pods' : `Insufficient ${resource}`
 
 const FILTERS: readonly Filter[] = [
   taints,

@@ -2,9 +2,10 @@
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import type { NodeCheck } from './filter.ts'
-import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY } from './filters.ts'
+import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
 import { INLINE_DISKS, type Judgement, type PlacementPod } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
+import type { Shortlist } from './shortlist.ts'
 import type { Host, Snapshot } from './snapshot.ts'
 import { volumesOf } from './volume-filters.ts'
 
@@ -15,6 +16,8 @@ export interface Search {
   readonly preferred: readonly Host[]
   /** The other nodes are tried backwards from this position, as those before a batch have usually been renewed. */
   readonly before: number
+  /** Only these nodes can have room. */
+  readonly shortlist?: Shortlist | undefined
 }
 
 export interface Found {
@@ -27,7 +30,7 @@ export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search)
   // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
   const check: NodeCheck = (host) =>
     search.closed.get(host.at) ?? filters(host) ?? (hasReadyCondition(host.node) ? undefined : [NOT_READY])
-  const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search.before)
+  const found = search.preferred.find((host) => check(host) === undefined) ?? scan(snapshot, check, search)
   const unknown = whyUnknown(pod, snapshot)
   if (typeof found === 'string') {
     const reason = unknown ?? whyItMayPreempt(pod, snapshot, check)
@@ -40,16 +43,19 @@ export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search)
 }
 
 /** The first node that passes, or why none does. */
-function scan({ hosts }: Snapshot, check: NodeCheck, before: number): Host | string {
+function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Search): Host | string {
+  const { hosts } = shortlist ?? snapshot
   const rejections: (readonly string[])[] = []
   for (let step = 1; step <= hosts.length; step++) {
-    const host = hosts[(before - step + hosts.length) % hosts.length]
+    const host = hosts[(before + hosts.length - step) % hosts.length]
     if (!host?.exists) continue
     const reasons = check(host)
     if (reasons === undefined) return host
     rejections.push(reasons)
   }
-  return describeRejections(rejections)
+  if (shortlist === undefined) return describeRejections(rejections)
+  const lack = shortageOf(shortlist.resource)
+  return rejections.length === 0 ? `all nodes: ${lack}` : `${describeRejections(rejections)}; all others: ${lack}`
 }
 
 /** The filters may be wrong either way. */
@@ -78,8 +84,9 @@ function whyItMayNotFit(pod: PlacementPod, snapshot: Snapshot): string | undefin
 /** Whether a node would have room without its pods of lower priority. Which of them the scheduler evicts is not modeled. */
 function whyItMayPreempt({ spec }: PlacementPod, snapshot: Snapshot, check: NodeCheck): string | undefined {
   const priority = spec?.priority ?? 0
-  if (spec?.preemptionPolicy === 'Never' || priority <= snapshot.lowestPriority) return undefined
+  if (spec?.preemptionPolicy === 'Never') return undefined
   const hasRoom = snapshot.hosts.some((host) => {
+    if (host.lowestPriority >= priority) return false
     const residents = host.residents.filter(({ pod }) => (pod.spec?.priority ?? 0) >= priority)
     return residents.length < host.residents.length && check({ ...host, residents, free: undefined }) === undefined
   })

@@ -18,6 +18,7 @@ import { cordonedNode, uncordonedNode } from './future-nodes.ts'
 import type { Judgement, PlacementNode, PlacementPod, PodPlacement, SchedulingFacts } from './model.ts'
 import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
+import { createShortlister } from './shortlist.ts'
 import { type Host, type Resident, requestsOfResident, type Snapshot, snapshotOf } from './snapshot.ts'
 import { hardSpreadOf } from './topology-spread.ts'
 
@@ -42,13 +43,23 @@ export function placePods(facts: SchedulingFacts, request: PlacementRequest): Po
 export interface PlacementProjection {
   /** For the functions of this folder, the cluster after the batches so far. Its lists still show the start. */
   readonly facts: SchedulingFacts
-  apply(request: PlacementRequest): PodPlacement[]
+  /** `stayCordoned` names nodes of the batch that somebody else has cordoned. */
+  apply(request: PlacementRequest, stayCordoned?: readonly string[]): PodPlacement[]
 }
 
 /** Plays batch after batch on a private copy, for a preview. */
 export function projectPlacement(start: SchedulingFacts): PlacementProjection {
   const facts = { ...start }
-  return { facts, apply: (request) => movePods(facts, request) }
+  return {
+    facts,
+    apply(request, stayCordoned = []) {
+      const placements = movePods(facts, request)
+      const snapshot = snapshotOf(facts)
+      for (const { node } of stayCordoned.flatMap((name) => snapshot.host(name) ?? []))
+        snapshot.setNode(cordonedNode(node))
+      return placements
+    },
+  }
 }
 
 interface Mover {
@@ -134,17 +145,25 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
 const shapeOf = ({ metadata, spec }: PlacementPod): string =>
   JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
 
+/** After failures have cost this many looks at nodes, speed matters more than an exact count of the reasons. */
+const MOST_LOOKS = 100_000
+
 function placeEach(snapshot: Snapshot, movers: readonly Mover[], search: Search): void {
   let { before } = search
   // A failure costs a look at every node, so replicas share one until the snapshot changes.
   const failures = new Map<string, Found>()
+  const shortlistFor = createShortlister(snapshot)
+  let looks = 0
   for (const mover of movers) {
     const { pod } = mover.resident
     const known = failures.size === 0 ? undefined : failures.get(shapeOf(pod))
-    const found = known ?? findPlace(snapshot, pod, { ...search, before })
+    const shortlist = looks > MOST_LOOKS ? shortlistFor(pod) : undefined
+    const found = known ?? findPlace(snapshot, pod, { ...search, before, shortlist })
     mover.judgement = found.judgement
-    if (found.host === undefined) failures.set(shapeOf(pod), found)
-    else {
+    if (found.host === undefined) {
+      failures.set(shapeOf(pod), found)
+      looks += snapshot.hosts.length
+    } else {
       snapshot.move(mover.resident, found.host)
       before = found.host.at
       failures.clear()

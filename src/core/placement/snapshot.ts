@@ -17,6 +17,8 @@ export interface Host {
   /** Ready, not cordoned and without a taint that keeps pods away, as most nodes are. */
   isOpen: boolean
   residents: Resident[]
+  /** None of its pods has a lower priority. */
+  lowestPriority: number
   free: Amounts | undefined
 }
 
@@ -71,7 +73,6 @@ export class Snapshot {
   readonly volumes: ReadonlyMap<string | undefined, PersistentVolume> | undefined
   readonly csiNodes: ReadonlyMap<string, CsiNode> | undefined
   readonly namespaces: ReadonlyMap<string, KubeObject> | undefined
-  readonly lowestPriority: number = Number.POSITIVE_INFINITY
   readonly #byName = new Map<string, Host>()
   readonly #domains = new Map<string, { readonly domainOf: DomainOf; readonly sizes: Map<string, number> }>()
   #undo: (() => void)[] | undefined
@@ -84,7 +85,7 @@ export class Snapshot {
       const resident = { pod, host, requests: undefined }
       host.residents.push(resident)
       this.index.add(resident)
-      this.lowestPriority = Math.min(this.lowestPriority, pod.spec?.priority ?? 0)
+      host.lowestPriority = Math.min(host.lowestPriority, pod.spec?.priority ?? 0)
     }
     this.volumes = volumes && new Map(volumes.map((volume) => [boundClaimOf(volume), volume]))
     this.csiNodes = byName(csiNodes)
@@ -114,7 +115,15 @@ export class Snapshot {
   setNode(node: PlacementNode): Host {
     const { name } = node.metadata
     const known = this.#byName.get(name)
-    const host = known ?? { at: this.hosts.length, node, exists: false, isOpen: false, residents: [], free: undefined }
+    const host = known ?? {
+      at: this.hosts.length,
+      node,
+      exists: false,
+      isOpen: false,
+      residents: [],
+      lowestPriority: Number.POSITIVE_INFINITY,
+      free: undefined,
+    }
     if (known === undefined) {
       this.hosts.push(host)
       this.#byName.set(name, host)
@@ -139,7 +148,12 @@ export class Snapshot {
     const from = resident.host
     if (from !== undefined)
       Object.assign(from, { residents: from.residents.filter((one) => one !== resident), free: undefined })
-    if (to !== undefined) Object.assign(to, { residents: [...to.residents, resident], free: undefined })
+    if (to !== undefined)
+      Object.assign(to, {
+        residents: [...to.residents, resident],
+        lowestPriority: Math.min(to.lowestPriority, resident.pod.spec?.priority ?? 0),
+        free: undefined,
+      })
     resident.host = to
     this.#undo?.push(() => this.move(resident, from))
   }

@@ -97,7 +97,10 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('beside the real scheduler'
       }),
     )
     const pods = await listInPages(client, DRAIN_PODS, createPodTrimmer())
-    const listed = await createSchedulingReader(client, systemClock, () => pods)(true)
+    const listed = await createSchedulingReader({ client, clock: systemClock, watch: () => () => undefined })(
+      pods,
+      true,
+    )
     facts = { ...listed, nodes: await listInPages(client, NODES, trimNode), pods, budgets: [], daemonSets: [] }
     const onLeavingNode = (pod: PlacementPod): PlacementPod => ({
       ...pod,

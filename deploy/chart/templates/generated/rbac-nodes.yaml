@@ -72,6 +72,7 @@ rules:
       - persistentvolumes
     verbs:
       - list
+      - watch
   - apiGroups:
       - ""
     resources:
@@ -80,12 +81,14 @@ rules:
       - services
     verbs:
       - list
+      - watch
   - apiGroups:
       - storage.k8s.io
     resources:
       - csinodes
     verbs:
       - list
+      - watch
   - apiGroups:
       - batch
     resources:

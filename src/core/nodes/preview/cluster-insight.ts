@@ -4,6 +4,7 @@ import type { NodeOperationSpec, RestartRequest } from '../../../api/v1alpha1/no
 import type { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { REPLACE_FIELDS } from '../../../api/v1alpha1/replace-fields.ts'
 import type { FindingKind } from '../../drain/preview.ts'
+import type { Judgement } from '../../placement/model.ts'
 import type { Note } from '../../plan.ts'
 import type { Cordon } from '../model.ts'
 import type { MachineState } from '../provider-facts.ts'
@@ -122,6 +123,8 @@ export interface PlannedNode {
   readonly leftover?: boolean
   /** What its drain would meet. */
   readonly findings: readonly PlannedFinding[]
+  /** Where its evicted pods would go. */
+  readonly pods?: (Judgement & { readonly pod: string })[]
 }
 
 export interface PlannedBatch {

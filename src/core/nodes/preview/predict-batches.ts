@@ -3,9 +3,11 @@
  * obstacle is reported and then assumed fixed. The queue is computed once and only shrinks, which keeps 5,000 nodes fast.
  */
 
+import type { PodPlacement } from '../../placement/model.ts'
 import { jobsProblem } from '../limits/long-jobs.ts'
 import { type BatchSelection, pickBatch, type Work } from '../limits/pick-batch.ts'
 import { type Problem, preflight } from '../limits/preflight.ts'
+import { roomProblem } from '../limits/room.ts'
 import type { Member } from '../model.ts'
 import { spent } from '../run/plan-next.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
@@ -17,9 +19,16 @@ export interface PredictedBatch {
   readonly members: readonly Member[]
   /** What must be fixed before the batch can be claimed. */
   readonly waitsFor: readonly Problem[]
+  /** Where its pods go, including those that an earlier batch moved to its nodes. */
+  readonly placements: readonly PodPlacement[]
 }
 
-export function predictBatches(facts: RunFacts, { queue, leftOut }: Work): PredictedBatch[] {
+/** The prediction ends with the batch that reaches `mostNodes`. */
+export function predictBatches(
+  facts: RunFacts,
+  { queue, leftOut }: Work,
+  mostNodes = Number.POSITIVE_INFINITY,
+): PredictedBatch[] {
   const course: Prediction = {
     cluster: createProjection(facts),
     left: queue.map(({ group, candidates }) => ({ group, names: new Set(candidates.map(({ name }) => name)) })),
@@ -27,7 +36,12 @@ export function predictBatches(facts: RunFacts, { queue, leftOut }: Work): Predi
     isClean: false,
   }
   const batches: PredictedBatch[] = []
-  for (let batch = nextBatch(course); batch !== undefined; batch = nextBatch(course)) batches.push(batch)
+  for (let nodes = 0; nodes < mostNodes; ) {
+    const batch = nextBatch(course)
+    if (batch === undefined) break
+    batches.push(batch)
+    nodes += batch.members.length
+  }
   return batches.map((batch) => ({
     ...batch,
     members: batch.members.map((member) => facts.byName.get(member.name) ?? member),
@@ -39,7 +53,7 @@ interface Prediction {
   /** What is still to be done, in its order. */
   readonly left: readonly { readonly group: BatchSelection['group']; readonly names: Set<string> }[]
   readonly leftOut: Work['leftOut']
-  /** All others serve: what holds for one worker holds for the next. */
+  /** All others serve: what holds for one worker holds for the next, except for the room for its pods. */
   isClean: boolean
 }
 
@@ -50,9 +64,14 @@ function nextBatch(course: Prediction): PredictedBatch | undefined {
   if (waitsFor.length > 0) course.cluster.assumeRecovered(new Set(first.members.map(({ name }) => name)))
   const { group, members } = first.members.length > 0 ? first : (pick(course) ?? first)
   if (members.length === 0) return undefined
-  course.cluster.renew(members)
+  const placements = course.cluster.renew(members)
   for (const { names } of course.left) for (const { name } of members) names.delete(name)
-  return { group: group.name, members, waitsFor: waitsFor.concat(jobsProblem(course.cluster.facts, members) ?? []) }
+  return {
+    group: group.name,
+    members,
+    placements,
+    waitsFor: waitsFor.concat(jobsProblem(course.cluster.facts, members) ?? []),
+  }
 }
 
 function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefined {
@@ -64,8 +83,8 @@ function pick({ cluster, left, leftOut }: Prediction): BatchSelection | undefine
 }
 
 function preflightOf(course: Prediction, { group, members }: BatchSelection): readonly Problem[] {
-  if (course.isClean && group.type === 'worker') return []
   const { facts } = course.cluster
+  if (course.isClean && group.type === 'worker') return [roomProblem(facts, members) ?? []].flat()
   const problems = preflight(facts, members)
   course.isClean = problems.length === 0 && group.type === 'worker' && facts.observed.members.every(isServing)
   return problems

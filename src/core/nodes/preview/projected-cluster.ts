@@ -2,7 +2,10 @@
 
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { PodPlacement } from '../../placement/model.ts'
+import { projectPlacement } from '../../placement/place-pods.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
+import { placementRequest } from '../limits/room.ts'
 import type { EtcdFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { isReplace } from '../replace/strategy.ts'
@@ -10,12 +13,13 @@ import { releaseNode } from '../run/action.ts'
 import { restartIdOf } from '../run/restart.ts'
 import { hasNode, isServing, type RunFacts, replacementTarget, wantedOf } from '../run/run-facts.ts'
 import { changesOf } from '../settings/out-of-date.ts'
+import { MOST_PREVIEWED_NODES } from './planned-pods.ts'
 
 export interface ProjectedCluster {
   /** As it is imagined now. */
   readonly facts: RunFacts
-  /** These came through a restart: up to date, Ready, not cordoned by us, without a mark. */
-  renew(members: readonly Member[]): void
+  /** These came through a restart: up to date, Ready, not cordoned by us, without a mark. Returns where their pods went. */
+  renew(members: readonly Member[]): readonly PodPlacement[]
   /** Assumes that all other members have recovered and that health checks pass. */
   assumeRecovered(except: ReadonlySet<string>): void
 }
@@ -26,7 +30,9 @@ export function createProjection(start: RunFacts): ProjectedCluster {
   const byGroup = new Map([...start.byGroup].map(([group, own]) => [group, [...own]]))
   const places = new Map(members.map(({ name }, at) => [name, at]))
   const placesInGroup = new Map([...byGroup.values()].flatMap((own) => own.map(({ name }, at) => [name, at] as const)))
-  let facts: RunFacts = { ...start, byName, byGroup, observed: { ...start.observed, members } }
+  const pods = start.observed.scheduling && projectPlacement(start.observed.scheduling)
+  let facts: RunFacts = { ...start, byName, byGroup, observed: { ...start.observed, members, scheduling: pods?.facts } }
+  let previewed = 0
   const replace = (next: Member): void => {
     members[places.get(next.name) ?? members.length] = next
     byName.set(next.name, next)
@@ -41,9 +47,14 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       return facts
     },
     renew(renewed) {
+      const cordoned = renewed.flatMap(({ name, node }) => (node?.cordon === 'foreign' ? name : []))
+      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed), cordoned)
+      previewed += renewed.length
+      if (placements !== undefined && previewed >= MOST_PREVIEWED_NODES) observe({ scheduling: undefined })
       for (const member of renewed) replace(renewedMember(facts, member))
       const back = renewed.filter(({ type }) => type !== 'worker')
       if (back.length > 0) observe({ etcd: etcdWith(facts, back), serving: servingWith(facts, back) })
+      return placements ?? []
     },
     assumeRecovered(except) {
       const sick = members.filter((member) => !except.has(member.name) && !isServing(member))

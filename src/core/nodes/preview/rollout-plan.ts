@@ -10,34 +10,24 @@ import type { NodeGroup, OperationHolder } from '../../../api/v1alpha1/managed-c
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Finding } from '../../drain/preview.ts'
+import type { PodPlacement } from '../../placement/model.ts'
+import { placePods } from '../../placement/place-pods.ts'
 import type { Note } from '../../plan.ts'
 import { refusal, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
-import { nodeTimeoutOf } from '../limits/timeouts.ts'
+import { placementRequest, roomProblem } from '../limits/room.ts'
 import type { Freeze, ManagedClusterObserved, Member, NodesObserved } from '../model.ts'
 import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
-import { describeLedger, notInService } from '../replace/ledger.ts'
+import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { LeftOut } from '../run/left-out.ts'
-import { overrideNotes } from '../run/overrides.ts'
-import { freezesOf, healthyLeftovers } from '../run/plan-next.ts'
+import { healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
-import {
-  differs,
-  isRunning,
-  isStopped,
-  isWork,
-  type RunFacts,
-  reasonsToUpdate,
-  runFacts,
-  wantedOf,
-} from '../run/run-facts.ts'
-import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
+import { differs, isStopped, isWork, type RunFacts, reasonsToUpdate, runFacts } from '../run/run-facts.ts'
 import { previewScale } from '../scale/preview-scale.ts'
-import { settingsDrift } from '../settings/out-of-date.ts'
 import { groupsToStore, refuseStored, settingsProblems } from '../settings/store-settings.ts'
 import type {
   PlannedBatch,
@@ -48,8 +38,10 @@ import type {
   RolloutRequest,
 } from './cluster-insight.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
-import { assumedHealthNotes, foreseenHealth } from './foreseen-health.ts'
-import { type PredictedBatch, predictBatches } from './predict-batches.ts'
+import { foreseenHealth } from './foreseen-health.ts'
+import { planNotes } from './plan-notes.ts'
+import { placementNotes, withPods } from './planned-pods.ts'
+import { predictBatches } from './predict-batches.ts'
 import { releasedNode } from './projected-cluster.ts'
 
 export interface RolloutObserved extends ManagedClusterObserved, Pick<NodesObserved, 'upgrade' | 'upgradeError'> {
@@ -71,10 +63,8 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
       (operation) => isReplace({ ...observed, operation }) === isReplace(facts.observed),
     ),
   })
-  const batches =
-    request.type === 'Scale'
-      ? previewScale(facts, estimateBatch(pace, 'worker'))
-      : predictBatches(facts, work).map((batch) => plannedBatch(facts, pace, batch))
+  const { batches, placements } =
+    request.type === 'Scale' ? scaleBatches(facts, pace) : rolloutBatches(facts, work, pace)
   const refused = [...unknown, ...refusals(observed, facts, request)]
   return omitUndefined({
     cluster: observed.cluster.metadata.name,
@@ -86,7 +76,10 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
     totalNodes: batches.reduce((sum, { nodes }) => sum + nodes.length, 0),
     estimateMs: batches.reduce((sum, { estimateMs }) => sum + estimateMs, 0),
     estimateBasis: pace.basis,
-    notes: notesOf(observed, facts, batches),
+    notes: [
+      ...planNotes(observed, facts, batches),
+      ...(batches.length + work.leftOut.length === 0 ? [] : placementNotes(observed.scheduling, placements)),
+    ],
   })
 }
 
@@ -161,13 +154,31 @@ const joined = (problems: readonly Problem[]): { reason: string; message: string
   message: [...new Set(problems.map(({ message }) => message))].join('; '),
 })
 
-function plannedBatch(facts: RunFacts, pace: Pace, { group, members, waitsFor }: PredictedBatch): PlannedBatch {
-  return {
+interface PlannedBatches {
+  readonly batches: readonly PlannedBatch[]
+  /** Of all batches, in order. */
+  readonly placements: readonly PodPlacement[]
+}
+
+function rolloutBatches(facts: RunFacts, work: Work, pace: Pace): PlannedBatches {
+  const predicted = predictBatches(facts, work)
+  const batches = predicted.map(({ group, members, waitsFor, placements }) => ({
     group,
-    nodes: members.map((member) => plannedNode(facts, member)),
+    nodes: members.map((member) => withPods(plannedNode(facts, member), placements, waitsFor)),
     waitsFor: waitsFor.map(({ message }) => message),
     estimateMs: estimateBatch(pace, facts.groups.get(group)?.type ?? 'worker'),
-  }
+  }))
+  return { batches, placements: predicted.flatMap(({ placements }) => placements) }
+}
+
+function scaleBatches(facts: RunFacts, pace: Pace): PlannedBatches {
+  const { scheduling } = facts.observed
+  const [batch] = previewScale(facts, estimateBatch(pace, 'worker'))
+  if (batch === undefined) return { batches: [], placements: [] }
+  const leaving = batch.nodes.flatMap(({ name }) => facts.byName.get(name) ?? [])
+  const placements = scheduling === undefined ? [] : placePods(scheduling, placementRequest(facts, leaving))
+  const problems = [roomProblem(facts, leaving) ?? []].flat()
+  return { batches: [{ ...batch, nodes: batch.nodes.map((node) => withPods(node, placements, problems)) }], placements }
 }
 
 /** Name of the running operation, if the node is in its batch. */
@@ -216,47 +227,6 @@ function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly 
   return outside ? 'none of its nodes is selected' : undefined
 }
 
-function notesOf(observed: RolloutObserved, facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
-  const planned = batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => facts.byName.get(name) ?? []))
-  const back = observed.members.filter(({ name, node }) => node !== undefined && facts.byName.get(name)?.node !== node)
-  return [
-    ...freezesOf(facts).map(({ reason }) =>
-      note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
-    ),
-    ...overrideNotes(facts.observed),
-    ...imageNotes(facts),
-    ...assumedHealthNotes(facts.observed.health),
-    ...back.map(({ name, node }) => {
-      const message = `${name} was left behind by an earlier run and is put back in use first`
-      return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))
-    }),
-    ...batches.flatMap(({ nodes, waitsFor }) =>
-      waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
-    ),
-    ...(isReplace(facts.observed)
-      ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
-      : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
-    ...planned.filter(isBusy).map(({ name, machine }) => {
-      const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
-      return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
-    }),
-  ]
-}
-
-function imageNotes(facts: RunFacts): Note[] {
-  const { members, cluster } = facts.observed
-  const count = members.filter(
-    (member) =>
-      settingsDrift(member.machine?.settings, omitUndefined<Settings>({ image: wantedOf(facts, member).image }))
-        .length > 0,
-  ).length
-  const message = `${count} node(s) have an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
-  return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
-}
-
-/** Its machine accepts no request until its current transition ends. */
-const isBusy = (member: Member): boolean => !isRunning(member) && !isStopped(member)
-
 /** Puts what was found of each node where the node is. */
 export function withFindings(
   plan: RolloutPlan,
@@ -269,7 +239,7 @@ export function withFindings(
     ...plan,
     batches: plan.batches.map((batch) => ({
       ...batch,
-      nodes: batch.nodes.map((node) => ({ ...node, findings: of(node.name) })),
+      nodes: batch.nodes.map((node) => ({ ...node, findings: [...of(node.name), ...node.findings] })),
     })),
     notes: [...plan.notes, ...notes],
   }

@@ -1,0 +1,63 @@
+/** The remarks of a plan that concern no single batch. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { Note } from '../../plan.ts'
+import { nodeTimeoutOf } from '../limits/timeouts.ts'
+import type { ManagedClusterObserved, Member } from '../model.ts'
+import type { Settings } from '../provider-facts.ts'
+import { describeLedger } from '../replace/ledger.ts'
+import { isReplace } from '../replace/strategy.ts'
+import { overrideNotes } from '../run/overrides.ts'
+import { freezesOf } from '../run/plan-next.ts'
+import { isRunning, isStopped, type RunFacts, wantedOf } from '../run/run-facts.ts'
+import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
+import { describeUnreported, settingsDrift } from '../settings/out-of-date.ts'
+import type { PlannedBatch } from './cluster-insight.ts'
+import { assumedHealthNotes } from './foreseen-health.ts'
+
+export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
+  const planned = batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => facts.byName.get(name) ?? []))
+  const back = observed.members.filter(({ name, node }) => node !== undefined && facts.byName.get(name)?.node !== node)
+  return [
+    ...freezesOf(facts).map(({ reason }) =>
+      note(NodeReason.Frozen, `nothing starts while frozen: ${reason}`, 'Warning'),
+    ),
+    ...overrideNotes(facts.observed),
+    ...imageNotes(facts),
+    ...unreportedNotes(facts),
+    ...assumedHealthNotes(facts.observed.health),
+    ...back.map(({ name, node }) => {
+      const message = `${name} was left behind by an earlier run and is put back in use first`
+      return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))
+    }),
+    ...batches.flatMap(({ nodes, waitsFor }) =>
+      waitsFor.map((what) => note(NodeReason.PreflightFailed, `before ${nodes[0]?.name}: ${what}`, 'Warning')),
+    ),
+    ...(isReplace(facts.observed)
+      ? describeLedger(observed).map((what) => note(NodeReason.Provisioning, `resolved first: ${what}`))
+      : foreignCordonNotes(planned.flatMap(({ node }) => node ?? []))),
+    ...planned.filter(isBusy).map(({ name, machine }) => {
+      const message = `${name}: its machine is ${machine?.state}: the run would wait for it, ${nodeTimeoutOf(facts.spec)} at most`
+      return note(NodeReason.PreflightFailed, message, 'Warning', aboutNode(name))
+    }),
+  ]
+}
+
+function unreportedNotes({ observed, spec }: RunFacts): Note[] {
+  const message = describeUnreported(observed.members, spec.nodeGroups)
+  return message === undefined ? [] : [note(NodeReason.NoData, message, 'Warning')]
+}
+
+function imageNotes(facts: RunFacts): Note[] {
+  const { members, cluster } = facts.observed
+  const count = members.filter(
+    (member) =>
+      settingsDrift(member.machine?.settings, omitUndefined<Settings>({ image: wantedOf(facts, member).image }))
+        .length > 0,
+  ).length
+  const message = `${count} node(s) have an outdated image, which only a replacement changes: see \`kobe node rotate ${cluster.metadata.name} --dry-run\``
+  return count === 0 || isReplace(facts.observed) ? [] : [note(NodeReason.Unsupported, message, 'Warning')]
+}
+
+/** Its machine accepts no request until its current transition ends. */
+const isBusy = (member: Member): boolean => !isRunning(member) && !isStopped(member)

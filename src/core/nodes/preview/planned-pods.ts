@@ -1,0 +1,63 @@
+/** What a plan says about pods and volumes: where pods go, which have no place, and what could not be judged. */
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../drain/blockers.ts'
+import type { PodPlacement, SchedulingFacts, Verdict } from '../../placement/model.ts'
+import { unlocatedVolumes } from '../../placement/only-copies.ts'
+import type { Note } from '../../plan.ts'
+import type { Problem } from '../limits/preflight.ts'
+import { note } from '../run/step.ts'
+import type { PlannedNode } from './cluster-insight.ts'
+
+/** Pods are previewed for the first nodes only: the cluster will have changed before it is the turn of later ones. */
+export const MOST_PREVIEWED_NODES = 500
+
+const podsWith = (placements: readonly PodPlacement[], wanted: Verdict): string[] => [
+  ...new Set(placements.flatMap(({ pod, verdict }) => (verdict === wanted ? pod : []))),
+]
+
+/** `placements` and `waitsFor` are those of the node's batch. */
+export function withPods(
+  node: PlannedNode,
+  placements: readonly PodPlacement[],
+  waitsFor: readonly Problem[],
+): PlannedNode {
+  const own = placements.filter(({ from }) => from === node.name)
+  if (own.length === 0) return node
+  const pods = podsWith(own, 'DoesNotFit')
+  const blocks = waitsFor.some(({ reason }) => reason === NodeReason.NoRoom)
+  const message = `${someOf(pods)}: no node would have room`
+  return {
+    ...node,
+    pods: own.map(({ from: _node, controllerUid: _controller, ...pod }) => pod),
+    findings: pods.length === 0 ? [] : [{ kind: 'NoRoom', pods, budgets: [], blocks, message }],
+  }
+}
+
+const WITHOUT: Readonly<Record<string, string>> = {
+  persistentvolumes: 'no machine is terminated, and the place of pods with volumes is unknown',
+  persistentvolumeclaims: 'the data on a node is judged from the volumes and pods alone',
+  csinodes: 'the place of pods with CSI volumes is unknown',
+  namespaces: 'the place of pods whose affinity selects namespaces is unknown',
+  services: 'it is unknown whether a load balancer needs time to let go of a node',
+}
+
+/** `placements` are those of all batches, in order. */
+export function placementNotes(scheduling: SchedulingFacts | undefined, placements: readonly PodPlacement[]): Note[] {
+  if (scheduling === undefined) return []
+  const about = (reason: NodeReason, names: readonly string[], what: string, level: Note['level']): Note[] =>
+    names.length === 0 ? [] : [note(reason, `${what}: ${someOf(names)}`, level)]
+  const unknown = 'whether these pods fit is unknown, so the next batch waits until they are scheduled'
+  const unlocated =
+    'these hostPath volumes have no node affinity and no pod, so the node with their data is not protected'
+  return [
+    ...about(NodeReason.NoRoom, podsWith(placements, 'DoesNotFit'), 'without a place at the end', 'Warning'),
+    ...about(NodeReason.DrainPreview, podsWith(placements, 'Unknown'), unknown, 'Info'),
+    ...about(NodeReason.LocalData, unlocatedVolumes(scheduling), unlocated, 'Warning'),
+    ...scheduling.unreadable.map(({ resource, forbidden, message }) => {
+      const why = forbidden
+        ? `the operator lacks the permission to list ${resource} (see the ClusterRole kobe-nodes)`
+        : `${resource} could not be listed (${message})`
+      return note(NodeReason.NoData, `${why}: ${WITHOUT[resource]}`, 'Warning')
+    }),
+  ]
+}

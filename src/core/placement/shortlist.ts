@@ -1,0 +1,32 @@
+/** In a full cluster, finds the few nodes that may still have room for a pod without a look at all the others. */
+import type { PlacementPod } from './model.ts'
+import { requestsOf } from './requests.ts'
+import { freeOn, type Host, type Snapshot } from './snapshot.ts'
+
+export interface Shortlist {
+  readonly hosts: readonly Host[]
+  /** What all other nodes lack. */
+  readonly resource: string
+}
+
+/** It remembers how much each node had free, so it is valid only while pods are added and none is removed. */
+export function createShortlister({ hosts }: Snapshot): (pod: PlacementPod) => Shortlist | undefined {
+  const rankings = new Map<string, readonly { readonly host: Host; readonly free: number }[]>()
+  const roomiestFirst = (resource: string) => {
+    const ranking =
+      rankings.get(resource) ??
+      hosts.map((host) => ({ host, free: freeOn(host).get(resource) ?? 0 })).toSorted((a, b) => b.free - a.free)
+    rankings.set(resource, ranking)
+    return ranking
+  }
+  const most = Math.floor(hosts.length / 10)
+  return (pod) => {
+    for (const [resource, amount] of requestsOf(pod)) {
+      const ranking = roomiestFirst(resource)
+      if (amount === 0 || (ranking[most]?.free ?? 0) >= amount) continue
+      const roomy = ranking.slice(0, most).filter(({ free }) => free >= amount)
+      return { resource, hosts: roomy.map(({ host }) => host) }
+    }
+    return undefined
+  }
+}
