@@ -9,7 +9,7 @@ interface Timer {
 }
 
 /** Turns of the event loop that are given to what a timer has set going: promises, in-memory clients. */
-const TURNS = 4
+const TURNS = 8
 
 export class FakeClock implements Clock {
   #wall: number
