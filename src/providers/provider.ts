@@ -25,6 +25,8 @@ export interface ClusterTarget {
   readonly config: { readonly type: string } & Readonly<Record<string, unknown>>
   /** The cluster's own API, for providers that work through it. Absent while it cannot be reached. */
   readonly api?: ClusterApi
+  /** The ManagedCluster is being deleted: nothing may be put into the cluster any more. */
+  readonly isDeleted?: boolean
 }
 
 export interface ClusterApi {
@@ -187,6 +189,12 @@ export interface ProviderCapabilities {
   readonly restartMs?: number
 }
 
+export interface Footprint {
+  /** For a person who has to remove it. */
+  readonly description: string
+  remove(): Promise<void>
+}
+
 export interface Provider {
   readonly type: string
   capabilities(config: ClusterTarget['config']): ProviderCapabilities
@@ -247,6 +255,8 @@ export interface Provider {
    * machines of a type that has no settings of its own [C].
    */
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
+  /** What the provider keeps in the cluster between operations; undefined: nothing. It is removed before the ManagedCluster goes. */
+  footprint?(cluster: ClusterTarget): Footprint | undefined
   /** What is wrong with settings for machines of a type; empty when nothing is. */
   validateSettings(
     cluster: ClusterTarget,

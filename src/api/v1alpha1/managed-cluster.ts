@@ -104,6 +104,8 @@ const ProviderSchema = withRules(
 
 export const DEFAULT_JOB_TIMEOUT = '24h'
 
+export const DEFAULT_LOAD_BALANCER_DELAY = '60s'
+
 const ON_DRAIN_TIMEOUT = ['Fail', 'Skip', 'Force'] as const
 
 const DrainSchema = object('How pods are moved off a node before it goes down.', {
@@ -130,6 +132,11 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
           DEFAULT_JOB_TIMEOUT,
         ),
       },
+    ),
+  ),
+  loadBalancerDelay: optional(
+    duration(
+      `Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise none.`,
     ),
   ),
   onTimeout: defaulted(

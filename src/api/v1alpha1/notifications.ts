@@ -13,6 +13,8 @@ export const NOTIFICATION_EVENTS = [
   'Refused',
   'Cancelled',
   'Superseded',
+  'Alert',
+  'Recovered',
 ] as const
 export type NotificationEvent = (typeof NOTIFICATION_EVENTS)[number]
 
@@ -26,7 +28,7 @@ const ReceiverSchema = withRules(
     type: choice(['webhook', 'slack', 'pagerDuty'] as const, 'Message format.'),
     events: optional(
       list(
-        'Events to send. Default: all, and `AutoFrozen` and `Failed` for `pagerDuty`, whose alert is always resolved by `Resumed` and `Succeeded`.',
+        'Events to send. Default: all but `Alert` and `Recovered`, which are about the cluster and name no operation; for `pagerDuty`, `AutoFrozen` and `Failed`. PagerDuty is always sent the events that resolve its alerts.',
         choice(NOTIFICATION_EVENTS, 'An event.'),
         { minItems: 1, maxItems: 16 },
       ),
@@ -59,7 +61,7 @@ const ReceiverSchema = withRules(
 export type Receiver = Static<typeof ReceiverSchema>
 
 export const NotificationsSchema = keyedList(
-  'Who is notified when an operation starts, freezes, resumes or ends.',
+  'Who is notified when an operation starts, freezes, resumes or ends, or when the cluster goes to Alert.',
   ReceiverSchema,
   ['name'],
   { maxItems: 8 },

@@ -3,8 +3,14 @@
  * rotation restores the size of a group that was left with a node too many or too few.
  */
 import type { Static } from '@sinclair/typebox'
-import { count, name, object, optional, timestamp } from '../field.ts'
+import { count, list, name, object, optional, stringMap, text, timestamp } from '../field.ts'
 import { NodeSettingsSchema } from './node-group.ts'
+
+const taints = (description: string) =>
+  list(
+    description,
+    object('A taint.', { key: text('Its key.'), value: optional(text('Its value.')), effect: text('Its effect.') }),
+  )
 
 export const ReplacementSchema = object('A machine that Kobe creates in place of another.', {
   name: name('Name of the new machine.', { maxLength: 253 }),
@@ -13,6 +19,8 @@ export const ReplacementSchema = object('A machine that Kobe creates in place of
   zone: optional(name('Zone of its predecessor.')),
   settings: NodeSettingsSchema,
   kubernetesVersion: optional(name('Kubernetes version of its predecessor.')),
+  labels: optional(stringMap('Labels that it takes over from its predecessor.')),
+  taints: optional(taints('Taints of its predecessor. With any other that repels pods, it is not in service.')),
 })
 
 export const SurgeSchema = object('A scaling group that launches replacements.', {
@@ -20,6 +28,9 @@ export const SurgeSchema = object('A scaling group that launches replacements.',
   size: count('The size to return to.'),
   peak: count('The size it was grown to.'),
   startedAt: timestamp('Machines launched since then are replacements.'),
+  taints: optional(
+    taints('Taints of its earlier nodes. With any other that repels pods, a replacement is not in service.'),
+  ),
 })
 
 export type Replacement = Static<typeof ReplacementSchema>

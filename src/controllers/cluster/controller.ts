@@ -1,10 +1,11 @@
-/** The scanner: counts a managed cluster, and moves it when no operation holds it. It never touches nodes. */
+/** The scanner: counts a managed cluster, and moves it when no operation holds it. It touches nodes only to give them back before a deletion. */
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
+import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
 import { keyOf, splitKey } from '../../kube/object-key.ts'
 import { type Controller, createController, type ReconcileResult } from '../engine/controller.ts'
 import { enqueueOnChange } from '../engine/sources.ts'
@@ -13,8 +14,8 @@ import { createNotePublisher } from '../note-publisher.ts'
 import { writeStatus } from '../write-status.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
+import { reconcileFinalizer } from './finalizer.ts'
 import { trimHistory } from './history.ts'
-import type { ObserveOptions } from './observe-cluster.ts'
 import { observeCluster } from './observe-cluster.ts'
 import { createStatusThrottle } from './status-throttle.ts'
 
@@ -22,6 +23,8 @@ import { createStatusThrottle } from './status-throttle.ts'
 const SCAN_MS = 30_000
 /** Debounces bursts of node and pod events. */
 const GATHER_MS = 500
+/** A deletion waits for things that send no event. */
+const DELETION_MS = 1_000
 /** Minimum interval between status writes that change only counts. */
 const SHOW_MS = 10_000
 
@@ -43,18 +46,27 @@ export function createClusterController(deps: NodeDeps): Controller {
     if (cached === undefined) {
       notes.forget(key)
       pace.forget(key)
-      deps.health.forget(key)
-      deps.providerLinks.forget(key)
-      await deps.sessions.forget(key)
+      await forgetCluster(deps, key)
       return {}
     }
     const cluster = deps.own.clusters.latest(cached)
     const operations = operationsOf(deps, namespace, name)
-    const plan = await planCluster(deps, cluster, operations)
+    const seen = await observeCluster(deps, cluster, { withoutScheduling: true })
+    const observed = { ...seen.facts, cluster, operations }
+    const deletion = await reconcileFinalizer(deps, observed, seen)
+    if (deletion === 'changed') return {}
+    const plan = await planCluster(deps, observed, deletion?.message)
     notes.publish(cluster, plan.notes)
     await trimHistory(deps, operations)
     const showIn = await show(key, cluster, plan)
-    return { requeueAfterMs: earliest(SCAN_MS, showIn, plan.requeueAfterMs, deps.providerLinks.of(cluster)?.pollInMs) }
+    return {
+      requeueAfterMs: earliest(
+        deletion ? DELETION_MS : SCAN_MS,
+        showIn,
+        plan.requeueAfterMs,
+        deps.providerLinks.of(cluster)?.pollInMs,
+      ),
+    }
   }
 
   /** Returns when the status has to be shown, if not now. */
@@ -77,20 +89,27 @@ export function createClusterController(deps: NodeDeps): Controller {
   ])
 }
 
+async function forgetCluster({ health, providerLinks, sessions }: NodeDeps, key: string): Promise<void> {
+  health.forget(key)
+  providerLinks.forget(key)
+  await sessions.forget(key)
+}
+
 /** A change of state is confirmed with the provider: a Node that just joined is not in its cached list yet. */
 async function planCluster(
   deps: NodeDeps,
-  cluster: ManagedCluster,
-  operations: readonly NodeOperation[],
+  observed: ManagedClusterObserved,
+  deletionWaits?: string,
 ): Promise<ManagedClusterPlan> {
-  const plan = async (options: ObserveOptions) => {
-    const { facts } = await observeCluster(deps, cluster, options)
-    return planManagedCluster({ ...facts, cluster, operations }, deps.clock.now())
-  }
-  const cached = await plan({})
-  return cached.status.state === stateOf(cluster)
-    ? cached
-    : await plan({ freshMachines: true, freshControlPlane: true })
+  const { cluster, operations } = observed
+  const cached = planManagedCluster(observed, deps.clock.now(), deletionWaits)
+  if (cached.status.state === stateOf(cluster)) return cached
+  const { facts } = await observeCluster(deps, cluster, {
+    freshMachines: true,
+    freshControlPlane: true,
+    withoutScheduling: true,
+  })
+  return planManagedCluster({ ...facts, cluster, operations }, deps.clock.now(), deletionWaits)
 }
 
 /** Nothing depends on them: who holds the cluster, and in which state it is, stays the same. */

@@ -4,9 +4,12 @@ import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeGroup, NodeType } from '../../api/v1alpha1/node-group.ts'
+import type { Replacement } from '../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { saysDoNotDisrupt } from '../../core/drain/do-not-disrupt.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { ClusterFacts, Member, NodeFacts } from '../../core/nodes/model.ts'
+import { guardsOf } from '../../core/nodes/neighbours/guards.ts'
 import type { MachineFacts, ScalingGroupFacts } from '../../core/nodes/provider-facts.ts'
 import { fits } from '../../core/nodes/run/run-facts.ts'
 import { foreignOwnerOf, markAnnotation, markOwnerOf } from './node-mark.ts'
@@ -67,13 +70,16 @@ function assignGroups(
 ): GroupedMembers {
   const batch = holderOf(cluster)?.batch
   const claimed = new Map(batch?.nodes.map(({ name }) => [name, batch.group]))
+  const replacements = new Map<string | undefined, Replacement>(
+    cluster.status?.replacements?.map((one) => [one.name, one]),
+  )
   const members: Member[] = []
   const rest: UngroupedMember[] = []
   for (const one of candidates.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
     const group =
       claimed.get(one.name) ??
       groups.find(({ name }) => name === one.machine?.group && reportedGroup(cluster, one) !== undefined)?.name ??
-      cluster.spec.nodeGroups.find(({ type, selector }) => type === one.type && fits(selector, one))?.name ??
+      groupBySelector(cluster, one, replacements.get(one.machine?.name)) ??
       groupBeforeJoining(cluster, one)
     if (group === undefined) rest.push(one)
     else members.push({ ...one, group })
@@ -83,6 +89,20 @@ function assignGroups(
     ungrouped: rest.map(({ name }) => name),
     ungroupedMachines: rest.filter(({ machine }) => machine !== undefined).map(({ name }) => name),
   }
+}
+
+/** A replacement is in its predecessor's group until its Node registers, and then counts as having the labels that it is about to inherit. */
+function groupBySelector(
+  { spec }: ManagedCluster,
+  member: UngroupedMember,
+  replacement?: Replacement,
+): string | undefined {
+  const { node } = member
+  const groups = spec.nodeGroups.filter(({ type }) => type === member.type)
+  if (replacement === undefined) return groups.find(({ selector }) => fits(selector, member))?.name
+  if (node === undefined) return groups.find(({ name }) => name === replacement.group)?.name
+  const heir = { ...member, node: { ...node, labels: { ...replacement.labels, ...node.labels } } }
+  return groups.find(({ selector }) => fits(selector, heir))?.name
 }
 
 const reportedGroup = ({ spec }: ManagedCluster, member: UngroupedMember): NodeGroup | undefined =>
@@ -114,7 +134,8 @@ function nodeFacts(node: Node, cluster: ManagedCluster, { ownNode, now }: Invent
     bootId: status?.nodeInfo?.bootID ?? '',
     kubeletVersion: status?.nodeInfo?.kubeletVersion,
     ...ownership(node, cluster, now),
-    doNotDisrupt: metadata.annotations?.[Annotation.doNotDisrupt] !== undefined || undefined,
+    guards: guardsOf(metadata.labels, metadata.annotations),
+    doNotDisrupt: saysDoNotDisrupt(metadata.annotations) || undefined,
     holdsOperator: metadata.name === ownNode || undefined,
   })
 }

@@ -4,12 +4,11 @@
  */
 
 import { NODES } from '../../api/core-resources.ts'
-import { Annotation, Finalizer, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import { renderFreeze } from '../../core/nodes/rotation/freeze.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
 import { isMachineAction, isProviderAction, requestKey, takesNodeDown } from '../../core/nodes/run/action.ts'
@@ -21,11 +20,12 @@ import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { refOf } from '../../kube/request-path.ts'
 import { applyTrigger } from '../../kube/triggers.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
+import { holdCluster } from '../cluster/finalizer.ts'
 import { forgetHistory } from '../cluster/history.ts'
-import { markAnnotation, renderMark } from '../cluster/node-mark.ts'
+import { renderMark } from '../cluster/node-mark.ts'
 import { requestScope } from '../cluster/provider/machine-requests.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
-import { trimNode } from '../cluster/trim.ts'
+import { changeOf, patchNode } from '../cluster/write-node.ts'
 import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { callProvider } from './call-provider.ts'
 import type { Drains } from './drains.ts'
@@ -151,21 +151,15 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
     case 'SetCluster':
       return await setCluster(executor, view, action)
     case 'MarkNode':
-      return await patchNode(view, action, { annotations: renderMark(observed, action.bootId) })
+      return await patchNode(sessionOf(view), action, { annotations: renderMark(observed, action.bootId) })
     case 'CordonNode':
-      // If someone uncordoned it during the drain, pods that arrived since did not defy a cordon.
-      executor.drains.forget(action.node)
-      return await patchNode(view, action, {
-        annotations: { [Annotation.cordonedBy]: OPERATOR_NAME },
-        spec: { unschedulable: true },
-      })
+    case 'GuardNode':
     case 'ReleaseNode':
-      return await patchNode(view, action, released(view, action))
     case 'LabelNode':
-      return await patchNode(view, action, {
-        labels: { [Label.rotation]: action.rotation },
-        spec: { taints: action.taints },
-      })
+    case 'CarryOver':
+      // If someone uncordoned it during the drain, pods that arrived since did not defy a cordon.
+      if (action.kind === 'CordonNode') executor.drains.forget(action.node)
+      return await patchNode(sessionOf(view), action, changeOf(observed.cluster, action, executor.deps.clock.now()))
     case 'CreateFreeze':
       await applyTrigger(executor.deps.client, renderFreeze(observed.cluster, action))
       return
@@ -181,9 +175,11 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
 type Of<K extends NodeAction['kind']> = Extract<NodeAction, { kind: K }>
 
 async function setCluster({ deps }: Executor, { observed }: OperationView, action: Of<'SetCluster'>): Promise<void> {
+  // IMPORTANT: the finalizer comes before the claim, so that no node is taken that a deletion would not give back.
+  const cluster = action.status.operation === undefined ? observed.cluster : await holdCluster(deps, observed.cluster)
   await patchStatus(
     { client: deps.client, type: MANAGED_CLUSTERS, record: deps.own.clusters.record },
-    observed.cluster,
+    cluster,
     action.status,
   )
 }
@@ -204,34 +200,6 @@ async function deleteNode(view: OperationView, { node, uid, resourceVersion }: O
     // A cloud controller manager also deletes the Nodes of terminated machines.
     if (!isKubeError(error, 'NotFound')) throw error
   }
-}
-
-interface NodeChange {
-  readonly labels?: Readonly<Record<string, string>>
-  readonly annotations?: Readonly<Record<string, string | null>>
-  readonly spec?: object
-}
-
-function released({ observed }: OperationView, { uncordon, restartId }: Of<'ReleaseNode'>): NodeChange {
-  const ours = {
-    [markAnnotation(observed.cluster)]: null,
-    [Annotation.rolloutOwner]: null,
-    [Annotation.cordonedBy]: null,
-  }
-  const restarted =
-    restartId === undefined ? {} : { [Annotation.restartId]: restartId, [Annotation.restartRequired]: null }
-  return omitUndefined({ annotations: { ...ours, ...restarted }, spec: uncordon ? { unschedulable: null } : undefined })
-}
-
-/** On a conflict the next reconcile plans again. */
-async function patchNode(
-  view: OperationView,
-  { node, uid, resourceVersion }: Of<'LabelNode' | 'MarkNode' | 'CordonNode' | 'ReleaseNode'>,
-  { spec, ...metadata }: NodeChange,
-): Promise<void> {
-  const body = { metadata: { uid, resourceVersion, ...metadata }, ...(spec === undefined ? {} : { spec }) }
-  const { client, ownNodes } = sessionOf(view)
-  ownNodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
 }
 
 function sessionOf({ session, target }: OperationView): ClusterSession {

@@ -1,7 +1,7 @@
 /** Records the transitions of a cluster's operations and sends them in the background: a slow receiver delays nothing else. */
 
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { Receiver } from '../../api/v1alpha1/notifications.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import type { ClusterRef } from '../../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../../core/notifications/plan-outbox.ts'
@@ -38,7 +38,7 @@ export function createNotificationController(deps: NodeDeps): Controller {
     }
     const attempts = attemptsByCluster.get(key) ?? new Map<string, Attempt>()
     attemptsByCluster.set(key, attempts)
-    const plan = await updateOutbox(deps, ref, receivers, attempts)
+    const plan = await updateOutbox(deps, cluster, ref, attempts)
     notes.publish(cluster, plan.notes)
     for (const send of plan.actions) deliver(ref, send, attempts, signal)
     return { requeueAfterMs: plan.requeueAfterMs }
@@ -72,17 +72,20 @@ export function createNotificationController(deps: NodeDeps): Controller {
 
 async function updateOutbox(
   deps: NodeDeps,
-  cluster: ClusterRef,
-  receivers: readonly Receiver[],
+  cluster: ManagedCluster,
+  ref: ClusterRef,
   attempts: Map<string, Attempt>,
 ): Promise<Plan<Send, Outbox>> {
-  const stored = await getOutboxMap(deps.client, cluster)
+  const stored = await getOutboxMap(deps.client, ref)
   const outbox = parseOutbox(stored)
-  const operations = await observeOperations(deps, cluster, outbox)
-  const plan = planOutbox({ receivers, operations, outbox, attempts }, deps.clock.now())
+  const operations = await observeOperations(deps, ref, outbox)
+  const plan = planOutbox(
+    { cluster, receivers: cluster.spec.notifications ?? [], operations, outbox, attempts },
+    deps.clock.now(),
+  )
   // Listed before the write: a result that arrives during it belongs to the next pass.
   const finished = [...attempts].filter(([, { result }]) => result !== undefined)
-  await storeOutbox(deps.client, cluster, stored, plan.status)
+  await storeOutbox(deps.client, ref, stored, plan.status)
   for (const [receiver] of finished) attempts.delete(receiver)
   return plan
 }

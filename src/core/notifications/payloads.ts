@@ -1,4 +1,5 @@
 /** What each type of receiver is sent. */
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { NotificationEvent, Receiver } from '../../api/v1alpha1/notifications.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import type { Notification } from './transitions.ts'
@@ -11,6 +12,8 @@ export interface ClusterRef {
 
 const NEEDS_A_PERSON: readonly NotificationEvent[] = ['AutoFrozen', 'Failed']
 const RESOLVES: readonly NotificationEvent[] = ['Resumed', 'Succeeded']
+/** Only on request: a receiver written for the other events expects an operation. */
+const ABOUT_THE_CLUSTER: readonly NotificationEvent[] = ['Alert', 'Recovered']
 const PAGERDUTY_SUMMARY_LENGTH = 1_024
 
 const VERBS: Readonly<Record<NotificationEvent, string>> = {
@@ -23,11 +26,23 @@ const VERBS: Readonly<Record<NotificationEvent, string>> = {
   Refused: 'was refused',
   Cancelled: 'was cancelled',
   Superseded: 'was superseded',
+  Alert: 'is in Alert',
+  Recovered: 'has recovered',
 }
 
 export function subscribes({ type, events }: Receiver, event: NotificationEvent): boolean {
-  if (type === 'pagerDuty') return [...(events ?? NEEDS_A_PERSON), ...RESOLVES].includes(event)
-  return events?.includes(event) ?? true
+  if (type !== 'pagerDuty') return events?.includes(event) ?? !ABOUT_THE_CLUSTER.includes(event)
+  return [...(events ?? NEEDS_A_PERSON), ...RESOLVES].includes(event === 'Recovered' ? 'Alert' : event)
+}
+
+/** An alert stays open while a node on which an operation failed is not repaired. A success says so itself: the status of the cluster follows it. */
+export function resolvesTooEarly(
+  { type }: Receiver,
+  { event, reason }: Notification,
+  hasFailedNodes: boolean,
+): boolean {
+  if (type !== 'pagerDuty') return false
+  return event === 'Resumed' ? hasFailedNodes : reason === NodeReason.EarlierFailureRemains
 }
 
 /** Holds no credentials: the sender adds PagerDuty's routing key. */
@@ -45,7 +60,8 @@ export function payloadFor(type: Receiver['type'], cluster: ClusterRef, notifica
 }
 
 function summaryOf(cluster: ClusterRef, { event, operation, message }: Notification): string {
-  const headline = `${operation.type} ${operation.name} on cluster ${cluster.name} ${VERBS[event]}`
+  const subject = operation === undefined ? 'Cluster' : `${operation.type} ${operation.name} on cluster`
+  const headline = `${subject} ${cluster.name} ${VERBS[event]}`
   if (event === 'Started') return headline
   const hint = NEEDS_A_PERSON.includes(event) ? ` (see: kobe node status ${cluster.name})` : ''
   return `${headline}: ${message}${hint}`
@@ -55,12 +71,12 @@ function summaryOf(cluster: ClusterRef, { event, operation, message }: Notificat
 const escapeSlack = (text: string): string =>
   text.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;')
 
-/** One alert per cluster, so that a later operation resolves the alert of a failed one. */
+/** One alert for the operations of a cluster, so that a later one resolves the alert of a failed one, and one for its state. */
 function pagerDutyEvent(cluster: ClusterRef, notification: Notification): object {
   const { event, time, operation, reason, message } = notification
-  const key = `kobe/${cluster.uid}`
-  if (RESOLVES.includes(event)) return { event_action: 'resolve', dedup_key: key }
-  const urgent = NEEDS_A_PERSON.includes(event)
+  const key = `kobe/${cluster.uid}${operation === undefined ? '/state' : ''}`
+  if (RESOLVES.includes(event) || event === 'Recovered') return { event_action: 'resolve', dedup_key: key }
+  const urgent = NEEDS_A_PERSON.includes(event) || event === 'Alert'
   return {
     event_action: 'trigger',
     dedup_key: key,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { T0 } from '../../../test/support/objects/builders.ts'
-import { aNodeOperation } from '../../../test/support/objects/node-builders.ts'
+import { aManagedCluster, aNodeOperation } from '../../../test/support/objects/node-builders.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
 import { type Outbox, planOutbox, type SendResult } from './plan-outbox.ts'
@@ -22,7 +22,7 @@ const inPhase = (phase: OperationPhase, reason: string = phase) =>
   )
 
 const observe = (outbox: Outbox | undefined, operations: NodeOperation[], now = T0) =>
-  planOutbox({ receivers, operations, outbox, attempts: new Map() }, now)
+  planOutbox({ cluster: aManagedCluster(), receivers, operations, outbox, attempts: new Map() }, now)
 const after = (...passes: NodeOperation[][]) =>
   passes.reduce((outbox, operations) => observe(outbox, operations).status, EMPTY)
 const events = ({ pending }: Outbox) => pending.map(({ notification }) => notification.event)
@@ -64,6 +64,7 @@ const ended = [inPhase('Succeeded')]
 const answered = (result?: SendResult, now = T0) =>
   planOutbox(
     {
+      cluster: aManagedCluster(),
       receivers,
       operations: ended,
       outbox: after(ended),

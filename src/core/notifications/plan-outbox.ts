@@ -1,4 +1,5 @@
 /** A cluster's outbox: notifications are stored before they are sent, and each receiver gets its own in order. */
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { Receiver } from '../../api/v1alpha1/notifications.ts'
@@ -7,8 +8,14 @@ import { backoffDelayMs } from '../fleet/backoff.ts'
 import { note } from '../nodes/run/step.ts'
 import type { Note, Plan } from '../plan.ts'
 import { requeueAt } from '../requeue.ts'
-import { subscribes } from './payloads.ts'
-import { findTransitions, type Notification, type SeenOperation } from './transitions.ts'
+import { resolvesTooEarly, subscribes } from './payloads.ts'
+import {
+  findStateChange,
+  findTransitions,
+  type Notification,
+  type SeenOperation,
+  type SeenState,
+} from './transitions.ts'
 
 export interface Delivery {
   readonly receiver: string
@@ -22,6 +29,7 @@ export interface Delivery {
 
 export interface Outbox {
   readonly seen: readonly SeenOperation[]
+  readonly state?: SeenState
   readonly pending: readonly Delivery[]
 }
 
@@ -37,6 +45,7 @@ export interface Attempt {
 }
 
 export interface OutboxObserved {
+  readonly cluster: ManagedCluster
   readonly receivers: readonly Receiver[]
   readonly operations: readonly NodeOperation[]
   readonly outbox: Outbox | undefined
@@ -55,13 +64,15 @@ const RETRY_HOURS = 24
 const HOUR_MS = 3_600_000
 
 export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Outbox> {
-  const { seen, notifications } = findTransitions(observed.outbox?.seen, observed.operations, now)
+  const { seen, notifications: ofOperations } = findTransitions(observed.outbox?.seen, observed.operations, now)
+  const state = findStateChange(observed.outbox?.state, observed.cluster, now)
+  const notifications = [...ofOperations, ...state.notifications]
   const queues = observed.receivers.map((receiver) => planQueue(observed, receiver, notifications, now))
   const pending = queues.flatMap(({ status }) => status)
   return omitUndefined({
     actions: queues.flatMap(({ actions }) => actions),
     notes: queues.flatMap(({ notes }) => notes),
-    status: { seen, pending },
+    status: omitUndefined<Outbox>({ seen, state: state.seen, pending }),
     requeueAfterMs: requeueAt(
       now,
       pending.map(({ dueAt }) => dueAt),
@@ -70,7 +81,7 @@ export function planOutbox(observed: OutboxObserved, now: number): Plan<Send, Ou
 }
 
 function planQueue(
-  { outbox, attempts }: OutboxObserved,
+  { cluster, outbox, attempts }: OutboxObserved,
   receiver: Receiver,
   notifications: readonly Notification[],
   now: number,
@@ -82,6 +93,7 @@ function planQueue(
   )
   const added = notifications
     .filter(({ event }) => subscribes(receiver, event))
+    .filter((one) => !resolvesTooEarly(receiver, one, cluster.status?.failedNodes !== undefined))
     .map((notification) => ({ receiver: receiver.name, notification, failures: 0, queuedAt: now, dueAt: now }))
   const all: Delivery[] = [...settled.flatMap(({ kept }) => kept ?? []), ...added]
   const queue = all.slice(-MAX_PENDING_PER_RECEIVER)
@@ -113,7 +125,7 @@ function settle(delivery: Delivery, result: SendResult | undefined, now: number)
 }
 
 const titleOf = ({ receiver, notification }: Delivery): string =>
-  `notification ${notification.event} of ${notification.operation.name} to ${receiver}`
+  `notification ${notification.event} of ${notification.operation?.name ?? 'the cluster'} to ${receiver}`
 
 const dropped = (delivery: Delivery, why: string): Note =>
   note(NodeReason.NotificationDropped, `${titleOf(delivery)} was dropped: ${why}`, 'Warning')

@@ -1,6 +1,7 @@
 /** Which notifications follow from the difference between the operations last seen and those present now. */
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { OperationOutcome } from '../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
@@ -18,7 +19,8 @@ export interface Notification {
   readonly id: string
   readonly event: NotificationEvent
   readonly time: string
-  readonly operation: OperationRef
+  /** Absent for `Alert` and `Recovered`. */
+  readonly operation?: OperationRef
   readonly reason: string
   readonly message: string
 }
@@ -115,3 +117,32 @@ const deletionOf = ({ name, uid, type, eventCount }: SeenOperation, now: number)
   reason: NodeReason.OperationGone,
   message: 'the operation was deleted',
 })
+
+/** Whether the last event about the cluster's state was `Alert`, and how many there were. */
+export interface SeenState {
+  readonly isAlert: boolean
+  readonly eventCount: number
+}
+
+/** A cluster that an operation takes out of Alert has not recovered until it is Running. */
+export function findStateChange(
+  seen: SeenState | undefined,
+  { metadata, status }: ManagedCluster,
+  now: number,
+): { seen: SeenState | undefined; notifications: Notification[] } {
+  const { isAlert = false, eventCount = 0 } = seen ?? {}
+  const hasChanged = status?.state === (isAlert ? 'Running' : 'Alert')
+  if (!hasChanged) return { seen, notifications: [] }
+  const ready = findCondition(status.conditions, ConditionType.Ready)
+  const isUnwell = ready?.status === 'False' && ready.reason !== NodeReason.Healthy
+  const cause = isUnwell ? ready : { reason: NodeReason.Unhealthy, message: status.lastError ?? 'it needs attention' }
+  const { reason, message } = isAlert ? { reason: NodeReason.Healthy, message: 'it is Running again' } : cause
+  const notification: Notification = {
+    id: `${metadata.uid}-${eventCount}`,
+    event: isAlert ? 'Recovered' : 'Alert',
+    time: formatTimestamp(now),
+    reason,
+    message: message.slice(0, MAX_MESSAGE_LENGTH),
+  }
+  return { seen: { isAlert: !isAlert, eventCount: eventCount + 1 }, notifications: [notification] }
+}

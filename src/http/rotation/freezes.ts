@@ -2,6 +2,7 @@
 import { type Static, Type } from '@sinclair/typebox'
 import { CONFIG_MAPS } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import type { Principal } from '../../core/access/principal.ts'
 import {
   freezeObjects,
   freezesFor,
@@ -40,19 +41,21 @@ export const UnfrozenView = Type.Object(
 export async function freeze(
   client: KubeClient,
   cluster: ManagedCluster,
-  requestedBy: string,
-  reason = `requested by ${requestedBy}`,
+  caller: Principal | string,
+  given?: string,
 ): Promise<ClusterView> {
+  const requestedBy = typeof caller === 'string' ? caller : caller.identity
+  const reason = given ?? `requested by ${requestedBy}`
   const name = requestedFreezeName(cluster, await listTriggers(client, cluster), requestedBy)
   await applyTrigger(client, renderFreeze(cluster, { name, reason, requestedBy }))
-  return await viewWithFreezes(client, cluster)
+  return await viewWithFreezes(client, cluster, caller)
 }
 
 /** `policy.freeze` belongs to whoever owns the manifest, and GitOps would put it back. */
 export async function unfreeze(
   client: KubeClient,
   cluster: ManagedCluster,
-  identity: string,
+  caller: Principal | string,
   { all }: UnfreezeQuery,
 ): Promise<Static<typeof UnfrozenView>> {
   const { freeze: byPolicy } = cluster.spec.policy
@@ -61,13 +64,23 @@ export async function unfreeze(
     throw new ApiError('frozen_by_policy', { detail, field: 'name' })
   }
   const triggers = await listTriggers(client, cluster)
-  const objects = all === 'true' ? freezeObjects(cluster, triggers) : ownFreezes(cluster, triggers, identity)
+  const objects =
+    all === 'true'
+      ? freezeObjects(cluster, triggers)
+      : ownFreezes(cluster, triggers, typeof caller === 'string' ? caller : caller.identity)
   for (const object of objects) await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
-  return { ...(await viewWithFreezes(client, cluster)), lifted: freezesFor(cluster, objects) }
+  return { ...(await viewWithFreezes(client, cluster, caller)), lifted: freezesFor(cluster, objects) }
 }
 
 /** The status follows a moment later, and only while an operator leads. */
-async function viewWithFreezes(client: KubeClient, cluster: ManagedCluster): Promise<ClusterView> {
+async function viewWithFreezes(
+  client: KubeClient,
+  cluster: ManagedCluster,
+  viewer: Principal | string,
+): Promise<ClusterView> {
   const freezes = freezesFor(cluster, await listTriggers(client, cluster))
-  return clusterView({ ...cluster, status: { ...cluster.status, freezes } })
+  return clusterView(
+    { ...cluster, status: { ...cluster.status, freezes } },
+    typeof viewer === 'string' ? undefined : viewer,
+  )
 }

@@ -10,9 +10,11 @@ import type { Node } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { RebootSettings } from '../../api/v1alpha1/provider-settings.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { ClusterApi, ClusterPod, Machine } from '../provider.ts'
+import type { ClusterApi, ClusterPod, ClusterTarget, Footprint, Machine } from '../provider.ts'
+import { withClusterApi } from '../with-cluster-api.ts'
 import { componentLabels, nodePodSpec, podsOf, verbatim, whyNotRunning } from './node-pod.ts'
 
 const DAEMON_SETS: ResourceType<KubeObject> = {
@@ -43,6 +45,22 @@ echo "$state" | tee /state/reported /dev/termination-log
 
 type RestartRequest = Pick<Machine, 'restartRequired' | 'restartUnknown'>
 
+const daemonSetName = (cluster: string): string => `kobe-marker-${cluster}`
+
+export function markerFootprint(
+  cluster: ClusterTarget,
+  { markerFile, namespace }: RebootSettings,
+): Footprint | undefined {
+  if (markerFile === undefined) return undefined
+  const name = daemonSetName(cluster.name)
+  const remove = () =>
+    withClusterApi(cluster, async ({ client }) => {
+      const present = await getIfPresent(client, DAEMON_SETS, { name, namespace })
+      if (present !== undefined) await deleteExact(client, DAEMON_SETS, { name, namespace }, present.metadata.uid)
+    })
+  return { description: `DaemonSet ${namespace}/${name}`, remove }
+}
+
 /** Brings the DaemonSet in line with the settings, and answers what its pods say of each node. */
 export async function observeMarkers(
   api: ClusterApi,
@@ -50,7 +68,7 @@ export async function observeMarkers(
   settings: RebootSettings,
 ): Promise<(node: Node) => RestartRequest> {
   const { markerFile, namespace } = settings
-  const name = `kobe-marker-${cluster}`
+  const name = daemonSetName(cluster)
   const pods = podsOf(api, COMPONENT).filter(({ metadata }) => metadata.ownerReferences?.[0]?.name === name)
   try {
     await removeUnwanted(

@@ -21,7 +21,7 @@ import {
   SETTING_NAMES,
 } from '../provider.ts'
 import { withClusterApi } from '../with-cluster-api.ts'
-import { observeMarkers } from './marker-file.ts'
+import { markerFootprint, observeMarkers } from './marker-file.ts'
 import { COMPONENT_LABEL, podsOf } from './node-pod.ts'
 import { NODE_ANNOTATION, REBOOT_COMPONENT, rebootJobName, rebootState, renderRebootJob } from './reboot-job.ts'
 
@@ -50,6 +50,7 @@ export function createRebootProvider({ clock }: { readonly clock: Clock }): Prov
     clusterUpgradeStep: refuse,
     etcdHealth: kubeadmEtcdHealth,
     serves: kubeadmServes,
+    footprint: (cluster) => markerFootprint(cluster, settingsOf(cluster)),
     validateSettings: async (_cluster, _type, settings) =>
       SETTING_NAMES.filter((field) => settings[field] !== undefined).map((field) => ({
         field,
@@ -68,7 +69,7 @@ async function listMachines(api: ClusterApi, cluster: ClusterTarget, now: number
   const labelSelector = `${MANAGED_BY_SELECTOR},${COMPONENT_LABEL}=${REBOOT_COMPONENT}`
   const [jobs, restartRequest] = await Promise.all([
     api.client.list(JOBS, { namespace: settings.namespace, labelSelector }),
-    observeMarkers(api, cluster.name, settings),
+    cluster.isDeleted ? undefined : observeMarkers(api, cluster.name, settings),
   ])
   const jobsByNode = Map.groupBy(jobs.items, ({ metadata }) => metadata.annotations?.[NODE_ANNOTATION])
   const pods = podsOf(api, REBOOT_COMPONENT)
@@ -77,7 +78,7 @@ async function listMachines(api: ClusterApi, cluster: ClusterTarget, now: number
     const own = jobsByNode.get(node.metadata.name) ?? []
     const job = own.find(({ metadata }) => metadata.name === rebootJobName(node))
     ofEarlierBoots.push(...own.filter((other) => other !== job))
-    const machine = { ...machineOf(node), ...restartRequest(node) }
+    const machine = { ...machineOf(node), ...restartRequest?.(node) }
     return job === undefined ? machine : { ...machine, ...rebootState(node, job, pods, now) }
   })
   // Killed by the restart they caused, they would set off alerts for failed Jobs.

@@ -36,6 +36,10 @@ function changeNode(world: RotationWorld, action: NodeWrite): RotationWorld {
       return demand(set({ mark: action.bootId }), world.freezes.length === 0, 'N7: a node is taken during a freeze')
     case 'CordonNode':
       return set({ cordon: 'ours' })
+    case 'GuardNode':
+      return world
+    case 'CarryOver':
+      return set({ labels: { ...node.labels, ...action.labels }, taints: action.taints })
     case 'LabelNode':
       return set({ labels: { [Label.rotation]: action.rotation }, taints: action.taints })
     case 'ReleaseNode': {

@@ -115,7 +115,8 @@ test('a failing receiver delays nothing, and gets its events in order from the n
   expect(bodiesAt(SLACK_PATH).map(({ text }) => text)).toEqual([frozen, frozen, expect.stringContaining('succeeded')])
   expect(bodiesAt('/hook').map(({ event }) => event)).toEqual(['Started', 'Frozen', 'Resumed', 'Succeeded'])
   const resolve = { routing_key: ROUTING_KEY, event_action: 'resolve', dedup_key: alert.dedup_key }
-  expect(bodiesAt('/v2/enqueue')).toEqual([resolve, resolve])
+  // The resume resolved nothing: the node that had failed was still out of date then.
+  expect(bodiesAt('/v2/enqueue')).toEqual([resolve])
 })
 
 test('a Secret that holds something else is named, and not sent', async () => {

@@ -35,6 +35,8 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
         cordon: 'ours',
         owned: true,
       }))
+    case 'GuardNode':
+      return held
     case 'ReleaseNode':
       return release(held, action)
     case 'DrainNode':
@@ -45,6 +47,7 @@ export function carryOut<W extends NodesWorld>(world: W, actor: Actor, action: N
     case 'UpdateGroup':
     case 'DeleteNode':
     case 'LabelNode':
+    case 'CarryOver':
     case 'CreateFreeze':
       throw new Error(`a restart must not plan ${action.kind}`)
     default:

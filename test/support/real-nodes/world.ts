@@ -157,6 +157,11 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
       onHost(async (host) => {
         for (const one of (await host.list(NODE_OPERATIONS)).items) await host.delete(NODE_OPERATIONS, refOf(one))
         for (const one of (await host.list(MANAGED_CLUSTERS)).items) await host.delete(MANAGED_CLUSTERS, refOf(one))
+        await eventually(
+          'the clusters are gone',
+          120_000,
+          async () => (await host.list(MANAGED_CLUSTERS)).items.length === 0,
+        )
       }),
     async killAndRestartOperator(): Promise<void> {
       operator.child.kill('SIGKILL')

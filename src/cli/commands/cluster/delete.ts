@@ -1,11 +1,28 @@
-import { defineCommand } from '../../define-command.ts'
+import { setTimeout as pause } from 'node:timers/promises'
+import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { aboutCluster } from '../../nodes/about-cluster.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { EXIT } from '../../user-error.ts'
 
+const PATIENCE_MS = 10_000
+const POLL_MS = 500
+
+/** Undefined once the cluster is gone, so that its name can be registered again; otherwise what its deletion waits for. */
+async function awaitDeletion({ api, signal }: CommandContext, name: string): Promise<string | undefined> {
+  const client = await api()
+  for (const until = Date.now() + PATIENCE_MS; ; await pause(POLL_MS, undefined, { signal })) {
+    const { clusters } = await client.call('listClusters', {}, { signal })
+    const cluster = clusters.find((one) => one.name === name)
+    if (cluster === undefined) return undefined
+    if (Date.now() >= until)
+      return cluster.conditions?.find(({ type }) => type === 'Ready')?.message ?? 'it is being deleted'
+  }
+}
+
 export const deleteClusterCommand = defineCommand({
   details: [
-    'Deletes the registration, with its settings and the credentials uploaded with it. The cluster keeps running;',
+    'Deletes the registration, with its settings and the credentials uploaded with it. Kobe first takes its cordons',
+    'and labels off the nodes and removes the DaemonSet that watches a marker file. The cluster keeps running;',
     '`kobe cluster destroy` terminates its machines. Refused while an operation holds the cluster.',
   ].join('\n'),
   examples: [['kobe cluster delete prod-1', 'stop managing it']],
@@ -14,8 +31,10 @@ export const deleteClusterCommand = defineCommand({
     const { output, format, signal } = context
     const api = await context.api()
     const cluster = await aboutCluster(name, api.call('deleteCluster', { params: { name } }, { signal }))
+    const waitsFor = await awaitDeletion(context, name)
     if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-    else output.line(`${name} is unregistered; its nodes and machines were not touched`)
+    else if (waitsFor === undefined) output.line(`${name} is unregistered; its machines were not touched`)
+    else output.line(`${name} is not unregistered yet (${waitsFor}); \`kobe cluster show ${name}\` tells when it is`)
     return EXIT.ok
   },
 })

@@ -35,15 +35,28 @@ import { setCluster, stateOf } from './held-cluster.ts'
 
 export type ManagedClusterPlan = Plan<NodeAction, ManagedClusterStatus>
 
-export function planManagedCluster(observed: ManagedClusterObserved, now: number): ManagedClusterPlan {
+/** `deletionWaits`: what the deletion of the ManagedCluster waits for. */
+export function planManagedCluster(
+  observed: ManagedClusterObserved,
+  now: number,
+  deletionWaits?: string,
+): ManagedClusterPlan {
   const { cluster } = observed
   const problem = clusterProblem(observed)
   const move = orphaned(observed) ?? moved(observed, problem)
-  const status = statusOf(observed, { move, problem, now })
+  const deletion =
+    deletionWaits === undefined
+      ? undefined
+      : { reason: NodeReason.Unregistering, message: `being deleted: ${deletionWaits}` }
+  const status = statusOf(observed, { move, problem: deletion ?? problem, now })
   const changed = !sameStatus(cluster.status ?? {}, status)
   return omitUndefined({
     actions: changed ? [setCluster(cluster, status)] : [],
-    notes: [...(move?.notes ?? []), ...duplicateNames(observed).map(registeredTwice)],
+    notes: [
+      ...(move?.notes ?? []),
+      ...duplicateNames(observed).map(registeredTwice),
+      ...(deletion ? [note(deletion.reason, deletion.message)] : []),
+    ],
     status,
     requeueAfterMs: move?.state === ClusterState.Recovering ? POLL_MS : undefined,
   })
@@ -218,6 +231,7 @@ function readyStatus(may: boolean, state: ClusterState, problem: Problem | undef
 }
 
 function causeOf(state: ClusterState, problem: Problem | undefined): Problem {
-  if (state === ClusterState.Stopped) return { reason: NodeReason.Stopped, message: 'stopped on purpose' }
+  if (state === ClusterState.Stopped && problem?.reason !== NodeReason.Unregistering)
+    return { reason: NodeReason.Stopped, message: 'stopped on purpose' }
   return problem ?? { reason: NodeReason.Healthy, message: 'every machine runs and every node is Ready' }
 }

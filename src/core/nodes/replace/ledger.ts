@@ -11,10 +11,13 @@ import { parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import type { Replacement, Surge } from '../../../api/v1alpha1/replacement-status.ts'
+import { someOf } from '../../drain/blockers.ts'
+import { missingDaemons } from '../../placement/daemons.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
-import type { ClusterFacts, Member, NodesObserved } from '../model.ts'
+import type { ClusterFacts, Member, NodeFacts, NodesObserved } from '../model.ts'
 import type { ScalingGroupFacts } from '../provider-facts.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
+import { carryOver, sameTaint } from '../successors/inheritance.ts'
 import { allowsSurge } from './strategy.ts'
 
 export type ClusterView = ClusterFacts & { readonly cluster: ManagedCluster }
@@ -60,7 +63,28 @@ export function surgeRoom(observed: NodesObserved, group: string): number {
 }
 
 /** What keeps a machine from doing its job; undefined if it is in service. */
-export function notInService({ members, etcd }: ClusterFacts, { type, machine, node }: Member): string | undefined {
+export function notInService(view: ClusterView, member: Member): string | undefined {
+  return notWorking(view, member) ?? (member.node && takesNoPods(view, member, member.node))
+}
+
+/** A new node is Ready long before it takes pods, and with a broken network plugin it never does. */
+function takesNoPods(view: ClusterView, member: Member, node: NodeFacts): string | undefined {
+  if (!isInLedger(view, member)) return undefined
+  const expected = (replacementRecordOf(view, member) ?? surgeOf(view, member.group))?.taints
+  const repelling = (node.taints ?? []).filter(
+    ({ key, effect }) => effect !== 'PreferNoSchedule' && key !== CORDON_TAINT,
+  )
+  const taint = expected && repelling.find((one) => !expected.some((other) => sameTaint(one, other)))
+  if (taint !== undefined)
+    return `it takes no pods: it has the taint ${taint.key}:${taint.effect}, which its predecessor did not have`
+  const missing = view.scheduling && missingDaemons(view.scheduling, node.name, view.cluster.status?.daemonSets ?? [])
+  return missing?.length ? `it has no Ready pod of DaemonSet ${someOf(missing)}` : undefined
+}
+
+/** A cordon is somebody's decision, not a defect for which the machine should be replaced. */
+const CORDON_TAINT = 'node.kubernetes.io/unschedulable'
+
+function notWorking({ members, etcd }: ClusterFacts, { type, machine, node }: Member): string | undefined {
   if (machine?.state !== 'Running') return `its machine is ${machine?.state ?? 'gone'}`
   if (type !== 'etcd' && node === undefined) return 'its Node has not registered'
   if (node?.ready === false) return 'its Node is not Ready'
@@ -80,7 +104,7 @@ export const isInLedger = (view: Pick<ClusterView, 'cluster'>, member: Member): 
 
 /** An earlier batch created it, and it is not in service. */
 export function isFailedReplacement(view: ClusterView, member: Member): boolean {
-  if (!isAlive(member) || notInService(view, member) === undefined || !isInLedger(view, member)) return false
+  if (!isAlive(member) || !isInLedger(view, member) || notInService(view, member) === undefined) return false
   const batch = holderOf(view.cluster)?.batch
   const record = replacementRecordOf(view, member)
   if (record === undefined) return !isCreatedSince(member, batch?.startedAt)
@@ -112,6 +136,7 @@ function isOpen(view: ClusterView, replacement: Replacement): boolean {
   if (!view.cluster.spec.nodeGroups.some(({ name }) => name === replacement.group)) return false
   const successor = successorOf(view, replacement)
   if (successor === undefined || !isAlive(successor)) return isMissing(view, replacement)
+  if (successor.node !== undefined && carryOver(successor.node, replacement) !== undefined) return true
   return predecessorOf(view, replacement) !== undefined || notInService(view, successor) !== undefined
 }
 

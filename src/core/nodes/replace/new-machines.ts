@@ -8,6 +8,7 @@ import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
+import { guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, ScalingGroupFacts } from '../provider-facts.ts'
 import type { NewMachine, NodeAction, ProviderAction } from '../run/action.ts'
 import { lastFailure } from '../run/action.ts'
@@ -16,13 +17,16 @@ import { isPermanent } from '../run/machine-step.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { batchDeadline, differs, momentOf, PROVIDER_PATIENCE_MS, reasonsToUpdate } from '../run/run-facts.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
+import { carryOver } from '../successors/inheritance.ts'
 import { withLeadingV } from '../upgrade/version.ts'
 import {
   aliveIn,
   baseSize,
   isAlive,
+  isInLedger,
   isSpare,
   notInService,
+  replacementRecordOf,
   replacementsOf,
   scalingGroupOf,
   successorOf,
@@ -43,8 +47,21 @@ const LAUNCH_PATIENCE_MS = 60_000
 export function supplyOf(facts: RunFacts, batch: Batch): Supply {
   const group = scalingGroupOf(facts.observed, batch.group)
   const supply = group === undefined ? createdByKobe(facts, batch) : launchedByGroup(facts, batch, group)
-  return { ...supply, failure: supply.failure ?? offTarget(facts, batch) }
+  const writes = newNodeWrites(facts, batch)
+  return {
+    actions: [...supply.actions, ...writes],
+    waits: supply.waits ?? (writes.length === 0 ? undefined : 'labelling the new nodes'),
+    failure: supply.failure ?? offTarget(facts, batch),
+  }
 }
+
+/** A new node gets what it inherits, and protection from the autoscaler: it is empty until its predecessor is drained. */
+const newNodeWrites = (facts: RunFacts, batch: Batch): NodeAction[] =>
+  othersInGroup(facts, batch).flatMap((member) => {
+    const { node } = member
+    if (node === undefined || !isInLedger(facts.observed, member)) return []
+    return carryOver(node, replacementRecordOf(facts.observed, member)) ?? guardNode(node, ['scaleDown']) ?? []
+  })
 
 /** Live members of the batch's group that are not in the batch. */
 export function othersInGroup({ observed }: RunFacts, { group, nodes }: Pick<Batch, 'group' | 'nodes'>): Member[] {
@@ -134,8 +151,16 @@ function createOne(facts: RunFacts, replacement: Replacement): Supply {
   }
   const { state, failure = { code: 'Error', message: 'it gave no reason' } } = member.machine ?? {}
   if (state === 'Error') return { actions: [], failure: providerProblem(`the provider could not ${what}`, failure) }
+  return awaitService(facts, member, group)
+}
+
+/** The group is judged last: a cloud controller may set the labels that select it only after the Node has registered. */
+function awaitService(facts: RunFacts, member: Member, group: string): Supply {
   const why = unverified(facts, member)
-  return { actions: [], waits: why && `replacement ${member.name}: ${why}` }
+  if (why !== undefined || member.group === group)
+    return { actions: [], waits: why && `replacement ${member.name}: ${why}` }
+  const message = `replacement ${member.name} belongs to group ${member.group} instead of ${group}: it lacks a label or zone of that group's selector, or matches an earlier group`
+  return { actions: [], failure: { reason: NodeReason.WrongGroup, message } }
 }
 
 function launchedByGroup(facts: RunFacts, batch: Batch, group: ScalingGroupFacts): Supply {

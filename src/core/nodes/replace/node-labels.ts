@@ -3,17 +3,21 @@
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import type { Member, NodeFacts, RotationLabel } from '../model.ts'
-import type { NodeAction } from '../run/action.ts'
+import { unguardNode } from '../neighbours/guards.ts'
+import type { NodeAction, NodeWrite } from '../run/action.ts'
 import { nodeFence, releaseNode } from '../run/action.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { differs, hasMachine, isSelected } from '../run/run-facts.ts'
+import { replacementReasons } from '../settings/out-of-date.ts'
+import { carryOver } from '../successors/inheritance.ts'
+import { notInService, replacementRecordOf } from './ledger.ts'
 import { isReplace } from './strategy.ts'
 
 /** Bounds the concurrent writes to the API server. */
 const WRITES_PER_PASS = 50
 
 /** Undefined if the node already has this label, and the taint that goes with it. */
-export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeAction | undefined {
+export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite | undefined {
   const tainted = rotation !== 'updated' && rotation !== 'uninitialized'
   if (node.labels?.[Label.rotation] === rotation && hasRotationTaint(node) === tainted) return undefined
   const others = (node.taints ?? []).filter(({ key }) => key !== Label.rotation)
@@ -21,7 +25,8 @@ export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeAction 
   return { kind: 'LabelNode', ...nodeFence(node), rotation, taints }
 }
 
-const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean => taints.some(({ key }) => key === Label.rotation)
+export const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean =>
+  taints.some(({ key }) => key === Label.rotation)
 
 /** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
 export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
@@ -46,17 +51,26 @@ export function markOldNodes(facts: RunFacts): NodeAction[] {
   })
 }
 
-/** At the end of every operation, so that the taints of a rotation that was force-deleted go as well. */
+/** At the end of every operation, so that the taints of a rotation that was force-deleted, and its guards, go as well. */
 export const unmarkOldNodes = (facts: RunFacts): NodeAction[] =>
-  forNodes(facts, (node, member) => unmark(facts, node, member))
+  forNodes(facts, (node, member) => unguardNode(node) ?? unmark(facts, node, member))
 
 function unmark(facts: RunFacts, node: NodeFacts, member: Member): NodeAction | undefined {
-  const { observed, wanted } = facts
-  if (isReplace(observed) && isCordonedInAdvance(node)) return releaseNode(node)
-  const isCovered =
-    isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member)
-  if (isCovered) return labelNode(node, differs(facts, member) ? 'uninitialized' : 'updated')
-  return hasRotationTaint(node) ? labelNode(node, 'uninitialized') : undefined
+  if (isReplace(facts.observed) && isCordonedInAdvance(node)) return releaseNode(node)
+  const rotation = labelAtRest(facts, node, member)
+  // A replacement may have joined after its batch was given up.
+  return carryOver(node, replacementRecordOf(facts.observed, member)) ?? (rotation && labelNode(node, rotation))
+}
+
+/** Undefined: its label stays as it is. A node that the operation does not select may be outdated by it all the same. */
+function labelAtRest(facts: RunFacts, node: NodeFacts, member: Member): RotationLabel | undefined {
+  const { observed, wanted, groups } = facts
+  const isOutdated = (): boolean =>
+    replacementReasons(member, { settings: groups.get(member.group)?.settings ?? {} }).length > 0
+  if (isReplace(observed) && wanted.has(member.group) && isSelected(observed, member) && hasMachine(member))
+    return differs(facts, member) || isOutdated() || notInService(observed, member) ? 'uninitialized' : 'updated'
+  const isStale = node.labels?.[Label.rotation] === 'updated' && isOutdated()
+  return isStale || hasRotationTaint(node) ? 'uninitialized' : undefined
 }
 
 /** A freeze may last for days, and pods must be able to schedule meanwhile. */

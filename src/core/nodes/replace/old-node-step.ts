@@ -1,7 +1,7 @@
 /**
  * The next step of a node that is being replaced:
  *
- *   mark -> cordon -> drain -> store the intent -> leave etcd -> terminate -> delete the Node
+ *   mark -> cordon -> drain -> wait for load balancers -> store the intent -> leave etcd -> terminate -> delete the Node
  *
  * The Node is deleted last: a running kubelet does not register again, so a refused termination would otherwise lose the node.
  */

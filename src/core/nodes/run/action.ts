@@ -24,6 +24,14 @@ interface OfMachine {
   readonly machineId: string
 }
 
+export type Guard = 'loadBalancers' | 'scaleDown'
+
+/** The guards (`guards.ts`) that a write sets or takes off. */
+export interface GuardChange {
+  readonly add?: readonly Guard[]
+  readonly remove?: readonly Guard[]
+}
+
 /** Fits `MachineRequest` of the provider interface. */
 export interface NewMachine {
   readonly name: string
@@ -44,7 +52,14 @@ export type NodeAction =
   /** Writes the mark with this boot ID. */
   | ({ readonly kind: 'MarkNode'; readonly bootId: string } & OfNode)
   /** Sets `spec.unschedulable` and, in the same write, whose cordon it is. */
-  | ({ readonly kind: 'CordonNode' } & OfNode)
+  | ({ readonly kind: 'CordonNode' } & OfNode & GuardChange)
+  | ({ readonly kind: 'GuardNode' } & OfNode & GuardChange)
+  /** One write: adds these labels, and sets the whole list of taints. */
+  | ({
+      readonly kind: 'CarryOver'
+      readonly labels: Readonly<Record<string, string>>
+      readonly taints: readonly Taint[]
+    } & OfNode)
   /** One pass of `core/drain`; what it answers becomes `Member.drain`. Both moments are epoch milliseconds. */
   | {
       readonly kind: 'DrainNode'
@@ -79,7 +94,10 @@ export type NodeAction =
   /** Deletes the ManagedCluster, if nobody wrote to it since, and what its operations have left behind. Always alone, and last. */
   | { readonly kind: 'DeleteCluster'; readonly resourceVersion: string }
   /** One write: removes the mark, removes our cordon if `uncordon` is set, and records `restartId` if given. */
-  | ({ readonly kind: 'ReleaseNode'; readonly uncordon: boolean; readonly restartId?: string } & OfNode)
+  | ({ readonly kind: 'ReleaseNode'; readonly uncordon: boolean; readonly restartId?: string } & OfNode & GuardChange)
+
+/** The changes to a Node that need no operation. */
+export type NodeWrite = Exclude<Extract<NodeAction, OfNode>, { kind: 'MarkNode' | 'DeleteNode' }>
 
 export type MachineAction = Extract<NodeAction, OfMachine>
 
@@ -117,7 +135,8 @@ export const nodeFence = ({ name, uid, resourceVersion }: NodeFacts): OfNode => 
 
 /** A node that came back after its operation gave up has completed that restart all the same. */
 export function releaseNode(node: NodeFacts): Extract<NodeAction, { kind: 'ReleaseNode' }> {
-  const release = { kind: 'ReleaseNode', ...nodeFence(node), uncordon: node.cordon === 'ours' } as const
+  const guards: GuardChange = node.guards?.loadBalancers === 'ours' ? { remove: ['loadBalancers'] } : {}
+  const release = { kind: 'ReleaseNode', ...nodeFence(node), uncordon: node.cordon === 'ours', ...guards } as const
   const restartId = node.mark === node.bootId ? undefined : node.markRestartId
   return restartId === undefined ? release : { ...release, restartId }
 }

@@ -13,6 +13,7 @@ import { truncate } from './step-view.ts'
 const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   MarkNode: NodeReason.Marking,
   CordonNode: NodeReason.Cordoning,
+  GuardNode: NodeReason.Cordoning,
   DrainNode: NodeReason.Draining,
   LabelNode: NodeReason.Draining,
   RemoveEtcdMember: NodeReason.LeavingEtcd,

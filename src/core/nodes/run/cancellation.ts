@@ -1,15 +1,36 @@
-/** An operation is asked to stop by `cancel`, by `supersededBy`, or by its deletion. */
+/** An operation is asked to stop by `cancel`, by `supersededBy`, or by the deletion of itself or of its ManagedCluster. */
 
 import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { NodesObserved } from '../model.ts'
+import type { Step } from './step.ts'
 
-export const isCancelled = ({ operation: { spec, metadata } }: NodesObserved): boolean =>
-  spec.cancel || spec.supersededBy !== undefined || metadata.deletionTimestamp !== undefined
+export const isCancelled = ({ cluster, operation: { spec, metadata } }: NodesObserved): boolean =>
+  spec.cancel ||
+  spec.supersededBy !== undefined ||
+  (metadata.deletionTimestamp ?? cluster.metadata.deletionTimestamp) !== undefined
+
+/** It only makes way for another operation, which would take the same nodes again. */
+export const isSuperseded = ({ cluster, operation: { spec } }: NodesObserved): boolean =>
+  spec.supersededBy !== undefined && !spec.cancel && cluster.metadata.deletionTimestamp === undefined
+
+/** Says in the status that the nodes in progress are the last. */
+export function withCancellation(observed: NodesObserved, step: Step): Step {
+  const isWindingDown = isCancelled(observed) && step.phase === undefined && step.nodes !== undefined
+  return isWindingDown
+    ? { ...step, message: `${cancellation(observed, 'and winding down').message}: ${step.message}` }
+    : step
+}
 
 /** `when` completes "cancelled ...". */
-export function cancellation({ operation: { spec } }: NodesObserved, when: string): Outcome & { reason: NodeReason } {
-  if (spec.supersededBy === undefined || spec.cancel)
-    return { phase: 'Cancelled', reason: NodeReason.Cancelled, message: `cancelled ${when}` }
-  return { phase: 'Superseded', reason: NodeReason.Superseded, message: `superseded by ${spec.supersededBy} ${when}` }
+export function cancellation(observed: NodesObserved, when: string): Outcome & { reason: NodeReason } {
+  const { cluster, operation } = observed
+  if (isSuperseded(observed))
+    return {
+      phase: 'Superseded',
+      reason: NodeReason.Superseded,
+      message: `superseded by ${operation.spec.supersededBy} ${when}`,
+    }
+  const cause = cluster.metadata.deletionTimestamp === undefined ? '' : 'by the deletion of the ManagedCluster '
+  return { phase: 'Cancelled', reason: NodeReason.Cancelled, message: `cancelled ${cause}${when}` }
 }

@@ -13,7 +13,14 @@ export const Freshness = {
 } as const
 export type Freshness = (typeof Freshness)[keyof typeof Freshness]
 
-const FENCED: ReadonlySet<NodeAction['kind']> = new Set(['MarkNode', 'LabelNode', 'CordonNode', 'DrainNode'])
+const FENCED: ReadonlySet<NodeAction['kind']> = new Set([
+  'MarkNode',
+  'LabelNode',
+  'CordonNode',
+  'GuardNode',
+  'CarryOver',
+  'DrainNode',
+])
 
 export function freshnessFor(action: NodeAction, { spec, status }: ManagedCluster): Freshness {
   if (FENCED.has(action.kind)) return Freshness.Cached

@@ -3,7 +3,7 @@
  *
  *   failed or skipped    -> released if it never went down or is back; otherwise it stays cordoned
  *   Node and machine deleted -> dropped from the batch
- *   running, not yet restarted -> mark -> cordon -> drain -> stop, or restart in place
+ *   running, not yet restarted -> mark -> cordon -> drain -> wait for load balancers -> stop, or restart in place
  *   stopped              -> change (or restore the previous settings) -> start
  *   running again        -> verify: Ready, new boot ID, up to date, etcd healthy -> uncordon and unmark
  *
@@ -18,9 +18,10 @@ import type { BlockCause } from '../../drain/model.ts'
 import { missingData } from '../limits/preflight.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { DrainFacts, Member, NodeFacts } from '../model.ts'
+import { awaitLoadBalancers, guardNode, missingGuards } from '../neighbours/guards.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import { nodeFence, releaseNode } from './action.ts'
-import { isCancelled } from './cancellation.ts'
+import { isCancelled, isSuperseded } from './cancellation.ts'
 import { drainOverrides } from './drain-overrides.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
@@ -98,12 +99,20 @@ function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine)
     return { step: entry.restoring ? 'Restoring' : 'Verifying', waits: 'it has not reported a new boot ID yet' }
   }
   if (member.node === undefined) return takeDown(facts, entry, on)
+  const kept = giveBack(facts, entry, member)
+  if (kept !== undefined) return kept
   const preparation = markAndCordon(entry, member.node)
   return preparation === undefined ? drainThenTakeDown(facts, entry, on) : { ...preparation, beforeStop: true }
 }
 
-/** The mark comes first, so our cordon never exists without it. A node that someone else cordoned gets no mark. */
+/** The guards are set with the cordon, or on their own if the node was cordoned already. */
 export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | undefined {
+  const action = guardNode(node)
+  return takeNode(entry, node) ?? (action && { step: 'Cordoning', action })
+}
+
+/** The mark comes first, so our cordon never exists without it. A node that someone else cordoned gets no mark. */
+function takeNode(entry: BatchNode, node: NodeFacts): NextStep | undefined {
   if (node.cordon === 'foreign') {
     if (node.mark === undefined) return undefined
     return { step: 'Marking', action: releaseNode(node) }
@@ -111,7 +120,8 @@ export function markAndCordon(entry: BatchNode, node: NodeFacts): NextStep | und
   const bootId = entry.bootId ?? node.bootId
   if (node.mark !== bootId || node.markFromEarlierRun)
     return { step: 'Marking', action: { kind: 'MarkNode', ...nodeFence(node), bootId } }
-  if (node.cordon === 'none') return { step: 'Cordoning', action: { kind: 'CordonNode', ...nodeFence(node) } }
+  if (node.cordon === 'none')
+    return { step: 'Cordoning', action: { kind: 'CordonNode', ...nodeFence(node), ...missingGuards(node) } }
   return undefined
 }
 
@@ -125,6 +135,7 @@ const BLOCKING: ReadonlySet<BlockCause> = new Set([
   'SeveralBudgets',
   'WebhookDenied',
   'LongJob',
+  'DoNotDisrupt',
   'Unmanaged',
   'EmptyDir',
   'SuccessorNotReady',
@@ -133,29 +144,54 @@ const BLOCKING: ReadonlySet<BlockCause> = new Set([
 const isBlocked = (drain: DrainFacts | undefined): boolean =>
   drain?.blockers?.some(({ cause }) => BLOCKING.has(cause)) ?? false
 
-/** Undefined once the node is drained. */
-export function drainStep(facts: RunFacts, { drain, name }: Member): NextStep | undefined {
+const drainStart = ({ batch, now }: RunFacts): number => momentOf(batch?.drainStartedAt ?? batch?.startedAt, now)
+
+/** A superseded operation finishes a drain that makes progress; a cancelled one does not wait for any. */
+const isAbandoned = (facts: RunFacts, drain: DrainFacts | undefined): boolean =>
+  isCancelled(facts.observed) &&
+  facts.now >= drainStart(facts) + CANCEL_GRACE_MS &&
+  (!isSuperseded(facts.observed) || isBlocked(drain))
+
+const skip = (why: string): NextStep => ({ step: 'Skipped', change: { skipped: truncate(why) } })
+
+const abandon = (drain: DrainFacts | undefined): NextStep =>
+  skip(`drain cancelled${drain === undefined ? '' : `: ${drain.message}`}`)
+
+/** Returns a node to service unchanged, as long as its provider has not been asked to take it down. */
+export function giveBack(facts: RunFacts, entry: BatchNode, { node, drain }: Member): NextStep | undefined {
+  if (entry.stopRequestedAt !== undefined) return undefined
+  if (node?.doNotDisrupt) return skip('it is annotated do-not-disrupt')
+  return isAbandoned(facts, drain) ? abandon(drain) : undefined
+}
+
+/** Undefined once the node is drained and out of the load balancers. */
+export function drainStep(facts: RunFacts, member: Member): NextStep | undefined {
+  const { drain, name } = member
   switch (drain?.outcome) {
     case 'Drained':
-      return undefined
+      return afterDrain(facts, member)
     case 'Failed':
+      if (isCancelled(facts.observed)) return abandon(drain)
       return failStep(NodeReason.DrainFailed, `drain: ${drain.message}`)
     case 'Skipped':
-      return { step: 'Skipped', change: { skipped: truncate(`drain: ${drain.message}`) } }
+      return skip(`drain: ${drain.message}`)
     default: {
-      const startedAt = momentOf(facts.batch?.drainStartedAt ?? facts.batch?.startedAt, facts.now)
-      if (isCancelled(facts.observed) && facts.now >= startedAt + CANCEL_GRACE_MS && isBlocked(drain))
-        return { step: 'Skipped', change: { skipped: truncate(`drain cancelled: ${drain?.message}`) } }
+      if (isAbandoned(facts, drain)) return abandon(drain)
       const action = {
         kind: 'DrainNode',
         node: name,
-        startedAt,
+        startedAt: drainStart(facts),
         deadline: batchDeadline(facts),
         overrides: drainOverrides(facts),
       } as const
       return omitUndefined({ step: 'Draining', beforeStop: true, action, waits: drain?.message })
     }
   }
+}
+
+function afterDrain(facts: RunFacts, member: Member): NextStep | undefined {
+  const waits = awaitLoadBalancers(facts, member)
+  return waits === undefined ? undefined : { step: 'Draining', beforeStop: true, waits }
 }
 
 function whileStopped(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
@@ -198,7 +234,8 @@ function finish(facts: RunFacts, member: Member): NextStep {
   return isHeld(node) ? { step, action: releaseNode(node) } : { step, done: true }
 }
 
-export const isHeld = (node: NodeFacts): boolean => node.mark !== undefined || node.cordon === 'ours'
+export const isHeld = (node: NodeFacts): boolean =>
+  node.mark !== undefined || node.cordon === 'ours' || node.guards?.loadBalancers === 'ours'
 
 function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'

@@ -3,6 +3,7 @@
  *
  *   nodes that are back (Ready, with a new boot ID), or never went down -> mark and our cordon are taken off
  *   everything else stays cordoned for manual repair, and is named in lastError
+ *   every node -> our guards and taints are taken off
  *   the operation's own status -> its end
  *   the cluster -> capacity counted from its machines, Running or Alert, lastError written or cleared, claim gone
  */
@@ -14,9 +15,10 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { endState } from '../cluster/cluster-state.ts'
 import { setCluster, stateOf } from '../cluster/held-cluster.ts'
+import { failedNodesAfter, unrepairedNodes } from '../cluster/unrepaired.ts'
 import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { workOf } from '../limits/pick-batch.ts'
-import { missingData } from '../limits/preflight.ts'
+import { missingData, named } from '../limits/preflight.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import type { Ledger } from '../replace/ledger.ts'
 import { describeLedger, settledLedger } from '../replace/ledger.ts'
@@ -30,7 +32,7 @@ import { restartIdOf } from './restart.ts'
 import { isProviderLost, isServing, isStopped, type RunFacts } from './run-facts.ts'
 import { aboutNode, note, POLL_MS, type Step } from './step.ts'
 
-/** Cordons first, then taints: two writes to one node would conflict. */
+/** Cordons first, then taints and guards: two writes to one node would conflict. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
   const releases = releaseHeldNodes(facts)
   return releases.length > 0 ? releases : unmarkOldNodes(facts)
@@ -100,10 +102,19 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   return {
     phase: outcome.phase,
     notes: [note(reason as NodeReason, message, level)],
-    reason: reason as NodeReason,
+    reason:
+      outcome.phase === 'Succeeded' && remainingFailure(facts).length > 0
+        ? NodeReason.EarlierFailureRemains
+        : (reason as NodeReason),
     message: finalMessage(facts, outcome),
     nodes: unfinishedNodes(facts),
   }
+}
+
+/** What `lastError` keeps saying, and what keeps an alert open, after an operation that did not fail itself. */
+function remainingFailure(facts: RunFacts): string[] {
+  const nodes = unrepairedNodes(facts)
+  return nodes.length === 0 ? [] : [`not repaired since an earlier operation failed: ${named(nodes)}`]
 }
 
 function finalMessage(facts: RunFacts, outcome: Outcome): string {
@@ -112,6 +123,7 @@ function finalMessage(facts: RunFacts, outcome: Outcome): string {
   return [
     outcome.phase === 'Failed' ? undefined : outcome.message,
     lastError(facts, outcome),
+    ...(outcome.phase === 'Failed' ? [] : remainingFailure(facts)),
     ...list('Deleted during the rollout', facts.holder.gone ?? []),
     isResumable ? `To resume without restarting finished nodes again, add --restart-id ${restartId}` : undefined,
   ]
@@ -147,10 +159,14 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster, members } = facts.observed
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
   const giveBack = isGivenBack(outcome)
-  const error = giveBack ? before : lastError(facts, outcome)
+  const remains = outcome.phase !== 'Failed' && remainingFailure(facts).length > 0
+  const error = giveBack || (remains && before !== undefined) ? before : lastError(facts, outcome)
+  const ledger = ledgerAfter(facts, outcome)
   const next: ManagedClusterStatus = omitUndefined({
     ...status,
-    ...ledgerAfter(facts, outcome),
+    ...ledger,
+    daemonSets: (ledger.replacements ?? ledger.surges) && status.daemonSets,
+    failedNodes: failedNodesAfter(facts),
     state: endOf(facts, facts.holder, outcome),
     rotation: 'Freeze',
     capacity: facts.observed.machinesKnown ? capacityOf(members) : status.capacity,
@@ -198,10 +214,14 @@ const MAX_ERROR = 8_000
 
 /** The failure, the skipped nodes and those that need attention; undefined if there are none. */
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
+  const isDeleted = facts.observed.cluster.metadata.deletionTimestamp !== undefined
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),
     ...list('left out', leftOut(facts, outcome)),
-    ...list('left for the next rotation', isReplace(facts.observed) ? describeLedger(facts.observed) : []),
+    ...list(
+      isDeleted ? 'left to you' : 'left for the next rotation',
+      isReplace(facts.observed) ? describeLedger(facts.observed) : [],
+    ),
     ...list('needs attention', leftBehind(facts)),
   ]
   return parts.length === 0 ? undefined : parts.join('. ').slice(0, MAX_ERROR)

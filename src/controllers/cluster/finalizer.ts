@@ -1,0 +1,108 @@
+/** Keeps the finalizer of a ManagedCluster, and carries out the cleanup that `unregistration.ts` plans. */
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
+import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
+import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
+import {
+  cleanUpNodes,
+  cleanUpObstacle,
+  isDestroyed,
+  needsFinalizer,
+  type Obstacle,
+  stuck,
+} from '../../core/nodes/neighbours/unregistration.ts'
+import { momentOf } from '../../core/nodes/run/run-facts.ts'
+import { note } from '../../core/nodes/run/step.ts'
+import { isKubeError } from '../../kube/errors.ts'
+import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
+import { isProviderError } from '../../providers/provider.ts'
+import { recordEvent } from '../note-publisher.ts'
+import { getOutboxMap, parseOutbox } from '../notifications/outbox-store.ts'
+import type { NodeDeps } from './deps.ts'
+import type { ObservedCluster } from './observe-cluster.ts'
+import { changeOf, patchNode } from './write-node.ts'
+
+/** The outbox is deleted with its cluster, so receivers get this long to hear how the last operation ended. */
+const NOTIFY_MS = 30_000
+
+export async function holdCluster({ client, own }: NodeDeps, cluster: ManagedCluster): Promise<ManagedCluster> {
+  const held = await addFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
+  if (held !== cluster) own.clusters.record(held)
+  return held
+}
+
+/** Returns `changed` after a write of the finalizer, or what a deletion waits for. */
+export async function reconcileFinalizer(
+  deps: NodeDeps,
+  observed: ManagedClusterObserved,
+  seen: ObservedCluster,
+): Promise<'changed' | Obstacle | undefined> {
+  const { cluster } = observed
+  const isHeld = hasFinalizer(cluster, Finalizer.managedCluster)
+  if (cluster.metadata.deletionTimestamp !== undefined) return isHeld ? await finalize(deps, observed, seen) : undefined
+  const needed = needsFinalizer(observed, seen.link?.provider.footprint?.(seen.target) !== undefined) ?? isHeld
+  if (needed === isHeld) return undefined
+  await (needed ? holdCluster(deps, cluster) : letGo(deps, cluster))
+  return 'changed'
+}
+
+const letGo = ({ client }: NodeDeps, cluster: ManagedCluster): Promise<void> =>
+  removeFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
+
+async function finalize(
+  deps: NodeDeps,
+  observed: ManagedClusterObserved,
+  seen: ObservedCluster,
+): Promise<'changed' | Obstacle> {
+  const obstacle = isDestroyed(observed)
+    ? undefined
+    : (cleanUpObstacle(observed) ?? (await cleanUp(deps, observed, seen)))
+  if (obstacle !== undefined) {
+    if (deps.clock.now() < (obstacle.giveUpAt ?? Number.POSITIVE_INFINITY)) return obstacle
+    reportLeftovers(deps, observed.cluster, seen)
+  }
+  await letGo(deps, observed.cluster)
+  return 'changed'
+}
+
+async function cleanUp(
+  deps: NodeDeps,
+  observed: ManagedClusterObserved,
+  { session, link, target }: ObservedCluster,
+): Promise<Obstacle | undefined> {
+  const { cluster } = observed
+  const writes = cleanUpNodes(observed)
+  try {
+    if (session !== undefined && writes.length > 0) {
+      for (const write of writes) await patchNode(session, write, changeOf(cluster, write, deps.clock.now()))
+      return { message: `releasing ${writes.length} node(s)` }
+    }
+    await link?.provider.footprint?.(target)?.remove()
+  } catch (error) {
+    if (isKubeError(error, 'Conflict') || !(isKubeError(error) || isProviderError(error))) throw error
+    return stuck(observed, `the cleanup failed: ${error.message}`)
+  }
+  return (await hasUnsentNotifications(deps, cluster)) ? { message: 'notifications are being sent' } : undefined
+}
+
+async function hasUnsentNotifications(
+  { client, clock }: NodeDeps,
+  { metadata, spec, status }: ManagedCluster,
+): Promise<boolean> {
+  const last = status?.lastOperation
+  if (!spec.notifications?.length || clock.now() >= momentOf(last?.finishedAt, 0) + NOTIFY_MS) return false
+  const outbox = parseOutbox(await getOutboxMap(client, { ...metadata, namespace: metadata.namespace ?? '' }))
+  return !outbox?.seen.some(({ uid, ended }) => uid === last?.uid && ended) || outbox.pending.length > 0
+}
+
+function reportLeftovers(
+  { recorder, log }: NodeDeps,
+  cluster: ManagedCluster,
+  { link, target }: ObservedCluster,
+): void {
+  const footprint = link?.provider.footprint?.(target)?.description
+  const message = `deleted without cleaning up: check its nodes for cordons, taints and labels of Kobe${footprint === undefined ? '' : `, and delete ${footprint}`}`
+  recordEvent(recorder, cluster, note(NodeReason.Unregistering, message, 'Warning'))
+  log.warn({ ManagedCluster: cluster.metadata.name }, message)
+}

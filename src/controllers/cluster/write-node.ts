@@ -1,0 +1,64 @@
+/** Executes the actions that change a Node. */
+import { NODES } from '../../api/core-resources.ts'
+import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
+import { assertNever } from '../../base/assert-never.ts'
+import { renderGuards } from '../../core/nodes/neighbours/guards.ts'
+import type { NodeAction, NodeWrite } from '../../core/nodes/run/action.ts'
+import { markAnnotation } from './node-mark.ts'
+import type { ClusterSession } from './sessions.ts'
+import { trimNode } from './trim.ts'
+
+interface NodeChange {
+  readonly labels?: Readonly<Record<string, string | null>>
+  readonly annotations?: Readonly<Record<string, string | null>>
+  readonly spec?: object
+}
+
+/** The merge patch of an action. */
+export function changeOf(cluster: ManagedCluster, action: NodeWrite, now: number): NodeChange {
+  switch (action.kind) {
+    case 'GuardNode':
+      return renderGuards(action, now)
+    case 'CordonNode': {
+      const { labels, annotations } = renderGuards(action, now)
+      const spec = { unschedulable: true }
+      return { labels, annotations: { ...annotations, [Annotation.cordonedBy]: OPERATOR_NAME }, spec }
+    }
+    case 'ReleaseNode':
+      return released(cluster, action, now)
+    case 'LabelNode':
+      return { labels: { [Label.rotation]: action.rotation }, spec: { taints: action.taints } }
+    case 'CarryOver':
+      return { labels: action.labels, spec: { taints: action.taints } }
+    default:
+      return assertNever(action)
+  }
+}
+
+function released(
+  cluster: ManagedCluster,
+  action: Extract<NodeAction, { kind: 'ReleaseNode' }>,
+  now: number,
+): NodeChange {
+  const { uncordon, restartId } = action
+  const { labels, annotations } = renderGuards(action, now)
+  const ours = { [markAnnotation(cluster)]: null, [Annotation.rolloutOwner]: null, [Annotation.cordonedBy]: null }
+  const restarted =
+    restartId === undefined ? {} : { [Annotation.restartId]: restartId, [Annotation.restartRequired]: null }
+  return {
+    labels,
+    annotations: { ...annotations, ...ours, ...restarted },
+    ...(uncordon && { spec: { unschedulable: null } }),
+  }
+}
+
+/** On a conflict the next reconcile plans again. */
+export async function patchNode(
+  { client, ownNodes }: ClusterSession,
+  { node, uid, resourceVersion }: Pick<NodeWrite, 'node' | 'uid' | 'resourceVersion'>,
+  { spec, ...metadata }: NodeChange,
+): Promise<void> {
+  const body = { metadata: { uid, resourceVersion, ...metadata }, ...(spec === undefined ? {} : { spec }) }
+  ownNodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
+}

@@ -1,0 +1,25 @@
+/** A failure is over when its nodes are repaired, not when some later operation succeeds. */
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Member } from '../model.ts'
+import { completedRestart, requestedRestart } from '../run/restart.ts'
+import { isServing, type RunFacts } from '../run/run-facts.ts'
+import { replacementReasons } from '../settings/out-of-date.ts'
+
+/** Nodes on which an earlier operation failed, and that are still down, out of date or waiting for their restart. */
+export function unrepairedNodes(facts: RunFacts): Member[] {
+  const { status } = facts.observed.cluster
+  return (status?.failedNodes ?? []).flatMap((name) => {
+    const member = facts.byName.get(name)
+    if (member === undefined) return []
+    const target = { settings: facts.groups.get(member.group)?.settings ?? {}, version: status?.upgrade?.version }
+    const awaitsRestart = requestedRestart(member) !== undefined && !completedRestart(facts, member)
+    return !isServing(member) || awaitsRestart || replacementReasons(member, target).length > 0 ? member : []
+  })
+}
+
+/** For the status of the cluster when this operation releases it. */
+export function failedNodesAfter(facts: RunFacts): string[] | undefined {
+  const failed = facts.batch?.nodes.filter((entry) => entry.failed !== undefined) ?? []
+  const names = [...new Set([...failed, ...unrepairedNodes(facts)].map(({ name }) => name))]
+  return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+}

@@ -1,0 +1,74 @@
+/**
+ * What Kobe tells the neighbours of a node that is in its hands:
+ *
+ *   loadBalancers   send it no traffic; from the cordon until the node is released
+ *   scaleDown       do not remove it, although it is empty; until the operation ends
+ *
+ * A guard is set only where it is absent, and in one write with the annotation that makes it ours. Only ours are taken off.
+ */
+import { formatDuration, parseDuration } from '../../../api/duration.ts'
+import { parseTimestamp } from '../../../api/timestamp.ts'
+import { Annotation, Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
+import { DEFAULT_LOAD_BALANCER_DELAY } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Cordon, Member, NodeFacts, NodeGuards } from '../model.ts'
+import { type Guard, type GuardChange, type NodeWrite, nodeFence } from '../run/action.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+
+const GUARDS: readonly Guard[] = ['loadBalancers', 'scaleDown']
+
+type Entries<Value> = Readonly<Record<string, Value>>
+
+export function guardsOf(labels: Entries<string> = {}, annotations: Entries<string> = {}): NodeGuards {
+  const owner = (value: string | undefined, record: string): Cordon => {
+    if (value === undefined) return 'none'
+    return annotations[record] === undefined ? 'foreign' : 'ours'
+  }
+  return {
+    loadBalancers: owner(labels[Label.excludeFromLoadBalancers], Annotation.excludedAt),
+    scaleDown: owner(annotations[Annotation.scaleDownDisabled], Annotation.scaleDownDisabledBy),
+    excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
+  }
+}
+
+/** The labels and annotations of a merge patch. */
+export function renderGuards({ add = [], remove = [] }: GuardChange, now: number) {
+  const entry = (guard: Guard, key: string, value: string): Entries<string | null> => {
+    if (add.includes(guard)) return { [key]: value }
+    return remove.includes(guard) ? { [key]: null } : {}
+  }
+  return {
+    labels: entry('loadBalancers', Label.excludeFromLoadBalancers, 'true'),
+    annotations: {
+      // With milliseconds, or the delay could end up to a second early.
+      ...entry('loadBalancers', Annotation.excludedAt, new Date(now).toISOString()),
+      ...entry('scaleDown', Annotation.scaleDownDisabled, 'true'),
+      ...entry('scaleDown', Annotation.scaleDownDisabledBy, OPERATOR_NAME),
+    },
+  }
+}
+
+/** Undefined if the node has them all. */
+export function missingGuards({ guards }: NodeFacts, wanted = GUARDS): { add: Guard[] } | undefined {
+  const add = wanted.filter((guard) => guards?.[guard] === 'none')
+  return add.length === 0 ? undefined : { add }
+}
+
+export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefined {
+  const missing = missingGuards(node, wanted)
+  return missing && { kind: 'GuardNode', ...nodeFence(node), ...missing }
+}
+
+export function unguardNode(node: NodeFacts): NodeWrite | undefined {
+  const remove = GUARDS.filter((guard) => node.guards?.[guard] === 'ours')
+  return remove.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), remove }
+}
+
+/** What a drained node still waits for; undefined once the load balancers have had their time. A node that is down gets no traffic anyway. */
+export function awaitLoadBalancers({ spec, observed, now }: RunFacts, { node }: Member): string | undefined {
+  const { loadBalancers, excludedAt } = node?.guards ?? {}
+  if (!node?.ready || loadBalancers !== 'ours' || excludedAt === undefined) return undefined
+  const byDefault = observed.scheduling?.hasLoadBalancer ? DEFAULT_LOAD_BALANCER_DELAY : '0s'
+  const delayMs = parseDuration(spec.drain.loadBalancerDelay ?? byDefault) ?? 0
+  if (delayMs === 0 || now >= excludedAt + delayMs) return undefined
+  return `load balancers get ${formatDuration(delayMs)} from the cordon to take it out (drain.loadBalancerDelay)`
+}

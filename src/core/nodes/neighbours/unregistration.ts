@@ -1,0 +1,65 @@
+/**
+ * The finalizer of a ManagedCluster. It is there only while Kobe has something to take back, so an idle registration is deleted
+ * at once, even without an operator. A deletion goes through these stages:
+ *
+ *   the running operation is cancelled and releases its nodes -> what earlier ones left on nodes is taken off
+ *   -> the provider removes its objects -> the finalizer goes
+ */
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
+import { holderOf, stateOf } from '../cluster/held-cluster.ts'
+import type { ManagedClusterObserved, NodeFacts } from '../model.ts'
+import { hasRotationTaint, labelNode } from '../replace/node-labels.ts'
+import { type NodeWrite, releaseNode } from '../run/action.ts'
+import { isHeld } from '../run/node-step.ts'
+import { hasEnded } from '../run/operation-status.ts'
+import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../run/run-facts.ts'
+import { unguardNode } from './guards.ts'
+
+/** One write for each node that still carries something of ours. A node that is down is released too: nothing would come back for it. */
+export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedClusterObserved): NodeWrite[] {
+  // The same marks may belong to the operation of a second registration, which takes them off when it ends.
+  if (foreignMark !== undefined || duplicates.some((other) => holderOf(other) !== undefined)) return []
+  const cleanUp = (node: NodeFacts): NodeWrite | undefined => {
+    if (isHeld(node)) return releaseNode(node)
+    return hasRotationTaint(node) ? labelNode(node, 'uninitialized') : unguardNode(node)
+  }
+  return members.flatMap(({ node }) => (node && cleanUp(node)) ?? [])
+}
+
+/** Undefined: leave it as it is. An operation adds it with its claim. */
+export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: boolean): boolean | undefined {
+  const { cluster, operations, nodesKnown } = observed
+  if (hasFootprint || holderOf(cluster) !== undefined || cleanUpNodes(observed).length > 0) return true
+  const mayHaveLeftNodes = !nodesKnown && cluster.status?.lastError !== undefined
+  return mayHaveLeftNodes || !operations.every(hasEnded) ? undefined : false
+}
+
+export interface Obstacle {
+  readonly message: string
+  /** When the deletion goes ahead all the same. Absent while there is progress, which has deadlines of its own. */
+  readonly giveUpAt?: number
+}
+
+/** An obstacle that may never go away. Only a running operation is worth a whole `nodeTimeout`. */
+export function stuck({ cluster }: ManagedClusterObserved, why: string): Required<Obstacle> {
+  const { metadata, status } = cluster
+  const since = Math.max(momentOf(metadata.deletionTimestamp, 0), momentOf(status?.lastOperation?.finishedAt, 0))
+  const giveUpAt = since + (holderOf(cluster) === undefined ? PROVIDER_PATIENCE_MS : nodeTimeoutMs(cluster))
+  return { message: `${why}; at ${formatTimestamp(giveUpAt)} the deletion goes ahead without cleaning up`, giveUpAt }
+}
+
+/** A destroyed cluster has no nodes and no API left. */
+export const isDestroyed = ({ cluster }: ManagedClusterObserved): boolean =>
+  stateOf(cluster) === ClusterState.Destroying &&
+  cluster.status?.lastOperation?.phase === 'Succeeded' &&
+  !holderOf(cluster)
+
+/** What keeps the cleanup from starting. */
+export function cleanUpObstacle(observed: ManagedClusterObserved): Obstacle | undefined {
+  const { cluster, operations, nodesKnown, nodesError } = observed
+  if (!nodesKnown && nodesError !== undefined) return stuck(observed, `the nodes could not be read: ${nodesError}`)
+  const running = holderOf(cluster)?.name ?? operations.find((operation) => !hasEnded(operation))?.metadata.name
+  if (running !== undefined) return { message: `operation ${running} is cancelled, and gives its nodes back first` }
+  return nodesKnown ? undefined : { message: 'the nodes have not been read yet' }
+}

@@ -1,0 +1,41 @@
+/** What the ledger expects of new nodes, recorded with the claim of their batch: their predecessors may be gone when they join. */
+import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import { healthyDaemonSets } from '../../placement/daemons.ts'
+import type { Member, NodesObserved, Taint } from '../model.ts'
+import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../replace/ledger.ts'
+import type { RunFacts } from '../run/run-facts.ts'
+import { inheritanceOf, lastingTaints } from './inheritance.ts'
+
+export function withExpectations(facts: RunFacts, members: readonly Member[], { replacements, surges }: Ledger) {
+  const { observed } = facts
+  return {
+    replacements: replacements?.map((replacement) => {
+      const predecessor = members.find(({ name }) => name === replacement.replaces)
+      if (predecessor === undefined) return replacement
+      // A failed replacement passes on what it was to inherit, not the start-up taint that it is stuck with.
+      const { labels, taints } = replacementRecordOf(observed, predecessor) ?? inheritanceOf(predecessor)
+      return { ...replacement, ...(labels && { labels }), ...(taints && { taints }) }
+    }),
+    surges: surges?.map((surge) =>
+      surge.group === members[0]?.group ? { ...surge, taints: taintsOfGroup(observed, surge.group) } : surge,
+    ),
+    daemonSets: daemonSetsBefore(facts),
+  }
+}
+
+function taintsOfGroup(observed: NodesObserved, group: string): Taint[] {
+  const established = observed.members.filter((member) => member.group === group && !isInLedger(observed, member))
+  const taints = [
+    ...(surgeOf(observed, group)?.taints ?? []),
+    ...established.flatMap(({ node }) => lastingTaints(node)),
+  ]
+  return [...new Map(taints.map(({ key, effect }) => [`${key}:${effect}`, { key, effect }])).values()]
+}
+
+/** The list outlives an operation whose ledger is still open: a DaemonSet that fails on its replacement must not look unhealthy beforehand to the next. */
+function daemonSetsBefore({ observed, holder }: RunFacts): string[] | undefined {
+  const recorded = observed.cluster.status?.daemonSets
+  if (holder.batches !== undefined || observed.scheduling === undefined) return recorded
+  const names = [...new Set([...(recorded ?? []), ...healthyDaemonSets(observed.scheduling)])]
+  return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
+}
