@@ -607,6 +607,11 @@ spec:
                           maxLength: 64
                           type: string
                           default: 24h
+                    loadBalancerDelay:
+                      description: "Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise none."
+                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
+                      maxLength: 64
+                      type: string
                     onTimeout:
                       type: string
                       enum:
@@ -1070,7 +1075,7 @@ spec:
                       type: string
                   default: {}
                 notifications:
-                  description: Who is notified when an operation starts, freezes, resumes or ends.
+                  description: Who is notified when an operation starts, freezes, resumes or ends, or when the cluster goes to Alert.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - name
@@ -1094,7 +1099,7 @@ spec:
                           - pagerDuty
                         description: Message format.
                       events:
-                        description: "Events to send. Default: all, and `AutoFrozen` and `Failed` for `pagerDuty`, whose alert is always resolved by `Resumed` and `Succeeded`."
+                        description: "Events to send. Default: all but `Alert` and `Recovered`, which are about the cluster and name no operation; for `pagerDuty`, `AutoFrozen` and `Failed`. PagerDuty is always sent the events that resolve its alerts."
                         x-kubernetes-list-type: atomic
                         minItems: 1
                         maxItems: 16
@@ -1111,6 +1116,8 @@ spec:
                             - Refused
                             - Cancelled
                             - Superseded
+                            - Alert
+                            - Recovered
                           description: An event.
                       url:
                         description: "The URL, if it is not secret. Default for `pagerDuty`: https://events.pagerduty.com/v2/enqueue."
@@ -1797,6 +1804,31 @@ spec:
                         description: Kubernetes version of its predecessor.
                         minLength: 1
                         type: string
+                      labels:
+                        type: object
+                        description: Labels that it takes over from its predecessor.
+                        additionalProperties:
+                          type: string
+                      taints:
+                        description: Taints of its predecessor. With any other that repels pods, it is not in service.
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          description: A taint.
+                          type: object
+                          properties:
+                            key:
+                              description: Its key.
+                              type: string
+                            value:
+                              description: Its value.
+                              type: string
+                            effect:
+                              description: Its effect.
+                              type: string
+                          required:
+                            - key
+                            - effect
                     required:
                       - name
                       - replaces
@@ -1833,6 +1865,26 @@ spec:
                         description: Machines launched since then are replacements.
                         format: date-time
                         type: string
+                      taints:
+                        description: Taints of its earlier nodes. With any other that repels pods, a replacement is not in service.
+                        x-kubernetes-list-type: atomic
+                        type: array
+                        items:
+                          description: A taint.
+                          type: object
+                          properties:
+                            key:
+                              description: Its key.
+                              type: string
+                            value:
+                              description: Its value.
+                              type: string
+                            effect:
+                              description: Its effect.
+                              type: string
+                          required:
+                            - key
+                            - effect
                     required:
                       - group
                       - size
