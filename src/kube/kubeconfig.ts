@@ -52,10 +52,12 @@ function named(config: Fields, list: string, name: string | undefined, part: str
 export function parseKubeconfig(source: KubeconfigSource): Fields {
   try {
     // Merge keys work in kubectl too. Comparing keys, and keys that are collections, would take quadratic time.
-    return fieldsOf(parse(source.text, { merge: true, uniqueKeys: false, stringKeys: true, logLevel: 'error' }))
+    return fieldsOf(
+      parse(source.text, { merge: true, uniqueKeys: false, stringKeys: true, logLevel: 'error', prettyErrors: false }),
+    )
   } catch (cause) {
     // The parser's message quotes the offending line, which may contain a key.
-    const line = cause instanceof YAMLError && cause.linePos ? ` (line ${cause.linePos[0].line})` : ''
+    const line = cause instanceof YAMLError ? ` (line ${source.text.slice(0, cause.pos[0]).split('\n').length})` : ''
     throw new KubeconfigError(`kubeconfig: neither YAML nor JSON${line}`, { cause: new Error((cause as Error).name) })
   }
 }
