@@ -230,6 +230,18 @@ test.runIf(process.platform === 'linux')(
 )
 
 describe('list', () => {
+  test('shows why a bound lease is not ready', async () => {
+    answers['GET /v1/leases'] = json(200, [{ ...BOUND, ready: false, message: 'its node is lost' }])
+    expect((await kobe('list')).stdout).toMatch(new RegExp(`Bound \\(not ready\\).*\\n\\n${ID}: its node is lost\\n$`))
+  })
+
+  test('an administrator sees whose a lease is, and ends it with a reason', async () => {
+    expect((await kobe('release', ID, '--reason', 'left')).stdout).toBe(`${ID} released\n`)
+    answers['GET /v1/leases'] = json(200, [{ ...BOUND, requester: 'bob', policy: 'team' }])
+    expect((await kobe('list', '-A')).stdout).toMatch(/REQUESTER +POLICY\n.* bob +team\n$/)
+    expect(bench.server.requests.slice(-2).map(({ query }) => String(query))).toEqual(['reason=left', 'all=true'])
+  })
+
   test('says of a lease with an idle timeout that it may end early, and with -o wide when it was last used', async () => {
     const expires_at = new Date(Date.now() + 90 * 60_000 + 5_000).toISOString()
     const idle = { ...BOUND, expires_at, idle_timeout: '20s', last_heartbeat: '2026-01-05T12:00:00Z' }

@@ -89,23 +89,23 @@ export async function orphansAmong(
   const orphans: FileRecord[] = []
   for (const file of files) {
     const lease = listed.get(file.id)
-    if (lease === undefined ? await hasEnded(api, file, caller) : !isActive(lease)) orphans.push(file)
+    if (lease === undefined ? await hasEnded(file, caller) : !isActive(lease)) orphans.push(file)
   }
   return orphans
 }
 
 /** A lease that is missing from the caller's list may be someone else's: two policies can even know the same name. */
-async function hasEnded(api: KobeApi, file: FileRecord, caller: string | undefined): Promise<boolean> {
+async function hasEnded(file: FileRecord, caller: string | undefined): Promise<boolean> {
   if (file.identity !== undefined && file.identity !== caller) return false
-  const token = await (await writer()).tokenIn(file.path, file).catch((error: unknown) => {
+  const access = await (await writer()).accessIn(file.path, file).catch((error: unknown) => {
     // Removing the lease reports a file that cannot be read, and changes nothing.
     if (error instanceof KobeError) return undefined
     throw error
   })
-  if (token === undefined) return true
-  const status = await probeCluster(api.target, file.id, token)
-  // 404 comes from an ingress that does not route /connect.
-  return ENDED_STATUSES.includes(status) || (status === 404 && file.identity !== undefined)
+  if (access === undefined) return true
+  const status = await probeCluster(access)
+  // Without an answer, as after `kobe down --purge`, only a record that names the caller is known to be an orphan.
+  return status === undefined ? file.identity !== undefined : ENDED_STATUSES.includes(status)
 }
 
 export interface Cleanup {

@@ -5,17 +5,37 @@ import type { LeaseSummary } from '../client/api.ts'
 import type { Output, OutputFormat } from './output.ts'
 
 const HEADER = ['LEASE', 'POOL', 'PHASE', 'CLUSTER', 'LEFT', 'ALIAS']
-const WIDE_HEADER = [...HEADER, 'EXPIRES', 'LAST USE', 'WAITS FOR', 'ESTIMATE']
+const WIDE_HEADER = ['EXPIRES', 'LAST USE', 'WAITS FOR', 'ESTIMATE']
 
-export function printLeases(output: Output, format: OutputFormat, leases: readonly LeaseSummary[]): void {
+/** The cluster was lost, or an administrator ended the lease. */
+export const wasTakenAway = ({ reason }: LeaseSummary): boolean => reason === 'InstanceVanished' || reason === 'Revoked'
+
+export function printLeases(
+  output: Output,
+  format: OutputFormat,
+  leases: readonly LeaseSummary[],
+  allUsers = false,
+): void {
   const wide = format === 'wide'
-  const rows = leases.map((lease) => [...leaseRow(lease), ...(wide ? wideCells(lease) : [])])
-  output.table(wide ? WIDE_HEADER : HEADER, rows)
+  const owner = (...cells: string[]) => (allUsers ? cells : [])
+  const rows = leases.map((lease) => [
+    ...leaseRow(lease),
+    ...owner(lease.requester ?? '-', lease.policy ?? '-'),
+    ...(wide ? wideCells(lease) : []),
+  ])
+  output.table([...HEADER, ...owner('REQUESTER', 'POLICY'), ...(wide ? WIDE_HEADER : [])], rows)
+  const troubled = leases.filter((lease) => lease.ready === false || wasTakenAway(lease))
+  if (troubled.length > 0) output.line()
+  for (const { id, message, reason } of troubled) output.line(`${id}: ${message ?? reason}`)
 }
 
 function leaseRow(lease: LeaseSummary): readonly string[] {
-  const phase = lease.phase === 'Pending' && lease.queue_position ? `Pending (#${lease.queue_position})` : lease.phase
-  return [lease.id, lease.profile, phase, lease.cluster_name ?? '-', leftText(lease), lease.alias ?? '-']
+  return [lease.id, lease.profile, phaseText(lease), lease.cluster_name ?? '-', leftText(lease), lease.alias ?? '-']
+}
+
+function phaseText({ phase, queue_position, ready }: LeaseSummary): string {
+  if (phase === 'Pending' && queue_position) return `Pending (#${queue_position})`
+  return ready === false ? `${phase} (not ready)` : phase
 }
 
 /** `59m`, or `59m, 20s unused` for a lease that ends when it is not used for 20 s. */

@@ -112,6 +112,7 @@ const WORD_COLORS: Readonly<Record<string, number>> = {
   Healthy: GREEN,
   Ready: GREEN,
   current: GREEN,
+  'Bound (not ready)': YELLOW,
   Pending: YELLOW,
   Recycling: YELLOW,
   Creating: YELLOW,
@@ -127,6 +128,6 @@ const WORD_COLORS: Readonly<Record<string, number>> = {
 
 /** Colours states and dims the header. Padding is added afterwards, so columns stay aligned. */
 function paintCell(cell: string, row: number): string {
-  const code = row === 0 ? 2 : WORD_COLORS[cell.split(' ')[0] ?? '']
+  const code = row === 0 ? 2 : (WORD_COLORS[cell] ?? WORD_COLORS[cell.split(' ')[0] ?? ''])
   return code === undefined ? cell : `\u001b[${code}m${cell}\u001b[0m`
 }

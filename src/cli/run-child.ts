@@ -19,20 +19,24 @@ const MAX_TIMER_MS = 2 ** 31 - 1
 interface ChildOptions {
   readonly variables: Readonly<Record<string, string>>
   readonly gracePeriodMs: number
+  /** Stops the command as SIGTERM does. */
+  readonly stop: AbortSignal
 }
 
 export async function runChild(
   { cwd, onSignal, output }: Pick<CommandContext, 'cwd' | 'onSignal' | 'output'>,
   [program = '', ...args]: readonly string[],
-  { variables, gracePeriodMs }: ChildOptions,
+  { variables, gracePeriodMs, stop }: ChildOptions,
 ): Promise<number> {
   const child = spawn(program, args, { cwd, env: { ...processEnv(), ...variables }, stdio: 'inherit' })
   if (child.pid === undefined) return await exitCodeOf(child, output)
   const shutdown = createShutdown(child, child.pid, gracePeriodMs, output)
   const unsubscribe = onSignal(shutdown.onSignal)
+  stop.addEventListener('abort', shutdown.stop)
   try {
     return await exitCodeOf(child, output)
   } finally {
+    stop.removeEventListener('abort', shutdown.stop)
     await shutdown.stopDescendants()
     unsubscribe()
   }
@@ -65,15 +69,16 @@ function createShutdown(child: ChildProcess, pid: number, gracePeriodMs: number,
     tree.kill('SIGKILL')
     child.kill('SIGKILL')
   }
-  const forward = (signal: EndingSignal) => {
+  const forward = (signal: EndingSignal, verb = 'forwarded') => {
     tree.refresh()
     child.kill(signal)
     if (graceTimer !== undefined) return
     const grace = formatDuration(gracePeriodMs)
-    output.note(`kobe: forwarded ${signal} to ${program}; waiting up to ${grace} for it to exit`)
+    output.note(`kobe: ${verb} ${signal} to ${program}; waiting up to ${grace} for it to exit`)
     graceTimer = setTimeout(() => kill(`still running after ${grace}`), Math.min(gracePeriodMs, MAX_TIMER_MS))
   }
   return {
+    stop: (): void => forward('SIGTERM', 'sent'),
     onSignal(signal: EndingSignal): void {
       signals += 1
       if (signals >= SIGNALS_TO_FORCE) kill(`received ${signals} signals`)

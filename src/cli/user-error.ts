@@ -40,7 +40,7 @@ export const EXIT_MEANINGS: Readonly<Record<ExitCode, string>> = {
   10: 'the node operation was cancelled or superseded',
   11: 'rejected with no changes: another operation holds the cluster, its state does not allow this, or the settings are invalid',
   12: 'the cluster is not proven to be gone',
-  125: '`kobe with-lease` itself failed; other codes come from its command (126: not executable, 127: not found, 128 + n: killed by signal n)',
+  125: '`kobe with-lease` got no cluster, lost it, or failed otherwise; other codes come from its command (126: not executable, 127: not found, 128 + n: killed by signal n)',
   129: 'ended by a hangup (SIGHUP)',
   130: 'interrupted (SIGINT, Ctrl-C)',
   143: 'terminated (SIGTERM)',

@@ -15,7 +15,11 @@ interface Memo {
 
 interface Entry {
   readonly name?: string
-  readonly cluster?: { readonly server?: string; readonly extensions?: readonly { name?: string; extension?: Memo }[] }
+  readonly cluster?: {
+    readonly server?: string
+    readonly 'certificate-authority-data'?: string
+    readonly extensions?: readonly { name?: string; extension?: Memo }[]
+  }
   readonly user?: { readonly token?: string }
   readonly context?: { readonly cluster?: string; readonly user?: string }
 }

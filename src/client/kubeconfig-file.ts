@@ -20,6 +20,7 @@ import {
   withLease,
   withoutLease,
 } from './kubeconfig-entries.ts'
+import type { ClusterAccess } from './probe-cluster.ts'
 import { contentOf, linkTarget, saveFile, withLock, writing } from './save-file.ts'
 import { parseYaml, type UserFile } from './user-file.ts'
 
@@ -77,10 +78,13 @@ export async function addLease(path: string, lease: LeaseKubeconfig, stem: strin
 /** A damaged file is only a problem if the lease is in it. */
 const mentions = ({ text }: UserFile, { id }: LeaseMark): boolean => text.includes(shortId(id))
 
-/** Returns the lease's token, if the file has it. */
-export async function tokenIn(path: string, mark: LeaseMark): Promise<string | undefined> {
+/** Returns how the file reaches the lease's cluster, if it still does. */
+export async function accessIn(path: string, mark: LeaseMark): Promise<ClusterAccess | undefined> {
   const file = read(path)
-  return mentions(file, mark) ? entriesOf(await configOf(file), mark).user?.user?.token : undefined
+  if (!mentions(file, mark)) return undefined
+  const { cluster, user } = entriesOf(await configOf(file), mark)
+  const [server, token] = [cluster?.cluster?.server, user?.user?.token]
+  return server && token ? { server, token, caData: cluster?.cluster?.['certificate-authority-data'] } : undefined
 }
 
 export type Removal = 'file' | 'entries' | 'nothing'
@@ -103,5 +107,3 @@ export async function removeLease(path: string, mark: LeaseMark): Promise<Remova
     return 'entries'
   })
 }
-
-export { writePrivate } from './save-file.ts'

@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { inTurn, json } from '../../test/support/cli-bench.ts'
 import {
   type ScriptedAnswer,
   type ScriptedServer,
@@ -107,6 +108,39 @@ describe('a leased cluster', () => {
     expect((await ended.promise).reason).toBe('lease_ended')
     await cluster.release()
     expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(1)
+  })
+
+  describe('at the end of its scope', () => {
+    const VERSION = `GET /connect/${ID}/version`
+    const LOST = { id: ID, phase: 'Released', reason: 'InstanceVanished', message: 'cluster c-1 is lost: evicted' }
+    beforeEach(() => {
+      const kubeconfig = `  server: "${server.url}/connect/${ID}"\n  token: "guest"\n`
+      answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, kubeconfig })
+    })
+
+    test('rejects with the cause of a loss that the operator notices a moment later, and is released', async () => {
+      const cluster = await lease()
+      answers[VERSION] = json(502, {})
+      answers[`GET /v1/leases/${ID}`] = inTurn(json(200, BOUND), json(200, LOST))
+      const error = await failureOf(Promise.resolve(cluster[Symbol.asyncDispose]()))
+      expect(error).toMatchObject({ code: 'ended', why: LOST.message })
+      expect(cluster.signal.reason).toBe(error)
+      expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
+      expect(existsSync(cluster.kubeconfigPath)).toBe(false)
+    })
+
+    test('passes if the cluster comes back, or if Kobe cannot be asked', async () => {
+      const troubles: unknown[] = []
+      const cluster = await lease({ onTrouble: ({ why }) => troubles.push(why) })
+      answers[VERSION] = inTurn(json(502, {}), json(502, {}), json(200, {}))
+      answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, ready: false, message: 'OOMKilled' })
+      await cluster.check()
+      expect(troubles).toEqual(['OOMKilled'])
+      expect(sent(VERSION).map(({ headers }) => headers.authorization)).toEqual(Array(3).fill('Bearer guest'))
+      answers[VERSION] = answers[`GET /v1/leases/${ID}`] = json(503, {})
+      await cluster[Symbol.asyncDispose]()
+      expect(cluster.signal.aborted).toBe(false)
+    })
   })
 
   test('is extended by its TTL when its end is near; a refusal is told once and the cluster stays', async () => {

@@ -5,15 +5,16 @@ import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../api/duration.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
-import { createApi, type KobeApi, type LeaseDetail } from './api.ts'
+import { createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
-import { type KeepAlive, keepAlive } from './keep-alive.ts'
+import { keepAlive } from './keep-alive.ts'
 import { type LeaseBody, requestLease } from './lease-request.ts'
 import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
+import { watchLease } from './watch-lease.ts'
 
 export interface LeaseClusterOptions {
   /** Pool to lease from. */
@@ -48,12 +49,13 @@ export interface LeaseClusterOptions {
   readonly onRetry?: ((error: KobeError, pauseMs: number) => void) | undefined
   /** Called on each poll while waiting, with queue position, reason and estimate. */
   readonly onWaiting?: ((lease: LeaseDetail) => void) | undefined
-  /** A heartbeat failed and will be retried, or an extension was rejected. */
+  /** A heartbeat failed and will be retried, an extension was rejected, or the cluster is not ready. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
-  /** The lease ended before `release`, so the cluster is gone. */
+  /** The lease ended before `release`, so the cluster is gone. The error's `why` has the cause. */
   readonly onEnded?: ((error: KobeError) => void) | undefined
 }
 
+/** `await using` calls `check` and then `release`, so a scope whose cluster was lost rejects. */
 export interface LeasedCluster extends AsyncDisposable {
   /** Id of the lease. */
   readonly id: string
@@ -66,6 +68,10 @@ export interface LeasedCluster extends AsyncDisposable {
   readonly kubeconfigPath: string
   /** When the lease ends unless it is extended (RFC 3339). */
   readonly expiresAt: string | undefined
+  /** Aborts when the lease ends before `release`. Its reason is a `KobeError` `ended`, whose `why` has the cause. */
+  readonly signal: AbortSignal
+  /** Rejects with `KobeError` `ended` if the lease has ended, or the cluster is down and stays so for 15 seconds. */
+  check(): Promise<void>
   /** Releases the cluster. Idempotent, and not an error if the lease has already ended. */
   release(): Promise<void>
   /** With `verified`, after `release`: waits for the teardown receipt. Only `state: 'verified'` is proof. */
@@ -151,7 +157,8 @@ interface HeldLease {
 function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): LeasedCluster {
   const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
   const file = writeTemporary(lease)
-  const alive = keepAlive(api, { id, idleTimeoutMs, ...extensionOf(lease, options) })
+  const watch = watchLease(api, lease, options)
+  const alive = keepAlive(api, { id, idleTimeoutMs, ...extensionOf(lease, { ...options, onEnded: watch.end }) })
   const remove = () =>
     file.remove().catch((error: unknown) => {
       if (!(error instanceof KobeError)) throw error
@@ -159,9 +166,13 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
     })
   let released: Promise<void> | undefined
   const release = () => {
-    released ??= stopAndRelease(api, { id, alive, remove })
+    watch.stop()
+    released ??= alive.stop().then(async () => {
+      await Promise.all([remove(), releaseLease(api, id)])
+    })
     return released
   }
+  const check = async () => (released === undefined ? await watch.check() : undefined)
   return {
     id,
     pool,
@@ -171,10 +182,18 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
     get expiresAt() {
       return alive.expiresAt
     },
+    signal: watch.signal,
+    check,
     release,
     receipt: (waiting) => waitForReceipt(api, id, waiting),
     acknowledgeReceipt: () => api.call('acknowledgeReceipt', { params: { id } }),
-    [Symbol.asyncDispose]: release,
+    async [Symbol.asyncDispose]() {
+      try {
+        await check()
+      } finally {
+        await release()
+      }
+    },
   }
 }
 
@@ -191,32 +210,32 @@ export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
   }
 }
 
-async function stopAndRelease(
-  api: KobeApi,
-  { id, alive, remove }: { readonly id: string; readonly alive: KeepAlive; readonly remove: () => Promise<void> },
-): Promise<void> {
-  await alive.stop()
-  await Promise.all([remove(), releaseLease(api, id)])
-}
-
 const RELEASE_ATTEMPTS = 5
 
-/** Returns whether the lease existed. Retries transient errors, then throws the last `KobeError`. */
-export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal): Promise<boolean> {
+/**
+ * Returns whether the lease existed. Retries transient errors, then throws the last `KobeError`. The holder of someone
+ * else's lease gets to read `reason`.
+ */
+export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal, reason?: string): Promise<boolean> {
+  const input = { params: { id }, query: reason === undefined ? {} : { reason } }
   for (let attempt = 1; attempt < RELEASE_ATTEMPTS; attempt += 1) {
     try {
-      return await releaseOnce(api, id, signal)
+      return await releaseOnce(api, input, signal)
     } catch (error) {
       if (!isRetryable(error)) throw error
       await pause(200 * 2 ** attempt, undefined, { signal })
     }
   }
-  return await releaseOnce(api, id, signal)
+  return await releaseOnce(api, input, signal)
 }
 
-async function releaseOnce(api: KobeApi, id: string, signal: AbortSignal | undefined): Promise<boolean> {
+async function releaseOnce(
+  api: KobeApi,
+  input: Input<'releaseLease'>,
+  signal: AbortSignal | undefined,
+): Promise<boolean> {
   try {
-    await api.call('releaseLease', { params: { id } }, { signal, timeoutMs: ATTEMPT_TIMEOUT_MS })
+    await api.call('releaseLease', input, { signal, timeoutMs: ATTEMPT_TIMEOUT_MS })
     return true
   } catch (error) {
     if (error instanceof KobeError && error.status === 404) return false

@@ -77,8 +77,11 @@ async function transfer(
       })
       // Replaces the first timeout once the socket is connected.
       outgoing.setTimeout(timeoutMs, () => {
-        const ms = outgoing.socket?.connecting ? connectMs : timeoutMs
-        outgoing.destroy(Object.assign(new Error(`no response within ${ms / 1000} s`), { code: 'ETIMEDOUT' }))
+        const connected = outgoing.socket?.connecting !== true
+        const ms = connected ? timeoutMs : connectMs
+        outgoing.destroy(
+          Object.assign(new Error(`no response within ${ms / 1000} s`), { code: 'ETIMEDOUT', connected }),
+        )
       })
       outgoing.on('error', reject)
       outgoing.end(payload)

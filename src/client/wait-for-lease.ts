@@ -20,7 +20,7 @@ export interface WaitOptions {
   readonly longPollSeconds?: number
 }
 
-const ENDED: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
+export const ENDED_PHASES: ReadonlySet<string> = new Set(['Released', 'Expired', 'Recycling', 'Quarantined'])
 const MIN_POLL_INTERVAL_MS = 1_000
 const STALL_CHECK_INTERVAL_MS = 10_000
 
@@ -49,7 +49,7 @@ export async function waitForLease(api: KobeApi, id: string, options: WaitOption
 async function checkLease(lease: LeaseDetail | undefined, options: WaitOptions): Promise<UsableLease | undefined> {
   if (lease === undefined) return undefined
   if (isUsable(lease)) return lease
-  if (ENDED.has(lease.phase)) throw ended(lease)
+  if (ENDED_PHASES.has(lease.phase)) throw ended(lease)
   await options.onWaiting?.(lease)
   return undefined
 }

@@ -1,22 +1,39 @@
+import type { LeaseSummary } from '../../client/api.ts'
 import { defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
-import { printLeases } from '../lease-table.ts'
+import { printLeases, wasTakenAway } from '../lease-table.ts'
+import type { Output } from '../output.ts'
 
 export const listCommand = defineCommand({
   examples: [
     ['kobe list', 'your bound and pending leases'],
     ['kobe list --all -o wide', 'include ended leases, reasons and times'],
+    ['kobe list --all-users', "everybody's leases, for an administrator"],
   ],
-  options: [{ flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' }],
+  options: [
+    { flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' },
+    { flags: '-A, --all-users', description: "include other users' leases; needs the verb `view` under `leases`" },
+  ],
   async run(context, input) {
     const { output, format, signal } = context
-    const all = await (await context.api()).call('listLeases', {}, { signal })
+    const allUsers = input.options['allUsers'] === true
+    const all = await (await context.api()).call('listLeases', allUsers ? { query: { all: 'true' } } : {}, { signal })
     const leases = input.options['all'] === true ? all : all.filter(isActive)
     if (format === 'json' || format === 'yaml') await output.data(leases, format)
-    else if (leases.length > 0) printLeases(output, format, leases)
-    else output.hint('You have no leases. Create one with `kobe lease <pool>`.')
-    const receipts = all.filter((lease) => !isActive(lease) && lease.cleanup_mode && lease.cluster_name).length
-    if (receipts > 0) output.hint(`${receipts} ended lease(s) with a verified cleanup: see \`kobe receipt\`.`)
+    else if (leases.length > 0) printLeases(output, format, leases, allUsers)
+    else output.hint(allUsers ? 'There are no leases.' : 'You have no leases. Create one with `kobe lease <pool>`.')
+    if (!allUsers)
+      hintAtEnded(
+        output,
+        all.filter((lease) => !isActive(lease)),
+        input.options['all'] === true,
+      )
     return 0
   },
 })
+
+function hintAtEnded(output: Output, ended: readonly LeaseSummary[], areListed: boolean): void {
+  for (const { id, message } of areListed ? [] : ended.filter(wasTakenAway)) output.hint(`${id} has ended: ${message}`)
+  const receipts = ended.filter((lease) => lease.cleanup_mode && lease.cluster_name).length
+  if (receipts > 0) output.hint(`${receipts} ended lease(s) with a verified cleanup: see \`kobe receipt\`.`)
+}

@@ -1,5 +1,5 @@
 import { releaseLease } from '../../client/lease-cluster.ts'
-import { defineCommand } from '../define-command.ts'
+import { defineCommand, stringOption } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 import { cleanUp, filesOf, orphansAmong } from '../lease-files.ts'
 import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
@@ -8,10 +8,13 @@ export const releaseCommand = defineCommand({
   details: [
     'Also takes the lease out of its kubeconfig, and deletes the file if Kobe created it and it holds nothing else.',
     'Releasing a lease ID that is already gone is not an error.',
+    '',
+    "With the verb `release` under `leases` in your AccessPolicy, the ID may be that of someone else's lease.",
   ].join('\n'),
   examples: [
     ['kobe release', 'your only lease'],
     ['kobe release dev', 'the lease named dev'],
+    ['kobe release lease-0123456789ab --reason "left the team"', "someone else's lease"],
   ],
   args: [
     {
@@ -21,11 +24,12 @@ export const releaseCommand = defineCommand({
       complete: 'lease',
     },
   ],
+  options: [{ flags: '--reason <text>', description: "what the holder is told, if the lease is someone else's" }],
   async run(context, input) {
     const { output, format, signal } = context
     const api = await context.api()
     const id = await findLease(context, input.args[0])
-    const status = (await releaseLease(api, id, signal)) ? 'released' : 'not_found'
+    const status = (await releaseLease(api, id, signal, stringOption(input, 'reason'))) ? 'released' : 'not_found'
     const files = filesOf(context, api, [id])
     // Someone else's lease is not found either, and its kubeconfig is still in use.
     const { removed, updated } = await cleanUp(

@@ -4,7 +4,7 @@ import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
 import { durationOption } from '../duration-option.ts'
-import { asUserError } from '../handle-error.ts'
+import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { reportRetry } from '../report-retry.ts'
@@ -26,8 +26,11 @@ export const withLeaseCommand = defineCommand({
     'When the command exits, the cluster is released and the kubeconfig removed. If kobe itself is killed, the lease expires after',
     '--idle-timeout.',
     '',
-    "Exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not executable,",
-    '127: it was not found.',
+    'If the lease ends or its cluster is lost, kobe says why, stops the command as for SIGTERM, and exits with 125. It also exits',
+    'with 125 if the cluster is down when the command ends and is not back within 15 seconds.',
+    '',
+    "Otherwise exits with the command's exit code, or 128 + n if signal n killed it; 125: kobe failed, 126: the command is not",
+    'executable, 127: it was not found.',
   ].join('\n'),
   examples: [
     ['kobe with-lease ci-small -- kubectl get ns', 'one command'],
@@ -96,19 +99,22 @@ async function runWithLease(
     onRetry: reportRetry(output),
     onWaiting: reportWaiting(context, options.waitTimeoutMs),
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
-    onEnded: (error) => output.note(`kobe: the cluster is gone: ${error.message}`),
+    onEnded: (error) => output.note(errorLines({ message: 'the cluster is gone', why: error.why, fix: undefined })),
   }).finally(output.progressDone)
   output.hint(`${cluster.id}: cluster ${cluster.clusterName} until ${cluster.expiresAt ?? 'it is released'}`)
   let exitCode: number
+  let loss: unknown
   try {
     exitCode = signal.aborted
       ? interruptCode(signal)
-      : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs })
+      : await runChild(context, command, { variables: variablesOf(cluster), gracePeriodMs, stop: cluster.signal })
+    loss = signal.aborted ? undefined : await cluster.check().catch((error: unknown) => error)
   } finally {
     await releaseCluster(context, cluster, options.idleTimeout)
   }
   if (receiptFile !== undefined && !signal.aborted) await saveReceipt(context, cluster, receiptFile)
   else if (options.verified) output.hint(`\`kobe receipt ${cluster.id} --wait\` shows the proof of its cleanup`)
+  if (loss !== undefined) throw loss
   return exitCode
 }
 
@@ -143,7 +149,7 @@ function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: Lease
 async function releaseCluster({ output }: CommandContext, cluster: LeasedCluster, idleTimeout: string): Promise<void> {
   try {
     await cluster.release()
-    output.hint(`${cluster.id} released`)
+    if (!cluster.signal.aborted) output.hint(`${cluster.id} released`)
   } catch (error) {
     const known = asUserError(error)
     if (known === undefined) throw error
