@@ -37,7 +37,11 @@ export async function keepWorkloadsOff(context: MigrationContext, installCrds: (
 
 async function predatesWorkloads(client: KubeClient): Promise<boolean> {
   const name = `${CLUSTER_POOLS.plural}.${CLUSTER_POOLS.group}`
-  const crd = await getIfPresent(client, CUSTOM_RESOURCE_DEFINITIONS, { name })
+  const crd = await getIfPresent(client, CUSTOM_RESOURCE_DEFINITIONS, { name }).catch((error: unknown) => {
+    // The embedded host answers so for a damaged object. It has reported that, and installing the CRD repairs it.
+    if (isKubeError(error, 'ServerError') && error.details.kind === CUSTOM_RESOURCE_DEFINITIONS.plural) return undefined
+    throw error
+  })
   const field = (schema: unknown, key: string): unknown =>
     isRecord(schema) && isRecord(schema['properties']) ? schema['properties'][key] : undefined
   const embedded = ['spec', 'backend', 'embedded'].reduce(field, crd?.spec.versions[0]?.schema.openAPIV3Schema)
