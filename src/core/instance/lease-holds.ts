@@ -37,5 +37,6 @@ export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause 
 function getsBindingBack({ metadata, status }: ClusterInstance, lease: ClusterLease): boolean {
   const { binding, clusterName } = lease.status ?? {}
   if (binding) return false
-  return clusterName ? clusterName === metadata.name : status?.phase === InstancePhase.Leased && Boolean(status.binding)
+  if (clusterName) return clusterName === metadata.name
+  return status?.phase === InstancePhase.Leased && status.binding?.lease.uid === lease.metadata.uid
 }

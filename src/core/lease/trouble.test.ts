@@ -103,6 +103,11 @@ describe('a bound lease whose status was edited', () => {
     },
   )
 
+  test('does not keep a member that carries the binding of another lease', () => {
+    const foreign = { ...member, status: { ...member.status, binding: aBinding(member, 'lease-9') } }
+    expect(memberPass(withStatus(NEW_LEASE_STATUS), RUNNING, foreign).status.phase).toBe('Recycling')
+  })
+
   test.each(pending)('to %s ends rather than take another member when its own is going', (_name, status) => {
     const going = { ...member, status: recyclingStatus(member, { reason: 'DataLost', message: 'gone' }, T0) }
     const { lease, actions } = leasePass(withStatus(status), going)
