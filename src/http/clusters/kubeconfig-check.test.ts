@@ -50,6 +50,7 @@ describe('a kubeconfig that is sent', () => {
     ['a file with a token, as client-node calls it', config({ user: { 'token-file': 'a' } }), 'token-file'],
     ['a program behind a merge key', 'users: [{name: u, user: {<<: {exec: {command: x}}}}]', 'users[].user.exec'],
     ['too many keys', Array.from({ length: 8000 }, (_, index) => `k${index}: 1`).join('\n'), '5000 YAML tokens'],
+    ['a scalar of too many lines', `a: |\n${' x\n'.repeat(6000)}`, '5000 YAML tokens or lines'],
     ['too deep a nesting', '['.repeat(100_000), '5000 YAML tokens'],
     ['too much text', config({ user: { token: 'x'.repeat(300_000) } }), '256 KiB'],
     ['plain HTTP', config({ cluster: { server: 'http://10.0.0.1' } }), 'https://'],

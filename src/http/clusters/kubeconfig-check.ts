@@ -31,7 +31,7 @@ export const isHttpsUrl = (text: string): boolean => URL.parse(text)?.protocol =
 /** Returns why the kubeconfig is rejected, if it is. Never quotes the content. */
 export function refuseKubeconfig(text: string): string | undefined {
   if (Buffer.byteLength(text) > MAX_KIB * 1024) return `it is larger than ${MAX_KIB} KiB; ${SMALLER}`
-  if (hasTooManyTokens(text)) return `it has more than ${MAX_TOKENS} YAML tokens; ${SMALLER}`
+  if (hasTooManyTokens(text)) return `it has more than ${MAX_TOKENS} YAML tokens or lines; ${SMALLER}`
   try {
     // The fields come first, because making the connection would read the files that they name.
     const refused = refusedField(parseKubeconfig({ text }))
@@ -44,7 +44,9 @@ export function refuseKubeconfig(text: string): string | undefined {
   }
 }
 
+/** Each line counts too, because one token can be a scalar of many lines. */
 function hasTooManyTokens(text: string): boolean {
+  if (text.split('\n', MAX_TOKENS + 1).length > MAX_TOKENS) return true
   let count = 0
   for (const _token of new Lexer().lex(text)) if (++count > MAX_TOKENS) return true
   return false
