@@ -11,6 +11,7 @@ export const INTERNAL_ERROR = codes(530)
 const BY_REASON: Partial<Record<ApiErrorReason, typeof INTERNAL_ERROR>> = {
   unauthorized: codes(401),
   rate_limited: codes(429),
+  server_busy: codes(429),
   bad_request: codes(430),
   body_too_large: codes(430),
   request_timeout: codes(430),
