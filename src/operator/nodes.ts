@@ -5,7 +5,6 @@ import { CONFIG_MAPS } from '../api/core-resources.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import { processEnv } from '../config.ts'
 import type { NodeCaches } from '../controllers/cluster/caches.ts'
 import { BY_CLUSTER } from '../controllers/cluster/caches.ts'
 import { createClusterController } from '../controllers/cluster/controller.ts'
@@ -27,7 +26,7 @@ import type { FallbackOptions } from '../kube/fallback-client.ts'
 import { createInformer } from '../kube/informer.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
-import { proxyFor } from '../net/proxy.ts'
+import { environmentProxy } from '../net/request.ts'
 import type { Provider } from '../providers/provider.ts'
 import { ownWritesOf } from './caches.ts'
 import { createProviders } from './catalog.ts'
@@ -112,7 +111,7 @@ export function createNodeDeps(options: NodeDepsOptions): NodeDeps {
       checked: (result) => meter.checked(result),
     }),
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
-    proxyFor: (url: URL) => proxyFor(url, processEnv()),
+    proxyFor: environmentProxy,
     random: Math.random,
     ownNode,
   })

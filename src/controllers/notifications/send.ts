@@ -7,7 +7,7 @@ import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { readClusterSecret, UnusableSecret } from '../../kube/cluster-secret.ts'
 import { retryAfterSeconds } from '../../kube/http-request.ts'
-import { PostError, type PostResponse, post } from '../../net/post.ts'
+import { type OutsideResponse, RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 
 export interface SendDeps {
@@ -40,7 +40,7 @@ export async function sendNotification(
     const { url, routingKey, signingKeys, ca } = await readEndpoint(deps.client, cluster, receiver)
     const body = JSON.stringify({ ...payloadFor(receiver.type, cluster, notification), routing_key: routingKey })
     const signature = signingKeys && signatureHeaders(signingKeys, notification.id, deps.clock.now(), body)
-    const response = await post(url.href, {
+    const response = await request(url.href, {
       body,
       headers: { 'content-type': 'application/json', ...signature },
       signal: AbortSignal.any([stop, timeout]),
@@ -51,12 +51,12 @@ export async function sendNotification(
     return resultOf(response)
   } catch (error) {
     if (timeout.aborted) return { state: 'failed', error: `no answer within ${TIMEOUT_SECONDS} s` }
-    if (error instanceof PostError) return { state: 'failed', error: `no answer (${error.message})` }
+    if (error instanceof RequestError) return { state: 'failed', error: `no answer (${error.message})` }
     return { state: 'failed', error: error instanceof Error ? error.message : String(error) }
   }
 }
 
-function resultOf({ status, headers }: PostResponse): SendResult {
+function resultOf({ status, headers }: OutsideResponse): SendResult {
   if (status < 300) return { state: 'sent' }
   return {
     state: REJECTIONS.includes(status) ? 'rejected' : 'failed',

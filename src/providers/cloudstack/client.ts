@@ -7,7 +7,7 @@ import { once } from '../../base/once.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { cloudStackSignature, cloudStackTime } from '../../net/cloudstack-signature.ts'
-import { PostError, type PostResponse, post } from '../../net/post.ts'
+import { type OutsideResponse, RequestError, request } from '../../net/request.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
 import { readSecret, readSecretKeys } from '../read-secret.ts'
 import { parseJson } from '../response-parser.ts'
@@ -79,7 +79,7 @@ export class CloudStackClient {
     return { apikey: secret(API_KEY).trim(), secretKey: secret(SECRET_KEY).trim(), ca }
   })
 
-  async #post(command: string, params: Params): Promise<PostResponse> {
+  async #post(command: string, params: Params): Promise<OutsideResponse> {
     const { url, timeout } = this.settings
     const { apikey, secretKey, ca } = await this.#credentials()
     const expires = cloudStackTime(this.deps.clock.now() + EXPIRES_IN_MS)
@@ -89,9 +89,16 @@ export class CloudStackClient {
     const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
     const headers = { 'content-type': 'application/x-www-form-urlencoded; charset=UTF-8' }
     try {
-      return await post(url, { body: form.toString(), headers, signal, ca, maxResponseBytes: MAX_RESPONSE_BYTES })
+      return await request(url, {
+        body: form.toString(),
+        headers,
+        signal,
+        ca,
+        proxy: undefined,
+        maxResponseBytes: MAX_RESPONSE_BYTES,
+      })
     } catch (cause) {
-      if (!(cause instanceof PostError)) throw cause
+      if (!(cause instanceof RequestError)) throw cause
       const why = signal.aborted ? `within ${timeout}` : `(${cause.message})`
       const message = `CloudStack ${command}: no answer from ${new URL(url).origin} ${why}`
       throw new ProviderError('Transient', message, { cause })

@@ -1,5 +1,5 @@
 /** The two ways to reach etcd and the API server on a VM: directly with a client certificate, or with curl over SSH. */
-import { Agent, type buildConnector, request } from 'undici'
+import { RequestError, type RequestOptions, request } from '../../net/request.ts'
 import { ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 import type { CloudStackClient } from './client.ts'
@@ -27,10 +27,10 @@ export async function probesFor(cloud: CloudStackClient, vms: readonly Vm[]): Pr
   const readyzUrl = (vm: Vm): string => `https://${addressOf(vm)}:${apiServerPort}/readyz`
   if (etcdSecretRef !== undefined) {
     const secret = await cloud.secretKeys(etcdSecretRef.name)
-    const tls = { ca: secret('ca.crt'), cert: secret('tls.crt'), key: secret('tls.key') }
+    const tls = { ca: secret('ca.crt'), clientCertificate: { cert: secret('tls.crt'), key: secret('tls.key') } }
     return {
       etcd: (vm, path, body) => fetchText(`https://${addressOf(vm)}:${etcdPort}${path}`, tls, body),
-      readyz: (vm) => fetchText(readyzUrl(vm), { rejectUnauthorized: false }),
+      readyz: (vm) => fetchText(readyzUrl(vm), { skipVerification: true }),
     }
   }
   const { etcdCertificateDir } = requireSsh(cloud)
@@ -46,16 +46,15 @@ export async function probesFor(cloud: CloudStackClient, vms: readonly Vm[]): Pr
   }
 }
 
-async function fetchText(url: string, tls: buildConnector.BuildOptions, body?: string): Promise<string> {
+type Tls = Pick<RequestOptions, 'ca' | 'clientCertificate' | 'skipVerification'>
+
+async function fetchText(url: string, tls: Tls, body?: string): Promise<string> {
   const signal = AbortSignal.timeout(TIMEOUT_SECONDS * 1000)
-  const dispatcher = new Agent({ connect: { ...tls, signal }, maxResponseSize: 1 << 20, allowH2: false })
   try {
-    const response = await request(url, { method: body ? 'POST' : 'GET', body: body ?? null, signal, dispatcher })
-    return await response.body.text()
-  } catch (cause) {
-    const why = signal.aborted ? `no answer within ${TIMEOUT_SECONDS} s` : oneLine(String(cause))
-    throw new ProviderError('Transient', `${url}: ${why}`, { cause })
-  } finally {
-    await dispatcher.destroy()
+    return (await request(url, { ...tls, body, signal, proxy: undefined, maxResponseBytes: 1 << 20 })).text
+  } catch (error) {
+    if (!(error instanceof RequestError)) throw error
+    const why = signal.aborted ? `no answer within ${TIMEOUT_SECONDS} s` : oneLine(String(error.cause))
+    throw new ProviderError('Transient', `${url}: ${why}`, { cause: error })
   }
 }

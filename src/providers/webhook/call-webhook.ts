@@ -13,7 +13,7 @@ import { isRecord } from '../../base/is-record.ts'
 import type { KubeClient } from '../../kube/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
-import { PostError, post } from '../../net/post.ts'
+import { RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
 import { readSecret } from '../read-secret.ts'
@@ -76,16 +76,17 @@ async function send(
 ): Promise<HttpAnswer> {
   const signal = AbortSignal.timeout(parseDuration(timeout) ?? 0)
   try {
-    const response = await post(url, {
+    const response = await request(url, {
       headers: { ...headers, 'content-type': 'application/json' },
       body,
       signal,
       ca,
+      proxy: undefined,
       maxResponseBytes: MAX_RESPONSE_MIB * 2 ** 20,
     })
     return answerOf(response.status, response.headers, response.text)
   } catch (cause) {
-    if (!(cause instanceof PostError)) throw cause
+    if (!(cause instanceof RequestError)) throw cause
     if (cause.tooLarge) throw invalidResponse(`it is larger than ${MAX_RESPONSE_MIB} MiB`)
     const why = signal.aborted ? `within ${timeout}` : `(${cause.message})`
     throw new ProviderError('Transient', `${title}: no answer ${why}`, { cause })

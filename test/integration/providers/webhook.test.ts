@@ -146,7 +146,7 @@ describe('other servers', () => {
 
   test.each<[string, string, ScriptedAnswer]>([
     ['no answer within 1s', 'Transient', () => undefined],
-    ['no answer (UND_ERR_SOCKET)', 'Transient', (request) => request.cut()],
+    ['no answer (ECONNRESET)', 'Transient', (request) => request.cut()],
     ['is not JSON', 'Transient', (_, response) => response.end('<html>')],
     ['larger than 16 MiB', 'Transient', (_, response) => response.end(Buffer.alloc(17 * 2 ** 20))],
     ["required property 'machines'", 'Transient', json(200, {})],

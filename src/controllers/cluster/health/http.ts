@@ -1,7 +1,8 @@
 /** A URL that has to answer with a certain status. */
 
+import { shownUrl } from '../../../net/request.ts'
 import type { AsyncCheck } from './check.ts'
-import { ask, shownUrl } from './http-request.ts'
+import { ask } from './http-request.ts'
 
 export const http: AsyncCheck = async ({ http: block }, { cluster }, attempt) => {
   if (block === undefined) return 'it has no block http'

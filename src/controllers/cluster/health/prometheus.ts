@@ -1,7 +1,8 @@
 /** One number out of Prometheus, compared. Everything but one number is unhealthy: a gap in the data is no good news. */
 import type { Comparison } from '../../../api/v1alpha1/health-check.ts'
+import { type OutsideResponse, shownUrl } from '../../../net/request.ts'
 import type { AsyncCheck } from './check.ts'
-import { type Answer, ask, shownUrl } from './http-request.ts'
+import { ask } from './http-request.ts'
 
 const HOLDS: Readonly<Record<Comparison, (number: number, wanted: number) => boolean>> = {
   Below: (number, wanted) => number < wanted,
@@ -24,7 +25,7 @@ export const prometheus: AsyncCheck = async ({ prometheus: block }, { cluster },
 
 type QueryResult = { readonly number: number } | { readonly wrong: string }
 
-function numberIn({ status, text }: Answer): QueryResult {
+function numberIn({ status, text }: OutsideResponse): QueryResult {
   const body = parsed(text)
   if (status !== 200) return { wrong: `answers ${status}${saidIn(body)}` }
   if (body === undefined || body.status !== 'success') return { wrong: `no result of a query${saidIn(body)}` }

@@ -1,7 +1,8 @@
 /** Addons in order, each whole before the next. */
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
+import { shownUrl } from '../../../net/request.ts'
 import { contentHash } from './content-hash.ts'
-import { type FetchResult, shownUrl } from './fetch/fetch-public.ts'
+import type { FetchResult } from './fetch/fetch-public.ts'
 import { applyManifest } from './manifest/apply-manifest.ts'
 import type { SetupContext } from './setup-context.ts'
 import { DONE, failed, type StepResult, waiting } from './step-result.ts'

@@ -3,8 +3,13 @@ import { createTestCertificates } from '../../../../../test/support/certificates
 import { FakeClock } from '../../../../../test/support/fake-clock.ts'
 import { type ScriptedServer, startScriptedServer } from '../../../../../test/support/scripted-server.ts'
 import { systemClock } from '../../../../kube/clock.ts'
+import type { RequestOptions } from '../../../../net/request.ts'
 import { createPublicFetch, FETCH_TIMEOUT_MS, MAX_BODY_BYTES, type PublicFetchDeps } from './fetch-public.ts'
 import { addressRefusal } from './public-address.ts'
+
+const PUBLIC = { address: '93.184.215.14', family: 4 }
+const PRIVATE = { address: '10.0.0.5', family: 4 }
+const ADDON = 'https://addons.example.com/a'
 
 let server: ScriptedServer
 let port: string
@@ -24,11 +29,28 @@ function fetcher(more: Partial<PublicFetchDeps> = {}) {
   return createPublicFetch({
     clock: systemClock,
     ca,
+    proxyFor: () => undefined,
     hostRefusal: () => undefined,
     addressRefusal: (address) => (address === '127.0.0.1' ? undefined : addressRefusal(address)),
     resolve: async () => [{ address: '127.0.0.1', family: 4 }],
     ...more,
   })
+}
+
+/** Applies the real rules, records what would be requested, and opens nothing. */
+function recorder(more: Partial<PublicFetchDeps> = {}, location?: string) {
+  const sent: (RequestOptions & { url: string })[] = []
+  const fetch = createPublicFetch({
+    clock: systemClock,
+    proxyFor: () => undefined,
+    resolve: async () => [PUBLIC],
+    async request(url, options) {
+      sent.push({ url, ...options })
+      return { status: location === undefined ? 200 : 302, headers: { location }, text: '' }
+    },
+    ...more,
+  })
+  return { fetch, sent }
 }
 
 test('the text of an answer is read over verified TLS', async () => {
@@ -67,31 +89,38 @@ describe('by the usual rules', () => {
     ['https://kubernetes.default.svc/', 'local network or the cluster'],
     ['not a url', 'not a URL'],
   ])('%s is refused: %s', async (url, reason) => {
-    const result = await createPublicFetch({ clock: systemClock })(url)
-    expect(result).toMatchObject({ state: 'refused', reason: expect.stringContaining(reason) })
+    const { fetch, sent } = recorder()
+    expect(await fetch(url)).toMatchObject({ state: 'refused', reason: expect.stringContaining(reason) })
+    expect(sent).toEqual([])
   })
 })
 
-test('a name with one private address among public ones is refused, and nothing is connected to', async () => {
-  const before = server.connections()
-  const resolve = async () => [
-    { address: '127.0.0.1', family: 4 },
-    { address: '10.0.0.5', family: 4 },
-  ]
-  expect(await fetcher({ resolve })(`https://localhost:${port}/`)).toEqual({
-    state: 'refused',
-    reason: 'localhost: 10.0.0.5 is a private address',
-  })
-  expect(server.connections()).toBe(before)
-})
+test.each([undefined, new URL('http://proxy.test')])(
+  'a name with one private address is refused, with proxy %s',
+  async (proxy) => {
+    const { fetch, sent } = recorder({ resolve: async () => [PUBLIC, PRIVATE], proxyFor: () => proxy })
+    expect(await fetch(ADDON)).toEqual({
+      state: 'refused',
+      reason: 'addons.example.com: 10.0.0.5 is a private address',
+    })
+    expect(sent).toEqual([])
+  },
+)
 
 test('a name is looked up once per connection, so an answer that changes after the check is never used', async () => {
   let lookups = 0
-  const resolve = async () => [{ address: lookups++ === 0 ? '127.0.0.1' : '10.0.0.5', family: 4 }]
-  const fetch = fetcher({ resolve })
-  expect((await fetch(`https://localhost:${port}/`)).state).toBe('answered')
-  expect(lookups).toBe(1)
-  expect((await fetch(`https://localhost:${port}/`)).state).toBe('refused')
+  const { fetch, sent } = recorder({ resolve: async () => [lookups++ === 0 ? PUBLIC : PRIVATE] })
+  expect((await fetch(ADDON)).state).toBe('answered')
+  const used = await new Promise((resolve) => sent[0]?.lookup?.('any', { all: true }, (_error, all) => resolve(all)))
+  expect([used, lookups]).toEqual([[PUBLIC], 1])
+  expect((await fetch(ADDON)).state).toBe('refused')
+})
+
+test('a name that only the proxy can resolve is fetched through it', async () => {
+  const proxy = new URL('http://proxy.test')
+  const { fetch, sent } = recorder({ resolve: () => Promise.reject(new Error('ENOTFOUND')), proxyFor: () => proxy })
+  expect((await fetch(ADDON)).state).toBe('answered')
+  expect(sent).toMatchObject([{ url: ADDON, proxy }])
 })
 
 describe('redirects', () => {
@@ -110,12 +139,9 @@ describe('redirects', () => {
     ['https://169.254.169.254/latest/meta-data', 'link-local'],
     ['https://[::1]/', 'loopback'],
   ])('to %s are refused: %s', async (location, reason) => {
-    redirectTo(location)
-    const fetch = fetcher()
-    expect(await fetch(`https://localhost:${port}/a`)).toMatchObject({
-      state: 'refused',
-      reason: expect.stringContaining(reason),
-    })
+    const { fetch, sent } = recorder({}, location)
+    expect(await fetch(ADDON)).toMatchObject({ state: 'refused', reason: expect.stringContaining(reason) })
+    expect(sent.map(({ url }) => url)).toEqual([ADDON])
   })
 
   test('end after five', async () => {
@@ -150,14 +176,14 @@ test('a body that does not end is given up at the deadline', async () => {
 
 test('a look-up that does not end is given up at the deadline', async () => {
   const clock = new FakeClock()
-  const result = fetcher({ clock, resolve: () => new Promise(() => undefined) })('https://example.com/')
+  const result = recorder({ clock, resolve: () => new Promise(() => undefined) }).fetch('https://example.com/')
   await clock.advance(FETCH_TIMEOUT_MS)
   expect((await result).state).toBe('unreachable')
 })
 
 test('a name that does not exist is no refusal: it may come', async () => {
   const resolve = () => Promise.reject(new Error('getaddrinfo ENOTFOUND example.com'))
-  expect(await fetcher({ resolve })('https://example.com/')).toEqual({
+  expect(await recorder({ resolve }).fetch('https://example.com/')).toEqual({
     state: 'unreachable',
     reason: 'getaddrinfo ENOTFOUND example.com',
   })

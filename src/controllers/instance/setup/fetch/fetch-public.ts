@@ -1,13 +1,14 @@
 /**
  * GET of a URL that a user wrote. https only, TLS verified, public addresses only. A name is looked up once per hop and the
  * connection goes to an address of that very answer, so that a name which changes between check and use gains nothing.
+ * A proxy looks the name up again, so its own rules must keep it from private addresses.
  */
-import { lookup as dnsLookup, type LookupAddress } from 'node:dns'
-import type { IncomingMessage } from 'node:http'
-import { request as httpsRequest } from 'node:https'
+import type { LookupAddress } from 'node:dns'
+import { lookup as dnsLookup } from 'node:dns/promises'
 import { isIP, type LookupFunction } from 'node:net'
-import { omitUndefined } from '../../../../base/omit-undefined.ts'
 import type { Clock } from '../../../../kube/clock.ts'
+import { hostOf } from '../../../../net/proxy.ts'
+import { environmentProxy, type OutsideResponse, RequestError, request } from '../../../../net/request.ts'
 import { addressRefusal, hostRefusal } from './public-address.ts'
 
 export const MAX_BODY_BYTES = 10 * 1024 * 1024
@@ -15,6 +16,7 @@ export const MAX_BODY_BYTES = 10 * 1024 * 1024
 export const FETCH_TIMEOUT_MS = 5_000
 const MAX_REDIRECTS = 5
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308])
+const HEADERS = { accept: '*/*', 'accept-encoding': 'identity' }
 
 export type FetchResult =
   | { readonly state: 'answered'; readonly status: number; readonly text: string }
@@ -37,14 +39,12 @@ export interface PublicFetchDeps {
   /** Default: the rules of `public-address.ts`. */
   readonly hostRefusal?: (host: string) => string | undefined
   readonly addressRefusal?: (address: string) => string | undefined
-  /** PEM. Default: the well-known authorities. */
+  /** PEM. Default: the system trust store. */
   readonly ca?: string
-}
-
-/** For messages: without the query, where signed URLs carry their signature. */
-export function shownUrl(url: string): string {
-  const parts = URL.parse(url)
-  return parts === null ? url : `${parts.protocol}//${parts.host}${parts.pathname}`
+  /** Default: the proxy that the environment chooses. */
+  readonly proxyFor?: (url: URL) => URL | undefined
+  /** Default: a real request. */
+  readonly request?: typeof request
 }
 
 class Refusal extends Error {}
@@ -61,18 +61,26 @@ interface Rules {
 
 export function createPublicFetch(deps: PublicFetchDeps): PublicFetch {
   const rules = { host: deps.hostRefusal ?? hostRefusal, address: deps.addressRefusal ?? addressRefusal }
-  const resolve = deps.resolve ?? systemResolve
-  const open = async (hop: Hop): Promise<IncomingMessage> => {
-    checkUrl(hop.url, rules)
-    return connect(hop, await checkedAddresses(hop, resolve, rules), deps.ca)
+  const { resolve = systemResolve, proxyFor = environmentProxy, request: send = request, ca } = deps
+  const open = async ({ url, signal }: Hop, maxResponseBytes: number): Promise<OutsideResponse> => {
+    checkUrl(url, rules)
+    const proxy = proxyFor(url)
+    const addresses = await checkedAddresses({ url, signal }, resolve, rules).catch((error: unknown) => {
+      // In some networks only the proxy can resolve public names.
+      if (proxy === undefined || error instanceof Refusal) throw error
+      return []
+    })
+    return await send(url.href, { headers: HEADERS, signal, maxResponseBytes, ca, proxy, lookup: answering(addresses) })
   }
-  return async (url, options = {}) => {
+  return async (url, { read } = {}) => {
     const controller = new AbortController()
     const { signal } = controller
     const cancel = deps.clock.setTimer(FETCH_TIMEOUT_MS, () => controller.abort())
     try {
-      const response = await follow(url, signal, open)
-      return { state: 'answered', status: response.statusCode ?? 0, text: await bodyOf(response, options) }
+      const { status, text } = await follow(url, (next) =>
+        open({ url: next, signal }, read === 'head' ? 0 : MAX_BODY_BYTES),
+      )
+      return { state: 'answered', status, text }
     } catch (error) {
       return explained(error, signal)
     } finally {
@@ -83,18 +91,19 @@ export function createPublicFetch(deps: PublicFetchDeps): PublicFetch {
 
 function explained(error: unknown, signal: AbortSignal): FetchResult {
   if (error instanceof Refusal) return { state: 'refused', reason: error.message }
+  if (error instanceof RequestError && error.tooLarge)
+    return { state: 'refused', reason: `the answer is larger than ${MAX_BODY_BYTES / 1024 / 1024} MiB` }
   const late = `no whole answer within ${FETCH_TIMEOUT_MS / 1000} s`
   const reason = error instanceof Error ? error.message : String(error)
   return { state: 'unreachable', reason: signal.aborted ? late : reason }
 }
 
-async function follow(first: string, signal: AbortSignal, open: (hop: Hop) => Promise<IncomingMessage>) {
+async function follow(first: string, open: (url: URL) => Promise<OutsideResponse>): Promise<OutsideResponse> {
   let url = parsed(first)
   for (let redirects = 0; ; redirects++) {
-    const response = await open({ url, signal })
+    const response = await open(url)
     const { location } = response.headers
-    if (!REDIRECTS.has(response.statusCode ?? 0) || location === undefined) return response
-    response.destroy()
+    if (!REDIRECTS.has(response.status) || typeof location !== 'string') return response
     if (redirects === MAX_REDIRECTS) throw new Refusal(`more than ${MAX_REDIRECTS} redirects`)
     url = parsed(location, url)
   }
@@ -119,7 +128,7 @@ async function checkedAddresses(
   resolve: (host: string) => Promise<readonly LookupAddress[]>,
   rules: Rules,
 ): Promise<readonly LookupAddress[]> {
-  const host = url.hostname.replace(/^\[|\]$/g, '')
+  const host = hostOf(url)
   const family = isIP(host)
   const addresses = family === 0 ? await unlessAborted(resolve(host), signal) : [{ address: host, family }]
   for (const { address } of addresses) {
@@ -139,29 +148,6 @@ function unlessAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> 
   return Promise.race([promise, aborted])
 }
 
-function connect(
-  { url, signal }: Hop,
-  addresses: readonly LookupAddress[],
-  ca: string | undefined,
-): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const outgoing = httpsRequest(
-      url,
-      omitUndefined({
-        // No kept connections: each goes to an address that was checked for this request.
-        agent: false,
-        lookup: answering(addresses),
-        signal,
-        headers: { 'user-agent': 'kobe', accept: '*/*', 'accept-encoding': 'identity' },
-        ca,
-      }),
-    )
-    outgoing.on('response', resolve)
-    outgoing.on('error', reject)
-    outgoing.end()
-  })
-}
-
 function answering(addresses: readonly LookupAddress[]): LookupFunction {
   return (_host, options, callback) => {
     const [first] = addresses
@@ -170,23 +156,4 @@ function answering(addresses: readonly LookupAddress[]): LookupFunction {
   }
 }
 
-async function bodyOf(response: IncomingMessage, { read }: FetchOptions): Promise<string> {
-  if (read === 'head') {
-    response.destroy()
-    return ''
-  }
-  const chunks: Buffer[] = []
-  let size = 0
-  for await (const chunk of response as AsyncIterable<Buffer>) {
-    size += chunk.length
-    if (size > MAX_BODY_BYTES) throw new Refusal(`the answer is larger than ${MAX_BODY_BYTES / 1024 / 1024} MiB`)
-    chunks.push(chunk)
-  }
-  return Buffer.concat(chunks).toString('utf8')
-}
-
-function systemResolve(host: string): Promise<LookupAddress[]> {
-  return new Promise((resolve, reject) => {
-    dnsLookup(host, { all: true }, (error, addresses) => (error ? reject(error) : resolve(addresses)))
-  })
-}
+const systemResolve = (host: string): Promise<LookupAddress[]> => dnsLookup(host, { all: true })

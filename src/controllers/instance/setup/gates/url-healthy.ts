@@ -1,4 +1,4 @@
-import { shownUrl } from '../fetch/fetch-public.ts'
+import { shownUrl } from '../../../../net/request.ts'
 import { DONE, failed, waiting } from '../step-result.ts'
 import type { Gate } from './gate.ts'
 

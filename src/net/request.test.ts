@@ -5,7 +5,7 @@ import { pipeline } from 'node:stream'
 import { expect, test } from 'vitest'
 import { createTestCertificates } from '../../test/support/certificates.ts'
 import { startScriptedServer } from '../../test/support/scripted-server.ts'
-import { post } from './post.ts'
+import { request } from './request.ts'
 
 test('a request through a proxy authenticates there, and still verifies the server', async () => {
   const { ca, server: tls } = await createTestCertificates()
@@ -17,14 +17,22 @@ test('a request through a proxy authenticates there, and still verifies the serv
     pipeline(socket, connect(Number(new URL(server.url).port), '127.0.0.1'), socket, () => socket.destroy())
   })
   await once(proxy.listen(0, '127.0.0.1'), 'listening')
-  const request = {
+  const options = {
     body: 'hello',
     headers: {},
     signal: new AbortController().signal,
     maxResponseBytes: 100,
     proxy: new URL(`http://user:word@127.0.0.1:${(proxy.address() as AddressInfo).port}`),
   }
-  expect(await post(server.url, { ...request, ca })).toMatchObject({ status: 200, text: 'hello' })
+  expect(await request(server.url, { ...options, ca })).toMatchObject({ status: 200, text: 'hello' })
   expect(credentials).toEqual([`Basic ${btoa('user:word')}`])
-  await expect(post(server.url, request)).rejects.toThrow('UNABLE_TO_VERIFY')
+  await expect(request(server.url, options)).rejects.toThrow('UNABLE_TO_VERIFY')
+})
+
+test('the body of a response is limited, or not read at all', async () => {
+  await using server = await startScriptedServer((_request, response) => response.write('x'.repeat(200)))
+  const options = { signal: new AbortController().signal, proxy: undefined }
+  await expect(request(server.url, { ...options, maxResponseBytes: 100 })).rejects.toMatchObject({ tooLarge: true })
+  expect(await request(server.url, { ...options, maxResponseBytes: 0 })).toMatchObject({ status: 200, text: '' })
+  expect(server.requests.map(({ method }) => method)).toEqual(['GET', 'GET'])
 })

@@ -1,0 +1,88 @@
+/** One request to a service outside Kubernetes. Redirects are not followed, so credentials reach only the configured address. */
+import type { LookupFunction } from 'node:net'
+import { createSecureContext } from 'node:tls'
+import { Agent, type Dispatcher, ProxyAgent, request as send } from 'undici'
+import { isRecord } from '../base/is-record.ts'
+import { once } from '../base/once.ts'
+import { processEnv } from '../config.ts'
+import { proxyFor } from './proxy.ts'
+import { systemCertificates } from './system-ca.ts'
+
+export interface RequestOptions {
+  /** With a body the request is a POST, otherwise a GET. */
+  readonly body?: string | undefined
+  readonly headers?: Readonly<Record<string, string>>
+  readonly signal: AbortSignal
+  /** With 0, the body of the response is not read. */
+  readonly maxResponseBytes: number
+  /** Undefined connects directly. */
+  readonly proxy: URL | undefined
+  /** CA certificates in PEM. Default: the system trust store. */
+  readonly ca?: string | undefined
+  /** In PEM. */
+  readonly clientCertificate?: { readonly cert: string; readonly key: string }
+  /** Only for requests that carry no credential. */
+  readonly skipVerification?: true
+  /** Resolves the host of a direct connection. Default: the system's resolver. */
+  readonly lookup?: LookupFunction
+}
+
+export interface OutsideResponse {
+  readonly status: number
+  readonly headers: Readonly<Record<string, string | string[] | undefined>>
+  readonly text: string
+}
+
+/** The message is only a code such as `ECONNREFUSED`: the system's own text may quote a secret URL. */
+export class RequestError extends Error {
+  override readonly name = 'RequestError'
+
+  get tooLarge(): boolean {
+    return this.message === 'UND_ERR_RES_EXCEEDED_MAX_SIZE'
+  }
+}
+
+/** The proxy that this process's variables choose for the URL. @throws ProxyError */
+export const environmentProxy = (url: URL): URL | undefined => proxyFor(url, processEnv())
+
+/** Returns the URL for messages: without a user, and without the query, where signed URLs carry their signature. */
+export function shownUrl(url: string): string {
+  const parts = URL.parse(url)
+  return parts === null ? url : `${parts.protocol}//${parts.host}${parts.pathname === '/' ? '' : parts.pathname}`
+}
+
+/** @throws RequestError if no complete response arrives */
+export async function request(url: string, options: RequestOptions): Promise<OutsideResponse> {
+  const { body = null, signal, maxResponseBytes } = options
+  const headers = { ...options.headers, 'user-agent': 'kobe' }
+  const dispatcher = dispatcherFor(options)
+  try {
+    const response = await send(url, { method: body === null ? 'GET' : 'POST', headers, body, signal, dispatcher })
+    const text = maxResponseBytes === 0 ? '' : await response.body.text()
+    return { status: response.statusCode, headers: response.headers, text }
+  } catch (cause) {
+    throw new RequestError(codeOf(cause), { cause })
+  } finally {
+    await dispatcher.destroy()
+  }
+}
+
+/** Prefers what people know: undici has its own code for a closed connection, and that of a DOMException is a number. */
+function codeOf(error: unknown): string {
+  if (!isRecord(error)) return String(error)
+  if (error['code'] === 'UND_ERR_SOCKET') return 'ECONNRESET'
+  return typeof error['code'] === 'string' ? error['code'] : String(error['name'])
+}
+
+/** Loading several hundred certificates blocks the thread, so it is done once. */
+const systemTrust = once(() => ({ secureContext: createSecureContext({ ca: systemCertificates() }) }))
+
+/** No connection is kept, so each one uses the trust and the addresses of its own request. */
+function dispatcherFor(options: RequestOptions): Dispatcher {
+  const { ca, clientCertificate, skipVerification, lookup, proxy, signal, maxResponseBytes } = options
+  const trust = (ca ?? clientCertificate) === undefined ? systemTrust() : { ca: ca ?? systemCertificates() }
+  const tls = { ...trust, ...clientCertificate, ...(skipVerification && { rejectUnauthorized: false }), signal }
+  const common = { maxResponseSize: maxResponseBytes || -1, allowH2: false }
+  if (proxy === undefined) return new Agent({ ...common, connect: { ...tls, ...(lookup && { lookup }) } })
+  return new ProxyAgent({ ...common, uri: proxy.href, requestTls: tls, proxyTls: { ...systemTrust(), signal } })
+}
