@@ -34,5 +34,7 @@ test('the body of a response is limited, or not read at all', async () => {
   const options = { signal: new AbortController().signal, proxy: undefined }
   await expect(request(server.url, { ...options, maxResponseBytes: 100 })).rejects.toMatchObject({ tooLarge: true })
   expect(await request(server.url, { ...options, maxResponseBytes: 0 })).toMatchObject({ status: 200, text: '' })
-  expect(server.requests.map(({ method }) => method)).toEqual(['GET', 'GET'])
+  const forwarded = request(server.url, { ...options, proxy: new URL(server.url), maxResponseBytes: 100 })
+  await expect(forwarded).rejects.toMatchObject({ tooLarge: true })
+  expect(server.requests.map(({ method }) => method)).toEqual(['GET', 'GET', 'GET'])
 })

@@ -1,7 +1,7 @@
 /** One request to a service outside Kubernetes. Redirects are not followed, so credentials reach only the configured address. */
 import type { LookupFunction } from 'node:net'
 import { createSecureContext } from 'node:tls'
-import { Agent, type Dispatcher, ProxyAgent, request as send } from 'undici'
+import { Agent, Client, type Dispatcher, ProxyAgent, request as send } from 'undici'
 import { isRecord } from '../base/is-record.ts'
 import { once } from '../base/once.ts'
 import { processEnv } from '../config.ts'
@@ -84,5 +84,13 @@ function dispatcherFor(options: RequestOptions): Dispatcher {
   const tls = { ...trust, ...clientCertificate, ...(skipVerification && { rejectUnauthorized: false }), signal }
   const common = { maxResponseSize: maxResponseBytes || -1, allowH2: false }
   if (proxy === undefined) return new Agent({ ...common, connect: { ...tls, ...(lookup && { lookup }) } })
-  return new ProxyAgent({ ...common, uri: proxy.href, requestTls: tls, proxyTls: { ...systemTrust(), signal } })
+  // Without a factory, undici drops the size limit when it forwards plain HTTP.
+  const factory = (origin: string | URL, given: object): Dispatcher => new Client(origin, { ...given, ...common })
+  return new ProxyAgent({
+    ...common,
+    factory,
+    uri: proxy.href,
+    requestTls: tls,
+    proxyTls: { ...systemTrust(), signal },
+  })
 }
