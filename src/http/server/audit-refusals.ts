@@ -21,7 +21,7 @@ export function auditRefusals(app: FastifyInstance, { sessions, refusals }: Rout
       // The query of `/client/api` holds its credential.
       path: request.url.slice(0, LONGEST_TEXT).split('?', 1)[0],
       reason,
-      detail: details.detail?.slice(0, LONGEST_TEXT),
+      detail: status === 401 ? undefined : details.detail?.slice(0, LONGEST_TEXT),
     })
   })
 }
