@@ -118,7 +118,7 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
   const path = '/v1/clusters/:name/freeze'
   app.post<{ Params: ClusterParams; Body: FreezeBody }>(path, { schema: FREEZE_SCHEMA, onRequest }, async (request) => {
     const cluster = await authorize(services, request)
-    const frozen = await freeze(deps.client, cluster, sessions.principalOf(request).identity, request.body.reason)
+    const frozen = await freeze(deps.client, cluster, sessions.principalOf(request), request.body.reason)
     recordChange(services, request, { ManagedCluster: request.params.name, change: 'freeze' })
     return frozen
   })
@@ -127,7 +127,7 @@ export function rotationRoutes(app: FastifyInstance, services: ClusterServices):
     { schema: UNFREEZE_SCHEMA, onRequest },
     async (request) => {
       const cluster = await authorize(services, request)
-      const unfrozen = await unfreeze(deps.client, cluster, sessions.principalOf(request).identity, request.query)
+      const unfrozen = await unfreeze(deps.client, cluster, sessions.principalOf(request), request.query)
       recordChange(services, request, { ManagedCluster: request.params.name, change: 'unfreeze' })
       return unfrozen
     },

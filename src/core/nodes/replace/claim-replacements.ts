@@ -21,6 +21,7 @@ import type { RunFacts } from '../run/run-facts.ts'
 import { differs, hasMachine, needsRepair } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { note } from '../run/step.ts'
+import { withExpectations } from '../successors/expectations.ts'
 import type { Ledger } from './ledger.ts'
 import {
   aliveIn,
@@ -86,7 +87,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
   const ledger = observed.capabilities.scalingGroups ? withSurge(facts, batch) : withReplacements(facts, members)
   const status = omitUndefined<ManagedClusterStatus>({
     ...observed.cluster.status,
-    ...ledger,
+    ...withExpectations(facts, members, ledger),
     imageChanges: imageChangesWith(facts, members[0]),
     operation: { ...beforeBatch(facts.holder), batch },
   })

@@ -236,7 +236,8 @@ describe('a node', () => {
       return stored(pass(members, { batch, operation: { strategy, cancel } }, T0 + MINUTE))?.batch?.nodes[0]?.skipped
     }
     expect(skipped('BudgetExhausted', true)).toContain('stuck')
-    expect([skipped('BudgetExhausted', false), skipped('Terminating', true)]).toEqual([undefined, undefined])
+    expect(skipped('Terminating', true)).toContain('stuck')
+    expect(skipped('BudgetExhausted', false)).toBeUndefined()
   })
 })
 

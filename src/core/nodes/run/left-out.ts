@@ -44,7 +44,9 @@ export function leavesOut(facts: RunFacts, member: Member): Omit<LeftOut, 'name'
 function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | undefined {
   const veto = disruptionVeto(member, isDead(facts, member))
   if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
-  return dataAtRisk(facts.observed, [member])
+  const data = dataAtRisk(facts.observed, [member])
+  // Whoever reports a node that is left out has named it already.
+  return data && { ...data, message: data.message.replace(member.name, 'it') }
 }
 
 /** What asks that the node is left alone, to follow its name. The pods of a dead node do not run, so they have no say. */

@@ -24,7 +24,7 @@ import { isCordonedInAdvance } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { deferred } from '../rotation/gate.ts'
 import { isScaleUp } from '../scale/scale-target.ts'
-import { restorable } from '../settings/out-of-date.ts'
+import { describeUnreported, restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
 import { cancellation, isCancelled } from './cancellation.ts'
 import { isHeld } from './node-step.ts'
@@ -132,7 +132,9 @@ function successMessage(facts: RunFacts, leftOut: number): string {
   const { done = 0, gone } = facts.holder
   const verb = isReplace(facts.observed) ? 'replaced' : 'updated'
   if (done > 0 || leftOut > 0 || gone !== undefined) return `${done} node(s) ${isRestart(facts) ? 'restarted' : verb}`
-  return isRestart(facts) ? 'no node needed a restart' : 'every node was up to date'
+  if (isRestart(facts)) return 'no node needed a restart'
+  const selected = facts.observed.members.filter((member) => isSelected(facts.observed, member))
+  return describeUnreported(selected, facts.holder.wanted ?? []) ?? 'every node was up to date'
 }
 
 /** What keeps anything new from starting. Capacity can be added at any time. */

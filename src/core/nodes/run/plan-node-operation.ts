@@ -25,7 +25,7 @@ import { isReplace } from '../replace/strategy.ts'
 import { planScale } from '../scale/plan-scale.ts'
 import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import type { NodeAction } from './action.ts'
-import { cancellation, isCancelled } from './cancellation.ts'
+import { cancellation, isCancelled, withCancellation } from './cancellation.ts'
 import { hasEnded, operationStatus } from './operation-status.ts'
 import { planBatch } from './plan-batch.ts'
 import { freezesOf, planNext } from './plan-next.ts'
@@ -86,8 +86,9 @@ const outcomeOf = ({ phase, message }: NodeOperationStatus): Outcome => ({
   message: message ?? '',
 })
 
-/** These two rules hold for every planner that evicts or terminates. */
-const planGuarded = (facts: RunFacts): Step => protectData(facts, recordBeforeEvicting(facts, planHeld(facts)))
+/** Adds what holds for every planner that evicts or terminates. */
+const planGuarded = (facts: RunFacts): Step =>
+  withCancellation(facts.observed, protectData(facts, recordBeforeEvicting(facts, planHeld(facts))))
 
 function planHeld(facts: RunFacts): Step {
   const { outcome, type, batch } = facts.holder

@@ -13,7 +13,7 @@ import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import { releaseNode } from '../run/action.ts'
 import { describeFailure, isPermanent, request } from '../run/machine-step.ts'
-import { drainStep, isHeld, markAndCordon, stepOf } from '../run/node-step.ts'
+import { drainStep, giveBack, isHeld, markAndCordon, stepOf } from '../run/node-step.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
 import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../run/step-view.ts'
 import { isAtVersion, withLeadingV } from './version.ts'
@@ -58,11 +58,18 @@ function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextSte
   if (failure !== undefined && (isPermanent(failure) || failure.afterAccepting))
     return failStep(NodeReason.ProviderRefused, describeFailure(failure))
   const preparation = markAndCordon(entry, node) ?? drainStep(facts, member)
-  if (entry.upgrade === undefined) return begin(facts, on, preparation)
+  if (entry.upgrade === undefined) return begin(facts, entry, on, preparation)
   return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)
 }
 
-function begin(facts: RunFacts, { member, version }: UpgradingNode, preparation: NextStep | undefined): NextStep {
+function begin(
+  facts: RunFacts,
+  entry: BatchNode,
+  { member, version }: UpgradingNode,
+  preparation: NextStep | undefined,
+): NextStep {
+  const kept = giveBack(facts, entry, member)
+  if (kept !== undefined) return kept
   const pending = preparation ?? paused(facts)
   if (pending !== undefined) return { ...pending, beforeStop: true }
   const isFirstControlNode =
