@@ -1,5 +1,6 @@
 /** Defects to plant in the planners of nodes: at least one per invariant, and one per rule that their worlds can show. */
 import type { PlantedDefect } from './planted-defect.ts'
+import { PODS_AND_DATA_DEFECTS } from './pods-and-data-defects.ts'
 import { PROVIDER_DEFECTS } from './provider-defects.ts'
 import { SCALE_UPGRADE_DEFECTS } from './scale-upgrade-defects.ts'
 
@@ -7,6 +8,7 @@ const NODES = 'src/core/nodes'
 
 export const NODE_DEFECTS: readonly PlantedDefect[] = [
   ...PROVIDER_DEFECTS,
+  ...PODS_AND_DATA_DEFECTS,
   ...SCALE_UPGRADE_DEFECTS,
   {
     name: 'nodes that are unavailable already do not count against the budget',

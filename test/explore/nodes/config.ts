@@ -2,6 +2,7 @@
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../src/api/v1alpha1/node-phases.ts'
+import type { App } from '../../simulate/nodes/apps.ts'
 import type { SimRules } from '../../simulate/nodes/world.ts'
 
 export type NodeKindName = 'cluster' | 'operations' | 'nodes'
@@ -79,6 +80,10 @@ export interface NodesConfig {
   /** Nodes whose pods may not be evicted at first; `blockedForEver`: never. */
   readonly blocked?: readonly string[]
   readonly blockedForEver?: readonly string[]
+  /** Each runs on its home at first. With this, even if it is empty, `pods.ts` applies. */
+  readonly apps?: readonly App[]
+  /** Nodes that have long been NotReady, and that a restart cures. */
+  readonly hung?: readonly string[]
   readonly doNotDisrupt?: readonly string[]
   readonly restartRequired?: readonly string[]
   /** If the run fails, this is the reason, and every machine runs at the end. */

@@ -43,6 +43,7 @@ function textOf(world: World): string {
     ofLag(world),
     memory.suspended === undefined ? '' : ofSuspended(world),
     world.violations.length,
+    world.apps?.map(({ node, evictedBy }) => node ?? evictedBy).join(),
   ]
   return parts.join('|')
 }
@@ -102,6 +103,7 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     holder.done ?? 0,
     holder.restarted,
     holder.gone,
+    holder.evicted?.map(({ uid, pending }) => `${uid}${pending ?? ''}`).join(),
     (holder.skipped ?? []).map(({ name }) => name).join(),
     holder.outcome === undefined ? '' : holder.outcome.phase + holder.outcome.reason,
   ].join(';')
@@ -140,7 +142,8 @@ function ofMachine({ name, machine, claimedAt }: SimMember): string {
 function ofNode({ node }: SimMember): string {
   if (node === undefined) return ''
   const { ready, boot, cordon, owned, mark, pods, blocked } = node
-  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}`
+  const guards = Object.values(node.guards ?? {}).join('')
+  return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}${guards}`
 }
 
 /** What a lagging cache shows, and whether it is what is there. */

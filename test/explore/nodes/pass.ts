@@ -8,6 +8,7 @@ import { sameStatus } from '../../../src/core/status-equality.ts'
 import { carryOut, writeOperation } from '../../simulate/nodes/effects.ts'
 import { live, observeCluster, observeOperation, type Seen } from '../../simulate/nodes/observe.ts'
 import { memberNamed } from '../../simulate/nodes/world.ts'
+import { afterAction, withPods } from './pods.ts'
 import type { NodesPass, World } from './world.ts'
 
 export function seenBy(world: World): Seen {
@@ -19,7 +20,7 @@ export function seenBy(world: World): Seen {
 export function beginOperation(world: World, name: string, seen = seenBy(world)): NodesPass | undefined {
   const observed = observeOperation(world, name, seen)
   if (observed === undefined) return undefined
-  const { actions, status } = planNodeOperation(observed, world.now)
+  const { actions, status } = planNodeOperation(withPods(world, observed), world.now)
   const changed = !sameStatus(observed.operation.status ?? {}, status)
   return {
     operation: name,
@@ -71,11 +72,8 @@ export function run(world: World, pass: NodesPass, until = writesOf(pass)): { wo
     const action = pass.actions[at]
     // Another write came between: the pass is planned again from the start.
     if (action === undefined || !stillRight(state, pass, action)) return { world: state }
-    state = withOwnWrite(
-      state,
-      carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action),
-      action,
-    )
+    const done = carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action)
+    state = withOwnWrite(state, afterAction(state, done, action), action)
   }
   const { status } = pass
   if (status === undefined) return { world: state }

@@ -3,6 +3,7 @@ import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
+import { NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import type { SimMember, SimNode } from '../../simulate/nodes/world.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import type { NodeBudget, NodesConfig } from './config.ts'
@@ -69,6 +70,7 @@ export function startOf(config: NodesConfig): World {
     attempted: new Map(),
     violations: [],
     memory: {},
+    apps: config.apps?.map((app) => ({ ...app, node: app.home })),
     budget: { ...NO_BUDGET, ...config.budget },
   }
   return newOperation(world)
@@ -94,17 +96,19 @@ function memberOf(config: NodesConfig, type: NodeType, name: string): SimMember 
       settings: { offering: isIn(config.upToDate) ? 'v2' : 'v1', rootDiskSizeGB: 20 },
       boot: 1,
       restartRequired: isIn(config.restartRequired),
+      ...(isIn(config.hung) && { dead: true, hung: true }),
     },
     ...(type === 'etcd' ? {} : { node: nodeOf(config, name, isIn) }),
   }
 }
 
 function nodeOf(config: NodesConfig, name: string, isIn: (names?: readonly string[]) => boolean): SimNode {
-  const pods = isIn(config.pods) || isIn(config.blocked) || isIn(config.blockedForEver)
+  const pods = [config.pods, config.blocked, config.blockedForEver, config.apps?.map(({ home }) => home)].some(isIn)
   return {
     uid: `node-${name}`,
     version: 1,
-    ready: !isIn(config.stopped),
+    ready: ![config.stopped, config.hung].some(isIn),
+    ...(config.apps && { guards: NO_GUARDS }),
     boot: 1,
     pods: pods ? 1 : 0,
     ...(isIn(config.cordoned) ? { cordon: 'foreign' as const } : {}),

@@ -4,6 +4,7 @@ import type { Step } from '../engine/model.ts'
 import { disturbances } from './disturbances.ts'
 import { encode } from './encode.ts'
 import { describe, passesOf, run, writesOf } from './pass.ts'
+import { scheduling } from './pods.ts'
 
 import { type NodesMemory, type NodesPass, TICK_MS, type World } from './world.ts'
 
@@ -37,6 +38,7 @@ function* undisturbed(world: World, passes: readonly NodesPass[]): Generator<Ste
   const { fault } = world
   if (fault !== undefined && fault.nextRequest === undefined && !fault.isPermanent)
     yield { label: 'the provider recovers', fair: true, next: { ...world, fault: undefined } }
+  yield* scheduling(world)
   const forEver = new Set(world.config.blockedForEver)
   for (const { kind, member, label, next } of progress(world)) {
     if (kind !== 'evictable' || !forEver.has(member)) yield { label, fair: true, next }

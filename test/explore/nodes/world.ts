@@ -5,6 +5,7 @@
 
 import type { NodeOperation, NodeOperationStatus } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { App } from '../../simulate/nodes/apps.ts'
 import type { Seen } from '../../simulate/nodes/observe.ts'
 import type { NodesWorld } from '../../simulate/nodes/world.ts'
 import type { NodeBudget, NodeKindName, NodesConfig } from './config.ts'
@@ -34,4 +35,5 @@ export interface World extends NodesWorld {
   readonly config: NodesConfig
   readonly memory: NodesMemory
   readonly budget: NodeBudget
+  readonly apps?: readonly App[] | undefined
 }

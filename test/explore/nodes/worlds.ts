@@ -1,6 +1,7 @@
 /** The worlds that `explore nodes` goes through, and the few that make a quick test. */
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
+import type { Need } from '../../simulate/nodes/apps.ts'
 import type { NodesConfig } from './config.ts'
 import { PROVIDER_WORLDS } from './provider-worlds.ts'
 
@@ -136,6 +137,30 @@ const SMALL: readonly NodesConfig[] = [
   { name: 'nodes-flap', control: 3, workers: 1, budget: { flaps: 1, slow: 1 } },
 ]
 
+const app = (need: Need, home = 'w1') => ({ name: `app-${home}`, home, need })
+const CHECKED: Partial<ManagedClusterSpec> = { healthChecks: [{ name: 'apps', type: 'workloads' }] }
+const CRASH = { budget: { crashes: 1 } }
+
+/** With pods, guards and dead nodes. */
+const WITH_PODS: readonly NodesConfig[] = [
+  { name: 'nodes-pinned', succeeds: true, workers: 2, apps: [app('pinned')], spec: CHECKED, ...CRASH },
+  { name: 'nodes-pinned-cordoned', succeeds: true, workers: 3, apps: [app('pinned')], cordoned: ['w1'], ...CRASH },
+  { name: 'nodes-volume', succeeds: true, workers: 2, apps: [app('volume', 'w2')], ...CRASH },
+  {
+    name: 'nodes-large',
+    succeeds: true,
+    workers: 2,
+    apps: [app('large'), app('large', 'w2')],
+    spec: CHECKED,
+    ...CRASH,
+  },
+  { name: 'nodes-huge', workers: 2, apps: [app('huge', 'w2')], budget: { crashes: 1, cancels: 1 } },
+  { name: 'nodes-unknown', workers: 2, apps: [app('unmodelled')], ...CRASH },
+  { name: 'nodes-unknown-last', workers: 2, apps: [app('unmodelled', 'w2')], ...CRASH },
+  { name: 'nodes-dead-two', succeeds: true, workers: 3, apps: [], hung: ['w2', 'w3'], ...CRASH },
+  { name: 'nodes-stopped-first', succeeds: true, control: 3, workers: 1, apps: [], stopped: ['w1'], ...CRASH },
+]
+
 /** Larger: several things at once. */
 const LARGE: readonly NodesConfig[] = [
   { name: 'nodes-lagging', workers: 2, budget: { lags: 1, crashes: 1, pauses: 1 } },
@@ -192,5 +217,5 @@ const LARGE: readonly NodesConfig[] = [
   },
 ]
 
-export const SMALL_NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...PROVIDER_WORLDS]
+export const SMALL_NODE_WORLDS: readonly NodesConfig[] = [...SMALL, ...WITH_PODS, ...PROVIDER_WORLDS]
 export const NODE_WORLDS: readonly NodesConfig[] = [...SMALL_NODE_WORLDS, ...LARGE]

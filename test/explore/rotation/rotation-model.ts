@@ -12,7 +12,8 @@ import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import type { NodeOperationPlan } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import { planNodeOperation } from '../../../src/core/nodes/run/plan-node-operation.ts'
 import type { Model, Step } from '../engine/model.ts'
-import { applyAction, callCloud, failRequest, launch } from './effects.ts'
+import { callCloud, failRequest, launch } from './effects.ts'
+import { applyWithPods, observeWithPods, schedulerMoves, withoutNeeds } from './pods.ts'
 import type { Disturbance, Fault, Host, RotationConfig, RotationWorld } from './world.ts'
 import {
   aNode,
@@ -21,7 +22,6 @@ import {
   groupsFor,
   initialWorld,
   isLive,
-  observeRotation,
   rotationFor,
   TICK_MS,
   typeOf,
@@ -81,7 +81,7 @@ function operatorMoves(world: RotationWorld, { actions, status }: NodeOperationP
       ? [['the rollback starts', { ...world, operation: rotationFor(world.config, 'rollback') }]]
       : []
   if (actions.length === 0) return [[`${status.phase}: ${status.message}`, shown]]
-  return actions.map((action) => [`${labelOf(action)} (${status.message})`, applyAction(shown, action)])
+  return actions.map((action) => [`${labelOf(action)} (${status.message})`, applyWithPods(shown, action)])
 }
 
 function* cloudMoves(world: RotationWorld): Generator<Move> {
@@ -98,7 +98,7 @@ function* cloudMoves(world: RotationWorld): Generator<Move> {
     else
       yield move('joins', {
         state: 'Running',
-        node: type === 'etcd' ? undefined : aNode(name),
+        node: type === 'etcd' ? undefined : aNode(config, name),
         etcd: type === 'worker' ? undefined : 'learner',
       })
   }
@@ -137,12 +137,15 @@ function repair(world: RotationWorld): Move {
     `L8: Succeeded, but ${missing(world)}`,
   )
   const next = isDue ? rotationFor(config, `${operation.metadata.name}+`) : operation
-  return ['somebody repairs and unfreezes', { ...honest, faults: [], freezes: [], troubled: false, operation: next }]
+  return [
+    'somebody repairs and unfreezes',
+    { ...honest, apps: withoutNeeds(world), faults: [], freezes: [], troubled: false, operation: next },
+  ]
 }
 
 function fairMoves(world: RotationWorld, plan: NodeOperationPlan): Move[] {
   const changes = ([, next]: Move): boolean => encode(next) !== encode(world)
-  const moves = [...operatorMoves(world, plan), ...cloudMoves(world)].filter(changes)
+  const moves = [...operatorMoves(world, plan), ...cloudMoves(world), ...schedulerMoves(world)].filter(changes)
   if (moves.length > 0) return moves
   const later: Move = ['nodeTimeout passes', tick(world)]
   return [changes(later) ? later : repair(world)]
@@ -158,7 +161,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
     crash: () =>
       actions.map((action) => [
         `the operator dies after ${labelOf(action)}`,
-        { ...applyAction(world, action), failures: {} },
+        { ...applyWithPods(world, action), failures: {} },
       ]),
     timeout: () =>
       actions.filter(isProviderAction).map((action) => [
@@ -191,7 +194,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
 }
 
 function* steps(world: RotationWorld): Generator<Step<RotationWorld>> {
-  const plan = planNodeOperation(observeRotation(world), world.now)
+  const plan = planNodeOperation(observeWithPods(world), world.now)
   for (const [label, next] of fairMoves(world, plan)) yield { label, next, fair: true }
   if (hasEnded(world.operation)) return
   for (const [index, what] of world.disturbances.entries()) {

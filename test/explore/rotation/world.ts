@@ -8,6 +8,7 @@ import { omitUndefined } from '../../../src/base/omit-undefined.ts'
 import type { DrainFacts, Member, NodeFacts, NodesObserved } from '../../../src/core/nodes/model.ts'
 import type { MachineFailure, MachineState } from '../../../src/core/nodes/provider-facts.ts'
 import type { MachineAction } from '../../../src/core/nodes/run/action.ts'
+import { type App, NO_GUARDS } from '../../simulate/nodes/apps.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import { aManagedCluster, aNodeOperation, CAN_RESTART } from '../../support/objects/node-builders.ts'
 
@@ -20,6 +21,9 @@ export type Fault =
   | 'refusesTerminate'
   | 'providerDown'
   | 'apiDown'
+  | 'takesNoPods'
+  | 'smallMachines'
+  | 'idleVolume'
 export type Disturbance =
   | Fault
   | 'crash'
@@ -40,6 +44,10 @@ export interface RotationConfig {
   readonly operation?: Partial<NodeOperationInput['spec']>
   readonly spec?: Partial<ManagedClusterInput['spec']>
   readonly ownNode?: string
+  /** Each runs on its home at first. With this, even if it is empty, `pods.ts` applies. */
+  readonly apps?: readonly App[]
+  /** Nodes that have long been NotReady. */
+  readonly dead?: readonly string[]
   /** Present from the start. */
   readonly faults?: readonly Fault[]
   /** Each may happen once, at any point. */
@@ -65,6 +73,7 @@ export interface RotationWorld {
   readonly cluster: ManagedCluster
   readonly operation: NodeOperation
   readonly hosts: readonly Host[]
+  readonly apps?: readonly App[] | undefined
   readonly group: { readonly size: number; readonly image: string; readonly launched: number }
   readonly freezes: readonly string[]
   /** The operator's memory of failed requests. */
@@ -80,13 +89,17 @@ export interface RotationWorld {
 
 export const TICK_MS = 1_800_000
 
-export const aNode = (name: string): NodeFacts => ({
+const LONG_DEAD = [{ type: 'Ready', status: 'Unknown', lastTransitionTime: formatTimestamp(T0 - TICK_MS) }]
+
+export const aNode = ({ apps, dead }: RotationConfig, name: string): NodeFacts => ({
   name,
   uid: name,
   resourceVersion: '',
   ready: true,
   bootId: 'b',
   cordon: 'none',
+  ...(apps && { guards: NO_GUARDS }),
+  ...(dead?.includes(name) && { ready: false, conditions: LONG_DEAD }),
 })
 
 export const typeOf = ({ type = 'worker' }: RotationConfig): NodeType => type
@@ -108,7 +121,7 @@ export function initialWorld(config: RotationConfig): RotationWorld {
       image: 'v1',
       createdAt: formatTimestamp(T0 - TICK_MS),
       state: 'Running',
-      node: typeOf(config) === 'etcd' ? undefined : aNode(`n${index + 1}`),
+      node: typeOf(config) === 'etcd' ? undefined : aNode(config, `n${index + 1}`),
       etcd: typeOf(config) === 'worker' ? undefined : 'voter',
     }),
   )
@@ -122,12 +135,13 @@ export function initialWorld(config: RotationConfig): RotationWorld {
     cluster,
     operation,
     hosts,
+    apps: config.apps?.map((app) => ({ ...app, node: app.home })),
     group,
     freezes: [],
     failures: {},
     faults,
     disturbances,
-    troubled: faults.length > 0,
+    troubled: faults.length > 0 || (config.apps ?? []).some(({ need = 'large' }) => need !== 'large'),
     violations: [],
   }
 }

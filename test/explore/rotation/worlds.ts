@@ -1,9 +1,13 @@
 /** Every scenario runs in four variants: Kobe or a scaling group (`-asg`) creates the machines, with surge or without (`-0`). */
 
+import type { Need } from '../../simulate/nodes/apps.ts'
 import type { RotationConfig } from './world.ts'
 
 const TWO_AT_ONCE = { size: 3, operation: { maxSurge: 2, maxUnavailable: 2 } }
 const CONTROL = { size: 3, type: 'control' } as const
+
+const app = (need?: Need, home = 'n1') => ({ name: `app-${home}`, home, need })
+const LARGE_PODS = [app('large'), app('large', 'n2')]
 
 const SCENARIOS: Readonly<Record<string, Partial<RotationConfig>>> = {
   plain: { size: 3, ownNode: 'n1', disturbances: ['crash', 'timeout'] },
@@ -31,6 +35,17 @@ const SCENARIOS: Readonly<Record<string, Partial<RotationConfig>>> = {
   'ctl-full': { ...CONTROL, disturbances: ['noCapacity'] },
   'ctl-deny': { ...CONTROL, faults: ['refusesTerminate'] },
   etcd: { size: 3, type: 'etcd', disturbances: ['crash', 'unhealthy'] },
+  pinned: { apps: [app('pinned')], disturbances: ['crash', 'hastyUnfreeze'] },
+  large: { apps: LARGE_PODS, spec: { healthChecks: [{ name: 'apps', type: 'workloads' }] }, disturbances: ['crash'] },
+  'large-all': { apps: LARGE_PODS, operation: { cordonAllOld: true } },
+  small: { apps: LARGE_PODS, faults: ['smallMachines'], disturbances: ['crash'] },
+  unknown: { apps: [app('unmodelled')], disturbances: ['crash'] },
+  'unknown-last': { apps: [app('unmodelled', 'n2')] },
+  volume: { apps: [app('volume', 'n2')], disturbances: ['crash'] },
+  bound: { apps: [], disturbances: ['idleVolume', 'crash'] },
+  tainted: { apps: [app()], faults: ['takesNoPods'], disturbances: ['supersede', 'crash'] },
+  dead: { size: 3, apps: [app()], dead: ['n1', 'n2'], disturbances: ['crash'] },
+  'dead-data': { apps: [app('volume')], dead: ['n1'] },
 }
 
 export const ROTATION_WORLDS: readonly RotationConfig[] = Object.entries(SCENARIOS).flatMap(([scenario, config]) =>

@@ -24,6 +24,10 @@ const QUICK = new Set([
   'nodes-refused',
   'nodes-stale-report',
   'nodes-blackout',
+  'nodes-pinned',
+  'nodes-huge',
+  'nodes-unknown',
+  'nodes-dead-two',
 ])
 const quick = SMALL_NODE_WORLDS.filter(({ name }) => QUICK.has(name))
 
@@ -54,6 +58,10 @@ describe('defects planted in the planners of nodes', () => {
     expect(new Set(NODE_DEFECTS.map(({ name }) => name)).size).toBe(NODE_DEFECTS.length)
     const broken = new Set(NODE_DEFECTS.map(({ breaks }) => breaks))
     // N5, that releasing twice is releasing once, is what I12 and the crashes of every world ask for.
-    expect(['N1', 'N2', 'N3', 'N4', 'N6', 'N7', 'N8', 'I12'].filter((rule) => !broken.has(rule))).toEqual([])
+    expect(
+      ['N1', 'N2', 'N3', 'N4', 'N6', 'N7', 'N8', 'N9', 'N10', 'N11', 'N12', 'N13', 'I12'].filter(
+        (rule) => !broken.has(rule),
+      ),
+    ).toEqual([])
   })
 })

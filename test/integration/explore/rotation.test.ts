@@ -12,6 +12,8 @@ test.for([
   ['L12: control nodes leave etcd first, and quorum holds', 'ctl-full'],
   ['a machine that somebody else terminates is survived', 'killed-asg'],
   ['a replacement that is outdated too freezes', 'ignored'],
+  ['a node with local data is kept, and the others are replaced', 'volume'],
+  ['a pod without room on the replacement stays where it is', 'small'],
 ])('%s', async ([, world]) => {
   const config = ROTATION_WORLDS.find(({ name }) => name === `rotation-${world}`)!
   expect(await explore(rotationModel(config), { maxStates: 10_000 })).toMatchObject({ violations: [], esr: true })

@@ -73,6 +73,8 @@ function clusterFacts(world: NodesWorld, seen: Seen, uid: string): ClusterFacts 
   })
 }
 
+const LONG_DEAD = [{ type: 'Ready', status: 'Unknown', lastTransitionTime: '2000-01-01T00:00:00Z' }]
+
 interface MemberQuery {
   readonly member: SimMember
   readonly shown: SimMember | undefined
@@ -82,7 +84,7 @@ interface MemberQuery {
 
 function memberFacts(world: NodesWorld, seen: Seen, { member, shown, uid }: MemberQuery): Member {
   const { name, type, group, zone } = member
-  const node = shown?.node && nodeFacts(name, shown.node)
+  const node = shown?.node && { ...nodeFacts(name, shown.node), ...(member.machine.hung && { conditions: LONG_DEAD }) }
   return omitUndefined({
     name,
     type,
@@ -128,6 +130,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   cordon: node.cordon === undefined ? 'none' : node.owned === true ? 'ours' : 'foreign',
   ...(node.mark === undefined ? {} : { mark: bootId(node.mark) }),
   ...(node.doNotDisrupt === undefined ? {} : { doNotDisrupt: true }),
+  ...(node.guards && { guards: node.guards }),
 })
 
 /** Pods are read afresh: the drain of a node ends when none is left, or when its time is over. */

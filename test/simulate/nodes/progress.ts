@@ -52,8 +52,12 @@ const BOOTED: Possible = {
   kind: 'booted',
   label: 'has booted',
   apply: (world, name) => {
-    const boot = (world.members.find((member) => member.name === name)?.machine.boot ?? 0) + 1
-    return changeMachine(world, name, { state: 'Running', boot })
+    const { boot = 0, hung } = world.members.find((member) => member.name === name)?.machine ?? {}
+    return changeMachine(world, name, {
+      state: 'Running',
+      boot: boot + 1,
+      ...(hung && { hung: undefined, dead: undefined }),
+    })
   },
 }
 

@@ -5,7 +5,7 @@
  */
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
-import type { Freeze } from '../../../src/core/nodes/model.ts'
+import type { Freeze, NodeGuards } from '../../../src/core/nodes/model.ts'
 import type {
   MachineFailure,
   MachineRequestKind,
@@ -25,7 +25,9 @@ export interface SimMachine {
   /** It requests a restart, and keeps doing so afterwards. */
   readonly restartRequired?: boolean
   /** It boots, and nothing on it ever answers. */
-  readonly dead?: true
+  readonly dead?: true | undefined
+  /** It has long been dead, and a restart cures it. */
+  readonly hung?: true | undefined
   /** Its etcd does not answer, though the machine runs. */
   readonly sick?: true
   /** `removed`: its etcd is not a member any more. `zombie`: the member of its name belongs to a machine that is gone. */
@@ -51,6 +53,7 @@ export interface SimNode {
   /** A budget does not allow their eviction. */
   readonly blocked?: true
   readonly doNotDisrupt?: true
+  readonly guards?: NodeGuards
 }
 
 export interface SimMember {

@@ -1,0 +1,228 @@
+import { describe, expect, test } from 'vitest'
+import { T0 } from '../../../../test/support/objects/builders.ts'
+import {
+  aMember,
+  aNodeOperation,
+  CAN_RESTART,
+  type HeldOptions,
+  heldNodes,
+  observedNodes,
+  upToDate,
+} from '../../../../test/support/objects/node-builders.ts'
+import {
+  boundVolume,
+  localVolume,
+  placementNode,
+  placementPod,
+  requiring,
+  schedulingFacts,
+} from '../../../../test/support/placement.ts'
+import { formatTimestamp } from '../../../api/timestamp.ts'
+import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import type { Member, NodesObserved } from '../model.ts'
+import { planNodeOperation } from '../run/plan-node-operation.ts'
+import { runFacts } from '../run/run-facts.ts'
+import { pickBatch, workOf } from './pick-batch.ts'
+import { preflight } from './preflight.ts'
+import { workloadOf } from './workload.ts'
+
+const HOST = 'kubernetes.io/hostname'
+const REPLACE = { strategy: 'Replace' } as const
+const NOW = formatTimestamp(T0)
+const workers = ['w1', 'w2', 'w3'].map((name) => aMember(name))
+const taken = (name: string, outcome: 'InProgress' | 'Drained') =>
+  aMember(name, { node: { cordon: 'ours', mark: 'boot-1' }, drain: { outcome, message: '' } })
+const drained = [taken('w1', 'Drained'), ...workers.slice(1)]
+
+function withPods(observed: NodesObserved, objects: Partial<SchedulingFacts>): NodesObserved {
+  const nodes = observed.members.map(({ name, node }) =>
+    placementNode(name, { unschedulable: node?.cordon !== 'none' }),
+  )
+  const scheduling = schedulingFacts({ nodes, ...objects })
+  const members = observed.members.map((member) => ({
+    ...member,
+    workload: workloadOf(
+      observed.cluster.spec,
+      scheduling.pods.filter(({ spec }) => spec?.nodeName === member.name),
+    ),
+  }))
+  return { ...observed, members, scheduling, capabilities: { ...CAN_RESTART, replace: true } }
+}
+
+const held = (objects: Partial<SchedulingFacts>, options: HeldOptions = {}, members: Member[] = workers) =>
+  withPods(heldNodes(members, options), objects)
+
+function nextBatch(observed: NodesObserved) {
+  const facts = runFacts(observed, observed.cluster.status!.operation!, T0)
+  const work = workOf(facts)
+  const { members = [] } = pickBatch(facts, work) ?? {}
+  const problems = preflight(facts, members)
+  return {
+    nodes: members.map(({ name }) => name),
+    leftOut: work.leftOut,
+    problems,
+    reasons: problems.map(({ reason }) => reason),
+  }
+}
+
+function pass(observed: NodesObserved, now = T0) {
+  const { actions, status } = planNodeOperation(observed, now)
+  const holder = actions.find((action) => action.kind === 'SetCluster')?.status.operation
+  return { kinds: actions.map(({ kind }) => kind), holder, message: status.message }
+}
+
+const scale = (objects: Partial<SchedulingFacts>, spec: Partial<NodeOperationSpec>) =>
+  pass(withPods(observedNodes(workers, { operation: aNodeOperation({ type: 'Scale', ...spec }) }), objects))
+
+const removing = (more: object = {}, operation: Partial<NodeOperationSpec> = {}): HeldOptions => ({
+  batch: [{ name: 'w1', bootId: 'boot-1', machineId: 'm-w1' }],
+  operation: { type: 'Scale', nodes: ['w1'], ...operation },
+  holder: {
+    type: 'Scale',
+    evicted: [{ uid: 'app' }],
+    scale: { group: 'worker', from: 3, to: 2, nodes: ['w1'], ...more },
+  },
+})
+
+describe('a place first', () => {
+  const pinned = { pods: [placementPod('app', 'w1', { nodeSelector: { [HOST]: 'w1' } })] }
+  const full = { pods: workers.map(({ name }) => placementPod(`big-${name}`, name, { cpu: '3' })) }
+
+  test.each([
+    ['a pinned pod waits for its restart', pinned, {}, []],
+    ['a pinned pod has no place after a replacement', pinned, REPLACE, ['NoRoom']],
+    ['a forced drain is no override', pinned, { ...REPLACE, drainTimeout: '1s' }, ['NoRoom']],
+    ['allowNoRoom is', pinned, { ...REPLACE, overrides: { allowNoRoom: true } }, []],
+    ['a surge machine is room', full, REPLACE, []],
+    ['a pod waits for the successor without surge', full, { ...REPLACE, maxSurge: 0 }, []],
+  ])('%s', (_title, objects, operation, reasons) => {
+    expect(nextBatch(held(objects, { operation }))).toMatchObject({ nodes: ['w1'], reasons })
+  })
+
+  test('a scale-down has no exception', () => {
+    const { batch: _none, ...options } = removing()
+    expect(pass(held(full, options)).message).toMatch(/default\/big-w1 of w1 would have no place.*Insufficient cpu/)
+  })
+
+  test('a batch goes on without the node whose pods do not fit', () => {
+    expect(nextBatch(held(pinned, { operation: { ...REPLACE, maxSurge: 2 } }))).toMatchObject({
+      nodes: ['w2'],
+      reasons: [],
+    })
+  })
+
+  test('a node is left out while a pod on it asks not to be disrupted', () => {
+    const objects = { pods: [placementPod('job', 'w1', { annotations: { 'karpenter.sh/do-not-disrupt': 'true' } })] }
+    expect(nextBatch(held(objects)).leftOut).toMatchObject([
+      { name: 'w1', message: expect.stringContaining('default/job') },
+    ])
+    expect(scale(objects, { nodes: ['w1'] }).message).toContain('w1 runs pods that are annotated do-not-disrupt')
+  })
+})
+
+describe('evicted pods', () => {
+  const pending = { pods: [placementPod('app', undefined)] }
+  const holder = { evicted: [{ uid: 'app' }] }
+
+  test('have their controllers stored before the eviction, with the pods that were pending already', () => {
+    const pods = [placementPod('app-1', 'w1', { owner: 'app' }), placementPod('app-2', undefined, { owner: 'app' })]
+    const members = [taken('w1', 'InProgress'), ...workers.slice(1)]
+    const first = pass(held({ pods }, { batch: ['w1'] }, members))
+    expect(first).toMatchObject({ kinds: ['SetCluster'], holder: { evicted: [{ uid: 'app', pending: 1 }] } })
+    expect(pass(held({ pods }, { batch: ['w1'], holder: first.holder! }, members)).kinds).toEqual(['DrainNode'])
+  })
+
+  test.each([
+    ['hold the next batch', { holder }, ['PodsPending']],
+    ['unless they were pending before', { holder: { evicted: [{ uid: 'app', pending: 1 }] } }, []],
+    ['or belong to another controller', { holder: { evicted: [{ uid: 'other' }] } }, []],
+    ['or the operation allows it', { holder, operation: { overrides: { allowPendingPods: true } } }, []],
+  ])('%s', (_title, options, reasons) => {
+    expect(nextBatch(held(pending, options)).reasons).toEqual(reasons)
+  })
+
+  test('fail a restart after nodeTimeout, also after its last batch, with the reason of the scheduler', () => {
+    const observed = held(pending, { holder: { ...holder, holdSince: NOW } }, [aMember('w1', upToDate)])
+    expect(pass(observed, T0 + 1_800_000).holder?.outcome).toEqual({
+      phase: 'Failed',
+      reason: 'PodsPending',
+      message: 'blocked for 1800s: evicted pods have no node: default/app (no room)',
+    })
+  })
+
+  test('keep a scale-down from terminating', () => {
+    expect(pass(held(pending, removing(), drained))).toMatchObject({
+      kinds: [],
+      message: expect.stringContaining('default/app'),
+    })
+    expect(pass(held({}, removing(), drained)).holder?.scale?.removingSince).toBe(NOW)
+  })
+
+  test.each([
+    ['workloads', pending, {}, ['SetCluster']],
+    ['http', pending, {}, ['SetCluster']],
+    ['nodesReady', pending, {}, []],
+    ['http', {}, {}, []],
+    ['http', {}, { overrides: { skipHealthChecks: ['check'] } }, ['SetCluster']],
+  ] as const)('and a failing %s check: case %#', (type, objects, operation, kinds) => {
+    const options = { batch: ['w1'], holder, operation, spec: { healthChecks: [{ name: 'check', type }] } }
+    expect(pass(held(objects, options as HeldOptions, drained)).kinds).toEqual(kinds)
+  })
+
+  test('a batch that runs out of time in a pause names the check', () => {
+    const observed = held({}, { batch: ['w1'], spec: { healthChecks: [{ name: 'p99', type: 'http' }] } }, drained)
+    expect(pass(observed, T0 + 1_800_000).holder?.batch?.nodes[0]?.failed).toMatchObject({
+      reason: 'HealthCheckFailing',
+      message: expect.stringMatching(/^paused: health check p99.*not done within/),
+    })
+  })
+})
+
+describe('local data', () => {
+  const data = { volumes: [localVolume('pv-1', 'w1', 'data')], pods: [placementPod('db', 'w1', { claim: 'data' })] }
+  const NAMES = 'holds the only copy of volume pv-1 (claim default/data, pod default/db)'
+
+  test('leaves its node out of a rotation, and not out of a restart', () => {
+    const { nodes, leftOut } = nextBatch(held(data, { operation: REPLACE }))
+    expect([nodes, leftOut[0]?.message]).toEqual([['w2'], expect.stringContaining(NAMES)])
+    expect(nextBatch(held(data))).toMatchObject({ nodes: ['w1'], reasons: [] })
+  })
+
+  test('is given up only by its name, and then its pod needs no place', () => {
+    const discarding = (name: string) =>
+      nextBatch(held(data, { operation: { ...REPLACE, overrides: { discardVolumes: [name] } } }))
+    expect(discarding('pv-1')).toMatchObject({ nodes: ['w1'], reasons: [] })
+    expect(discarding('pv-2').nodes).toEqual(['w2'])
+  })
+
+  test('refuses a scale-down by name, and steers one by size', () => {
+    expect(scale(data, { nodes: ['w1'] }).message).toContain(NAMES)
+    expect(scale({ volumes: [localVolume('pv-3', 'w3', 'data')] }, { size: 2 }).holder?.scale?.nodes).toEqual(['w2'])
+  })
+
+  test('that appears after the drain still stops a scale-down', () => {
+    const options = removing({ removingSince: NOW })
+    expect(pass(held({}, options, drained)).kinds).toEqual(['TerminateMachine'])
+    expect(pass(held({ volumes: data.volumes }, options, drained)).holder?.outcome).toMatchObject({
+      phase: 'Failed',
+      reason: 'LocalData',
+    })
+  })
+
+  test('is not lost by taking both of its replicas in one batch', () => {
+    const volumes = [boundVolume('pv', 'data', { csi: {}, nodeAffinity: { required: requiring(HOST, 'w1', 'w2') } })]
+    expect(nextBatch(held({ volumes }, { operation: { ...REPLACE, maxSurge: 2 } }))).toMatchObject({
+      nodes: ['w1'],
+      reasons: [],
+    })
+  })
+
+  test('is assumed while the volumes cannot be listed', () => {
+    const unreadable = [{ resource: 'persistentvolumes', forbidden: true, message: 'list is forbidden' }]
+    const blind = { volumes: undefined, unreadable }
+    expect(nextBatch(held(blind, { operation: REPLACE })).problems[0]?.message).toContain('list is forbidden')
+    expect(pass(held(blind, removing({ removingSince: NOW }), drained)).kinds).toEqual([])
+    expect(nextBatch(held(blind)).reasons).toEqual([])
+  })
+})

@@ -1,0 +1,117 @@
+/** Defects to plant in the rules for pods, data, neighbours and repair. */
+import type { PlantedDefect } from './planted-defect.ts'
+
+type Row = readonly [name: string, file: string, find: string, replace: string, world: string]
+
+const breaking = (breaks: string, rows: readonly Row[]): PlantedDefect[] =>
+  rows.map(([name, file, find, replace, world]) => ({
+    name,
+    breaks,
+    file: `src/core/nodes/${file}.ts`,
+    find,
+    replace,
+    worlds: [world],
+  }))
+
+export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
+  ...breaking('N9', [
+    ['pods are evicted without a place', 'limits/preflight', '    roomProblem(facts, going),\n', '', 'nodes-huge'],
+    [
+      'a replacement that has joined is not looked at',
+      'limits/room',
+      "=== 'Scale' || batch?.surge)",
+      "=== 'Scale')",
+      'rotation-small',
+    ],
+    ['a pod may not wait for its own node', 'limits/room', 'nodesOf(going).map(restartedNode)', '[]', 'nodes-pinned'],
+  ]),
+  ...breaking('N10', [
+    [
+      'the next batch does not wait for evicted pods',
+      'limits/preflight',
+      '? pendingProblem(facts) :',
+      '? undefined :',
+      'rotation-unknown',
+    ],
+    [
+      'the end does not wait for evicted pods',
+      'run/plan-next',
+      'if (pending !== undefined)',
+      'if (false)',
+      'nodes-unknown-last',
+    ],
+    [
+      'controllers are not stored before the eviction',
+      'run/plan-node-operation',
+      'recordBeforeEvicting(facts, planHeld(facts))',
+      'planHeld(facts)',
+      'nodes-unknown',
+    ],
+    ['a displaced pod pauses its own batch', 'limits/preflight', ' || mayBeOwnDoing(facts, type)', '', 'nodes-pinned'],
+    [
+      "a pod behind somebody else's cordon holds the next batch",
+      'limits/evicted-pods',
+      'uncordoned.size > 0 &&',
+      'false &&',
+      'nodes-pinned-cordoned',
+    ],
+  ]),
+  ...breaking('N11', [
+    [
+      'local volumes are not looked for',
+      'limits/local-data',
+      'onlyCopiesOn(scheduling, name, names) ?? []',
+      '[]',
+      'rotation-bound',
+    ],
+    [
+      'a node that was kept for its data is a plain success',
+      'run/plan-next',
+      'if (withData.length > 0)',
+      'if (false)',
+      'rotation-volume',
+    ],
+    [
+      'the data of a dead node does not count',
+      'limits/local-data',
+      ": machine.state !== 'Terminating'",
+      ': node?.ready === true',
+      'rotation-dead-data',
+    ],
+  ]),
+  ...breaking('N12', [
+    [
+      'a replacement with a start-up taint is in service',
+      'replace/ledger',
+      '(member.node && takesNoPods(view, member, member.node))',
+      'undefined',
+      'rotation-tainted-0',
+    ],
+    [
+      'a node stays in the load balancers',
+      'neighbours/guards',
+      "guards?.[guard] === 'none'",
+      "guard === 'scaleDown' && guards?.[guard] === 'none'",
+      'nodes-volume',
+    ],
+    ['guards outlive the operation', 'neighbours/guards', "node.guards?.[guard] === 'ours'", 'false', 'nodes-volume'],
+  ]),
+  ...breaking('N13', [
+    [
+      'a repair waits for the checks that the damage fails',
+      'limits/preflight',
+      'repairs ? CONTROL_PLANE_CHECKS : CHECKS',
+      'CHECKS',
+      'rotation-dead',
+    ],
+    ['no node is ever dead', 'limits/repair', 'if (node?.ready !== false ||', 'if (true ||', 'nodes-dead-two'],
+    ['all dead nodes go at once', 'limits/pick-batch', 'if (affordable.length >= size)', 'if (false)', 'rotation-dead'],
+    [
+      'a stopped worker waits for the control nodes',
+      'limits/stages',
+      'if (downGoFirst && ',
+      'if (false && ',
+      'nodes-stopped-first',
+    ],
+  ]),
+]

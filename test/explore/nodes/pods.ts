@@ -1,0 +1,76 @@
+/** Pods, guards and dead nodes under a rollout in place, and N9 to N13. Worlds without `apps` are left as they are. */
+import type { NodesObserved } from '../../../src/core/nodes/model.ts'
+import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
+import type { App, Place } from '../../simulate/nodes/apps.ts'
+import { bindings, evictFrom, guardsAfter, seemsToFit, withApps } from '../../simulate/nodes/apps.ts'
+import { blame, changeMember, changeNode, memberNamed, serves } from '../../simulate/nodes/world.ts'
+import type { Step } from '../engine/model.ts'
+import type { World } from './world.ts'
+
+const placesOf = ({ members }: World): Place[] =>
+  members.flatMap(({ name, type, node }) =>
+    node === undefined
+      ? []
+      : { name, ready: node.ready, cordoned: node.cordon !== undefined, tainted: type !== 'worker' },
+  )
+
+export function withPods(world: World, observed: NodesObserved): NodesObserved {
+  return world.apps === undefined ? observed : withApps(observed, { apps: world.apps, places: placesOf(world) })
+}
+
+export function* scheduling(world: World): Generator<Step<World>> {
+  for (const [label, apps] of bindings(world.apps ?? [], placesOf(world))) {
+    const node = apps.find((app, at) => app !== world.apps?.[at])?.node ?? ''
+    yield { label, fair: true, next: changeNode({ ...world, apps }, node, (before) => ({ ...before, pods: 1 })) }
+  }
+}
+
+/** Adds what the action does to pods and guards, and checks it against the world before it. */
+export function afterAction(before: World, after: World, action: NodeAction): World {
+  const { apps } = before
+  if (apps === undefined) return after
+  if (action.kind === 'SetCluster') return checkStatus(before, after)
+  const member = 'node' in action ? memberNamed(before, action.node) : undefined
+  if (member?.node?.guards === undefined) return after
+  const { name, node } = member
+  if (action.kind === 'StopMachine') return checkStop(before, after, name)
+  if (action.kind === 'DrainNode') {
+    const hasRoom = !serves(member) || apps.every((app) => app.node !== name || hasPlace(before, app))
+    const evictedBy = serves(member) ? before.cluster.status?.operation?.name : undefined
+    return blame({ ...after, apps: evictFrom(apps, name, evictedBy) }, hasRoom, `N9: a pod of ${name} has no place`)
+  }
+  if (!('uid' in action) || action.resourceVersion !== String(node.version)) return after
+  const guards = guardsAfter(member.node.guards, action)
+  return changeMember(after, name, (one) => (one.node ? { ...one, node: { ...one.node, guards } } : one))
+}
+
+/** It may wait for its own node. */
+const hasPlace = (world: World, app: App): boolean =>
+  placesOf(world).some((place) =>
+    seemsToFit(app, place.name === app.node ? { ...place, cordoned: false } : place, world.apps ?? []),
+  )
+
+function checkStop(before: World, after: World, name: string): World {
+  const member = memberNamed(before, name)
+  if (member === undefined || !serves(member)) return after
+  const { loadBalancers, scaleDown } = member.node?.guards ?? {}
+  const guarded = blame(after, loadBalancers === 'ours' && scaleDown === 'ours', `N12: ${name} goes down unguarded`)
+  const down = before.members.find(({ machine, claimedAt }) => claimedAt === undefined && machine.state === 'Stopped')
+  return blame(guarded, down === undefined, `N13: ${name} goes down before ${down?.name} is brought back`)
+}
+
+function checkStatus(before: World, after: World): World {
+  const [old, next] = [before.cluster.status?.operation, after.cluster.status?.operation]
+  if (old === undefined) return after
+  if (next === undefined) {
+    const left = after.members.find((one) => serves(one) && Object.values(one.node?.guards ?? {}).includes('ours'))
+    return blame(after, left === undefined, `N12: the operation ends and leaves a guard on ${left?.name}`)
+  }
+  const claimed = before.members.filter((one) => !old.batch && next.batch?.nodes.some(({ name }) => name === one.name))
+  const goesOn = claimed.some(serves) || (old.outcome === undefined && next.outcome?.phase === 'Succeeded')
+  const waiting = before.apps?.find((app) => app.evictedBy === old.name && !isBehindForeignCordon(before, app))
+  return blame(after, !goesOn || waiting === undefined, `N10: the operation goes on while ${waiting?.name} has no node`)
+}
+
+const isBehindForeignCordon = (world: World, { need, home }: App): boolean =>
+  need === 'pinned' && memberNamed(world, home)?.node?.cordon === 'foreign'
