@@ -29,6 +29,7 @@ const DOCUMENTS = [
         'simulated-nodes',
         'rotate-nodes',
         'automatic-mode',
+        'pods-and-data',
         'scale-a-cluster',
         'upgrade-a-cluster',
       ].map((name) => `docs/guides/${name}.md`)

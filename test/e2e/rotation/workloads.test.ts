@@ -4,6 +4,7 @@ import { NODES } from '../../../src/api/core-resources.ts'
 import { isControlNode } from '../../../src/api/node-facts.ts'
 import { STATEFUL_SETS } from '../../../src/controllers/cluster/workload-kinds.ts'
 import { DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
+import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'
 import type { NodesOperator, NodesWorld } from '../../support/nodes-world.ts'
 import { startNodesWorld } from '../../support/nodes-world.ts'
@@ -59,7 +60,7 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotatio
     const labels = { app: 'ledger' }
     const admit = (name: string) =>
       world.client.patch(NODES, { name }, { type: 'merge', body: { metadata: { labels } } })
-    const [home = '', next = ''] = await workers()
+    const [home = ''] = await workers()
     await admit(home)
     const volumes = [{ name: 'data', persistentVolumeClaim: { claimName: 'ledger' } }]
     const metadata = { name: 'ledger', namespace: 'default' }
@@ -67,7 +68,10 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotatio
       metadata,
       spec: {
         selector: { matchLabels: labels },
-        template: { metadata: { labels }, spec: { containers, volumes, nodeSelector: labels } },
+        template: {
+          metadata: { labels, annotations: { [POD_ANNOTATIONS.readyDelay]: '6s' } },
+          spec: { containers, volumes, nodeSelector: labels },
+        },
       },
     })
     await world.until(
@@ -77,7 +81,7 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotatio
     await world.want('workers', { image: 'v3' })
     await world.begin('stateful', { strategy: 'Replace', selector: { names: [home] } })
     await reports('stateful', 'SuccessorNotReady: default/ledger')
-    await admit(next)
+    expect(await nodeNamed(home)).toBeDefined()
     expect((await world.ended('stateful')).status?.message).toBe('1 node(s) replaced')
   }, 240_000)
 })
