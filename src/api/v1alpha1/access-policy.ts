@@ -70,7 +70,7 @@ export type ClusterVerb = (typeof CLUSTER_VERBS)[number]
 const ClusterGrantSchema = object('Permissions on managed clusters.', {
   names: list('ManagedCluster name patterns.', name('`*`, `prefix*` or a name.'), { minItems: 1 }),
   verbs: list(
-    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale and upgrade. `power`: start and stop the cluster. `destroy`: destroy or unregister it.',
+    'Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it.',
     choice(CLUSTER_VERBS, 'One verb.'),
     { minItems: 1 },
   ),

@@ -315,7 +315,7 @@ spec:
                                 minLength: 1
                                 type: string
                             verbs:
-                              description: "Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale and upgrade. `power`: start and stop the cluster. `destroy`: destroy or unregister it."
+                              description: "Allowed verbs. `view`: see the cluster, its nodes and operations, and preview a rollout; without it the cluster is hidden. `create`: register a cluster. `set`: store settings. `rollout`: freeze, unfreeze, and restart or replace nodes; with `set`, also scale, upgrade and override safety checks. `power`: start and stop the cluster. `destroy`: destroy or unregister it."
                               x-kubernetes-list-type: atomic
                               minItems: 1
                               type: array
