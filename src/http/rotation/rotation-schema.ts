@@ -9,7 +9,7 @@ const optionalText = (description: string) => Type.Optional(Type.String({ descri
 export const RotateBody = Type.Object(
   {
     image: optionalText('The target image. Default: the image and settings that are stored.'),
-    groups: Type.Optional({
+    groups: Type.Optional<typeof GroupsBody>({
       ...GroupsBody,
       description: 'Only these groups are rotated and get the image. Default: every group with a selected node.',
     }),
