@@ -139,7 +139,7 @@ export async function observeMembers(
 
 export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
   const { namespace = '', name, uid } = metadata
-  return { namespace, name, uid, config: spec.provider }
+  return { namespace, name, uid, config: spec.provider, isDeleted: metadata.deletionTimestamp !== undefined }
 }
 
 function duplicatesOf({ sessions, caches, own }: NodeDeps, cluster: ManagedCluster): ManagedCluster[] {

@@ -12,6 +12,7 @@ import { freezesOf } from '../run/plan-next.ts'
 import { isRunning, isStopped, type RunFacts, wantedOf } from '../run/run-facts.ts'
 import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
 import { describeUnreported, settingsDrift } from '../settings/out-of-date.ts'
+import { describeInheritance } from '../successors/inheritance.ts'
 import type { PlannedBatch } from './cluster-insight.ts'
 import { assumedHealthNotes } from './foreseen-health.ts'
 
@@ -25,6 +26,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...overrideNotes(facts.observed),
     ...imageNotes(facts),
     ...unreportedNotes(facts),
+    ...inheritanceNotes(facts, planned),
     ...assumedHealthNotes(facts.observed.health),
     ...back.map(({ name, node }) => {
       const message = `${name} was left behind by an earlier run and is put back in use first`
@@ -46,6 +48,13 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
 function unreportedNotes({ observed, spec }: RunFacts): Note[] {
   const message = describeUnreported(observed.members, spec.nodeGroups)
   return message === undefined ? [] : [note(NodeReason.NoData, message, 'Warning')]
+}
+
+/** A scaling group launches its machines from a template, so what was set on a Node by hand may be lost. */
+function inheritanceNotes({ observed }: RunFacts, planned: readonly Member[]): Note[] {
+  const isLost = observed.capabilities.scalingGroups === true
+  const message = isReplace(observed) ? describeInheritance(planned, isLost) : undefined
+  return message === undefined ? [] : [note(NodeReason.Provisioning, message, isLost ? 'Warning' : 'Info')]
 }
 
 function imageNotes(facts: RunFacts): Note[] {

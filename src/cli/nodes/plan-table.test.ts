@@ -1,0 +1,43 @@
+import { expect, test } from 'vitest'
+import type { CommandContext } from '../define-command.ts'
+import { renderTable } from '../output.ts'
+import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
+
+const EMPTY: RolloutPlan = {
+  cluster: 'prod',
+  state: 'Running',
+  groups: [],
+  batches: [],
+  leftOut: [],
+  totalNodes: 0,
+  estimateMs: 0,
+  estimateBasis: '',
+  notes: [],
+}
+
+function printed(print: typeof printPlan, plan: Partial<RolloutPlan>, format = 'table'): string {
+  const lines: string[] = []
+  const line = (text = '') => lines.push(text)
+  const output = { line, note: line, table: (head: string[], rows: string[][]) => line(renderTable(head, rows)) }
+  print({ output, format } as unknown as CommandContext, { ...EMPTY, ...plan })
+  return lines.join('\n')
+}
+
+test.each([printPlan, printPlanInShort])('pending answers about restarts are not called nothing to do', (print) => {
+  const text = printed(print, { leftOut: [{ node: 'n1', reason: 'RestartUnknown', message: 'no report' }] })
+  expect(text).toContain('whether 1 node(s) need a restart is not known yet: their answers are pending')
+  expect(text).not.toMatch(/no node to|Nothing to roll/)
+})
+
+test('a long list of pods keeps those that do not fit', () => {
+  const fitting = Array.from({ length: 60 }, (_unused, at) => ({
+    pod: `default/web-${at}`,
+    verdict: 'Fits' as const,
+    to: 'n2',
+  }))
+  const pods = [...fitting, { pod: 'default/large', verdict: 'DoesNotFit' as const, reason: 'Insufficient cpu' }]
+  const nodes = [{ name: 'n1', reasons: [], findings: [], pods }]
+  const plan = { totalNodes: 1, batches: [{ group: 'workers', nodes, waitsFor: [], estimateMs: 0 }] }
+  expect(printed(printPlan, plan)).toMatch(/default\/large +n1 +DoesNotFit +- +Insufficient cpu\n+and 11 more/)
+  expect(printed(printPlan, plan, 'wide')).toContain('default/web-59')
+})

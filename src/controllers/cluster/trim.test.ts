@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest'
+import { type PodInput, placementPod, requiring } from '../../../test/support/placement.ts'
+import { isProtected } from '../../core/drain/do-not-disrupt.ts'
+import { schedulingFailureOf } from '../../core/placement/pending-pods.ts'
+import { createPodTrimmer } from './trim.ts'
+
+const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: requiring('zone', 'a') } }
+
+test('a pod keeps what makes its place unknown or protects it, and loses the defaults', () => {
+  const trim = createPodTrimmer()
+  const special: PodInput = { schedulerName: 'volcano', resourceClaims: [{}], volumes: [{ name: 'disk', rbd: {} }] }
+  const kept = trim(placementPod('a', 'n1', { ...special, annotations: { 'karpenter.sh/do-not-disrupt': 'true' } }))
+  expect(kept.spec).toMatchObject(special)
+  expect(isProtected(kept)).toBe(true)
+  const usual = { schedulerName: 'default-scheduler', preemptionPolicy: 'PreemptLowerPriority' }
+  expect(Object.keys(trim(placementPod('b', 'n1', usual)).spec ?? {})).toEqual(['nodeName', 'containers'])
+})
+
+test("a pod without a node keeps the scheduler's reason", () => {
+  expect(schedulingFailureOf(createPodTrimmer()(placementPod('a', undefined)))).toBe('no room')
+})
+
+test('replicas share their constraints, and a daemon loses the affinity to its own node', () => {
+  const trim = createPodTrimmer()
+  const [a, b] = ['n1', 'n2'].map((node) => trim(placementPod('web', node, structuredClone({ affinity }))))
+  expect(a?.spec?.affinity).toEqual(affinity)
+  expect(a?.spec?.affinity).toBe(b?.spec?.affinity)
+  expect(trim(placementPod('agent', 'n1', { ownerKind: 'DaemonSet', affinity })).spec?.affinity).toEqual({})
+})

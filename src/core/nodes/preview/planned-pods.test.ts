@@ -1,0 +1,72 @@
+import { expect, test } from 'vitest'
+import { T0 } from '../../../../test/support/objects/builders.ts'
+import {
+  aManagedCluster,
+  aMember,
+  CAN_RESTART,
+  observedNodes,
+  upToDate,
+} from '../../../../test/support/objects/node-builders.ts'
+import { boundVolume, placementNode, placementPod, schedulingFacts } from '../../../../test/support/placement.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
+import type { Member } from '../model.ts'
+import type { RolloutPlan, RolloutRequest } from './cluster-insight.ts'
+import { planRollout } from './rollout-plan.ts'
+
+const WORKERS = ['w1', 'w2', 'w3']
+
+function plan(
+  facts: Partial<SchedulingFacts>,
+  request: RolloutRequest = {},
+  workers: readonly Member[] = WORKERS.map((name) => aMember(name)),
+): RolloutPlan {
+  const members = [...['c1', 'c2', 'c3'].map((name) => aMember(name, upToDate)), ...workers]
+  const scheduling = schedulingFacts({ nodes: workers.map(({ name }) => placementNode(name)), ...facts })
+  const capabilities = { ...CAN_RESTART, replace: true, scale: true }
+  const rest = { cluster: aManagedCluster(), operations: [], capabilities, freezes: [], problems: new Map() }
+  return planRollout({ ...observedNodes(members), ...rest, scheduling }, request, T0)
+}
+
+const movesOf = ({ batches }: RolloutPlan): string[] =>
+  batches.flatMap(({ nodes }) =>
+    nodes.flatMap(({ name, pods = [] }) => pods.map(({ verdict, to }) => `${name} ${verdict} ${to}`)),
+  )
+const notesOf = ({ notes }: RolloutPlan): string[] => notes.map(({ message }) => message)
+
+test('a pod that moves to an outdated node is shown again with that node', () => {
+  expect(movesOf(plan({ pods: [placementPod('a', 'w1')] }))).toEqual(['w1 Fits w3', 'w3 Fits w2'])
+})
+
+test('a pod that has a place now but none at the end is named, and its last batch waits', () => {
+  const hostname = { key: 'kubernetes.io/hostname', operator: 'In', values: ['w1', 'w3'] }
+  const nodeAffinity = {
+    requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions: [hostname] }] },
+  }
+  const facts = { pods: [placementPod('a', 'w1', { affinity: { nodeAffinity } })] }
+  const rotation = plan(facts, { strategy: 'Replace', maxSurge: 0 })
+  expect(movesOf(rotation)).toEqual(['w1 Fits w3', 'w3 DoesNotFit undefined'])
+  expect(rotation.batches.map(({ waitsFor }) => waitsFor.length)).toEqual([0, 0, 1])
+  expect(rotation.batches[2]?.nodes[0]?.findings).toMatchObject([{ kind: 'NoRoom', pods: ['default/a'], blocks: true }])
+  expect(notesOf(rotation)).toContain('without a place at the end: default/a')
+
+  const allowed = plan(facts, { strategy: 'Replace', maxSurge: 0, overrides: { allowNoRoom: true } })
+  expect(allowed.batches[2]).toMatchObject({ waitsFor: [], nodes: [{ findings: [{ kind: 'NoRoom', blocks: false }] }] })
+})
+
+test("a node under somebody else's cordon is no room after its restart either", () => {
+  const workers = [aMember('w1', { node: { cordon: 'foreign' } }), aMember('w2'), aMember('w3', upToDate)]
+  const nodes = [placementNode('w1', { unschedulable: true }), placementNode('w2'), placementNode('w3')]
+  expect(movesOf(plan({ nodes, pods: [placementPod('a', 'w2')] }, { maxUnavailable: 1 }, workers))).toEqual([
+    'w2 Fits w3',
+  ])
+})
+
+test('what cannot be judged is named', () => {
+  const volumes = [boundVolume('old-data', 'data', { hostPath: {} })]
+  const unreadable = [{ resource: 'services', forbidden: false, message: 'timeout' }]
+  expect(notesOf(plan({ pods: [placementPod('a', 'w1', { schedulerName: 'other' })], volumes, unreadable }))).toEqual([
+    expect.stringMatching(/is unknown.*: default\/a$/),
+    expect.stringMatching(/is not protected: old-data$/),
+    expect.stringMatching(/^services could not be listed \(timeout\): /),
+  ])
+})
