@@ -15,7 +15,7 @@ import { writeStatus } from '../write-status.ts'
 import { BY_CLUSTER } from './caches.ts'
 import type { NodeDeps } from './deps.ts'
 import { reconcileFinalizer } from './finalizer.ts'
-import { trimHistory } from './history.ts'
+import { forgetOrphans, trimHistory } from './history.ts'
 import { observeCluster } from './observe-cluster.ts'
 import { createStatusThrottle } from './status-throttle.ts'
 
@@ -47,7 +47,7 @@ export function createClusterController(deps: NodeDeps): Controller {
       notes.forget(key)
       pace.forget(key)
       await forgetCluster(deps, key)
-      return {}
+      return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, namespace, name)) }
     }
     const cluster = deps.own.clusters.latest(cached)
     const operations = operationsOf(deps, namespace, name)
