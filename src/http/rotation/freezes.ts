@@ -41,11 +41,10 @@ export const UnfrozenView = Type.Object(
 export async function freeze(
   client: KubeClient,
   cluster: ManagedCluster,
-  caller: Principal | string,
-  given?: string,
+  caller: Principal,
+  reason = `requested by ${caller.identity}`,
 ): Promise<ClusterView> {
-  const requestedBy = typeof caller === 'string' ? caller : caller.identity
-  const reason = given ?? `requested by ${requestedBy}`
+  const requestedBy = caller.identity
   const name = requestedFreezeName(cluster, await listTriggers(client, cluster), requestedBy)
   await applyTrigger(client, renderFreeze(cluster, { name, reason, requestedBy }))
   return await viewWithFreezes(client, cluster, caller)
@@ -55,7 +54,7 @@ export async function freeze(
 export async function unfreeze(
   client: KubeClient,
   cluster: ManagedCluster,
-  caller: Principal | string,
+  caller: Principal,
   { all }: UnfreezeQuery,
 ): Promise<Static<typeof UnfrozenView>> {
   const { freeze: byPolicy } = cluster.spec.policy
@@ -64,23 +63,13 @@ export async function unfreeze(
     throw new ApiError('frozen_by_policy', { detail, field: 'name' })
   }
   const triggers = await listTriggers(client, cluster)
-  const objects =
-    all === 'true'
-      ? freezeObjects(cluster, triggers)
-      : ownFreezes(cluster, triggers, typeof caller === 'string' ? caller : caller.identity)
+  const objects = all === 'true' ? freezeObjects(cluster, triggers) : ownFreezes(cluster, triggers, caller.identity)
   for (const object of objects) await deleteExact(client, CONFIG_MAPS, refOf(object), object.metadata.uid)
   return { ...(await viewWithFreezes(client, cluster, caller)), lifted: freezesFor(cluster, objects) }
 }
 
 /** The status follows a moment later, and only while an operator leads. */
-async function viewWithFreezes(
-  client: KubeClient,
-  cluster: ManagedCluster,
-  viewer: Principal | string,
-): Promise<ClusterView> {
+async function viewWithFreezes(client: KubeClient, cluster: ManagedCluster, viewer: Principal): Promise<ClusterView> {
   const freezes = freezesFor(cluster, await listTriggers(client, cluster))
-  return clusterView(
-    { ...cluster, status: { ...cluster.status, freezes } },
-    typeof viewer === 'string' ? undefined : viewer,
-  )
+  return clusterView({ ...cluster, status: { ...cluster.status, freezes } }, viewer)
 }
