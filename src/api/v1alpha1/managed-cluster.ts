@@ -12,6 +12,7 @@ import {
   name,
   object,
   optional,
+  text,
   withRules,
 } from '../field.ts'
 import { kindSchema, type ObjectWithStatus } from '../kind.ts'
@@ -135,8 +136,10 @@ const DrainSchema = object('How pods are moved off a node before it goes down.',
     ),
   ),
   loadBalancerDelay: optional(
-    duration(
-      `Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise none.`,
+    // Unlike other durations, it may be zero.
+    text(
+      `Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: ${DEFAULT_LOAD_BALANCER_DELAY} if the cluster has a Service of type LoadBalancer, otherwise \`0s\`.`,
+      { pattern: '^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$', maxLength: 15 },
     ),
   ),
   onTimeout: defaulted(
