@@ -616,9 +616,9 @@ spec:
                           type: string
                           default: 24h
                     loadBalancerDelay:
-                      description: "Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise none."
-                      pattern: ^\s*([0-9]+[hms])*[0-9]*[1-9][0-9]*[hms]([0-9]+[hms])*\s*$
-                      maxLength: 64
+                      description: "Minimum time between taking a node out of the load balancers, which happens with its cordon, and taking it down. Default: 60s if the cluster has a Service of type LoadBalancer, otherwise `0s`."
+                      pattern: ^([0-9]{1,4}[ms]|[0-9]{1,2}h){1,3}$
+                      maxLength: 15
                       type: string
                     onTimeout:
                       type: string
