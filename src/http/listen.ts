@@ -9,7 +9,7 @@ import type { AddressInfo } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
 import { readThroughStream } from '../base/read-through-stream.ts'
-import { answerClientErrors } from './server/client-error.ts'
+import { answerClientErrors, refuseLongUrl } from './server/client-error.ts'
 import type { ServingTls } from './serving-tls.ts'
 
 interface HttpsListener extends ServingTls {
@@ -46,6 +46,8 @@ const PROBE_SILENT_MS = 120_000
 const PROBED = { keepAlive: true, keepAliveInitialDelay: PROBE_SILENT_MS }
 /** `/connect` must accept what an API server does, such as a megabyte of selectors. */
 const MAX_CONNECT_HEAD_BYTES = 2 << 20
+/** For all other routes. `/client/api` takes as much in its query as in its body. */
+const LONGEST_URL = 64 * 1024
 /** Longer than clients keep an idle connection (90 s is common): the client closes first, so no request meets a closing socket. */
 const KEEP_ALIVE_MS = 120_000
 /** How long requests in progress may take after `close`. */
@@ -110,7 +112,8 @@ function createSecureServer(app: FastifyInstance, initial: ServingTls) {
 function withConnect(app: FastifyInstance): RequestListener {
   return (incoming, outgoing) => {
     const route = app.connectProxy.route(incoming)
-    if (route === undefined) return app.routing(incoming, outgoing)
+    if (route === undefined)
+      return (incoming.url ?? '').length > LONGEST_URL ? refuseLongUrl(outgoing) : app.routing(incoming, outgoing)
     // The proxy handles expected errors itself. Anything else is a bug, which must not leak the socket.
     app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(asError(error)))
   }

@@ -1,5 +1,5 @@
 /** Unparseable requests never reach a route; this gives them the standard error body. */
-import { type Server, STATUS_CODES } from 'node:http'
+import { type Server, type ServerResponse, STATUS_CODES } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
 
@@ -23,6 +23,13 @@ export function answerClientErrors(server: Server): void {
     }
     socket.end(render(REASONS[error.code ?? ''] ?? 'bad_request'))
   })
+}
+
+/** For a URL that the listener accepts, because `/connect` needs it, but that is too long to give to the router. */
+export function refuseLongUrl(response: ServerResponse): void {
+  const error = new ApiError('headers_too_large', { field: 'url' })
+  response.writeHead(error.status, { 'content-type': 'application/json; charset=utf-8', connection: 'close' })
+  response.end(JSON.stringify(errorBody(error)))
 }
 
 function render(reason: ApiErrorReason): string {

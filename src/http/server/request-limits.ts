@@ -10,16 +10,11 @@ import type { RouteDeps } from './route-deps.ts'
 import { createShares } from './shares.ts'
 import { parseStrictJson } from './strict-json.ts'
 
-/** The listener accepts far longer URLs, for `/connect`. `/client/api` takes as much in its query as in its body. */
-const LONGEST_URL = 64 * 1024
 /** Parsing a body of this size takes about a millisecond. */
 const SMALL_BODY = 16 * 1024
 
 export function installRequestLimits(app: FastifyInstance, route: RouteDeps): void {
   const takeShare = createGate(route)
-  app.addHook('onRequest', async (request) => {
-    if (request.url.length > LONGEST_URL) throw new ApiError('headers_too_large', { field: 'url' })
-  })
   // This hook runs after the route has authenticated the caller, and before the body is read.
   app.addHook('preParsing', async (request, reply, payload) => {
     if (request.is404) throw routeNotFound(request)

@@ -50,3 +50,11 @@ describe('parseStrictJson', () => {
     },
   )
 })
+
+it('limits the fields of a request, and those of metadata apart', () => {
+  const object = (count: number) => Object.fromEntries(Array.from({ length: count }, (_, index) => [`k${index}`, 1]))
+  const parsed = (body: object) => () => parseStrictJson(JSON.stringify(body))
+  expect(parsed({ ...object(5000), metadata: object(30_000) })).not.toThrow()
+  expect(parsed({ selector: object(5000) })).toThrow(expect.objectContaining({ reason: 'invalid_request' }))
+  expect(parsed({ metadata: object(50_000) })).toThrow(expect.objectContaining({ reason: 'invalid_request' }))
+})

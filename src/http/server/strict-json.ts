@@ -3,17 +3,22 @@ import { ApiError } from '../errors.ts'
 
 /** No valid body is deeper, and later processing is recursive. */
 const DEEPEST = 64
+/** Objects with very many fields are slow to build and to copy. A lease's `metadata` is only stored, and fills up before its limit. */
+const MOST_FIELDS = { request: 5_000, metadata: 50_000 } as const
 
 /** Throws `ApiError` `invalid_json` with the location. */
 export function parseStrictJson(text: string): unknown {
-  let value: unknown
+  // The check comes first, so that a body that is too deep or too wide is never parsed.
+  checkText(text)
+  return parse(text)
+}
+
+function parse(text: string): unknown {
   try {
-    value = JSON.parse(text)
+    return JSON.parse(text)
   } catch (error) {
     throw new ApiError('invalid_json', { detail: error instanceof Error ? error.message : '', field: 'body' })
   }
-  checkText(text)
-  return value
 }
 
 interface Level {
@@ -25,24 +30,36 @@ interface Level {
   expectsKey: boolean
 }
 
-/** Scans text that is already known to be valid JSON. */
+/** The text need not be valid JSON. */
 function checkText(text: string): void {
   const levels: Level[] = []
+  const fields = { request: 0, metadata: 0 }
   let place = 0
   while (place < text.length) {
     const char = text[place] ?? ''
     if (char === '"') place = readString(text, place, levels)
     else if (char === '-' || (char >= '0' && char <= '9')) place = readNumber(text, place, levels)
     else {
-      moveOn(char, levels)
+      moveOn(char, levels, fields)
       place += 1
     }
   }
 }
 
-function moveOn(char: string, levels: Level[]): void {
+type FieldCounts = Record<keyof typeof MOST_FIELDS, number>
+
+function countField(fields: FieldCounts, levels: readonly Level[]): void {
+  const part = levels[0]?.at === 'metadata' ? 'metadata' : 'request'
+  fields[part] += 1
+  if (fields[part] <= MOST_FIELDS[part]) return
+  const field = part === 'metadata' ? part : 'body'
+  throw new ApiError('invalid_request', { detail: `${field} has more than ${MOST_FIELDS[part]} fields`, field })
+}
+
+function moveOn(char: string, levels: Level[], fields: FieldCounts): void {
   const level = levels.at(-1)
-  if (char === '{' || char === '[') enter(char, levels)
+  if (char === ':') countField(fields, levels)
+  else if (char === '{' || char === '[') enter(char, levels)
   else if (char === '}' || char === ']') levels.pop()
   else if (char === ',' && level !== undefined) {
     if (level.keys === undefined) level.at = String(Number(level.at) + 1)
@@ -58,11 +75,11 @@ function enter(char: '{' | '[', levels: Level[]): void {
 /** Returns the index after the string. */
 function readString(text: string, start: number, levels: Level[]): number {
   let end = start + 1
-  while (text[end] !== '"') end += text[end] === '\\' ? 2 : 1
+  while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
   const level = levels.at(-1)
   if (level?.keys === undefined || !level.expectsKey) return end + 1
   // With its escapes read: "a" and "\u0061" are one key.
-  const key = String(JSON.parse(text.slice(start, end + 1)))
+  const key = String(parse(text.slice(start, end + 1)))
   level.at = key
   level.expectsKey = false
   if (level.keys.has(key)) refuse(levels, 'stands twice')
@@ -74,7 +91,7 @@ const NUMBER = /-?\d+(\.\d+)?([eE][+-]?\d+)?/y
 
 function readNumber(text: string, start: number, levels: Level[]): number {
   NUMBER.lastIndex = start
-  const [literal = '', fraction, exponent] = NUMBER.exec(text) ?? ['-']
+  const [literal = '', fraction, exponent] = NUMBER.exec(text) ?? ['0']
   const value = Number(literal)
   const inexact = fraction === undefined && exponent === undefined && !Number.isSafeInteger(value)
   if (!Number.isFinite(value) || inexact) {

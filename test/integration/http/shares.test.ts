@@ -61,6 +61,14 @@ test('other unfinished bodies, which do not stop a release', async () => {
   expect((await fixture.world.call('DELETE', `/v1/leases/${id}`)).status).toBe(204)
 })
 
+test('unfinished bodies without a credential', async () => {
+  const form = { ...UNFINISHED, 'content-type': 'application/x-www-form-urlencoded' }
+  const answered = thrice(() => open('POST', '/client/api', '', form))
+  expect(await answered).toBe(429)
+  expect(await open('POST', '/nowhere', '', UNFINISHED)).toBe(404)
+  expect((await fixture.world.call('POST', '/v1/leases', { pool: 'p' })).status).toBe(202)
+})
+
 test('event streams and long polls', async () => {
   const [mine, theirs] = [await fixture.boundLease(), await othersLease()]
   for (const status of [200, 200, 429]) expect(await open('GET', `/v1/leases/${mine.id}/events`, TOKEN)).toBe(status)
