@@ -27,6 +27,21 @@ export interface ThreadTime {
   readonly waited: number
 }
 
+/** Of the thread that answers requests. Undefined where the system does not tell (it is not Linux). */
+export function mainThreadOf(pid: number): ThreadTime | undefined {
+  const text = readProc(pid, `task/${pid}/schedstat`)
+  const [ran = 0, waited = 0] = (text ?? '').split(' ').map(Number)
+  return text === undefined ? undefined : { ran: ran / 1e6, waited: waited / 1e6 }
+}
+
+function readProc(pid: number, file: string): string | undefined {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8')
+  } catch {
+    return undefined
+  }
+}
+
 export class ServerProcess {
   /** What its `onError` was told. */
   readonly reported: string[] = []
@@ -90,26 +105,15 @@ export class ServerProcess {
     await this.#exited
   }
 
-  /** Of the thread that answers requests. Undefined where the system does not tell (it is not Linux). */
   mainThread(): ThreadTime | undefined {
-    const text = this.#read(`task/${this.pid}/schedstat`)
-    const [ran = 0, waited = 0] = (text ?? '').split(' ').map(Number)
-    return text === undefined ? undefined : { ran: ran / 1e6, waited: waited / 1e6 }
+    return mainThreadOf(this.pid)
   }
 
   /** MiB: now, and the most that it ever was. */
   memory(): { readonly now: number; readonly peak: number } {
-    const status = this.#read('status') ?? ''
+    const status = readProc(this.pid, 'status') ?? ''
     const field = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024
     return { now: field('VmRSS'), peak: field('VmHWM') }
-  }
-
-  #read(file: string): string | undefined {
-    try {
-      return readFileSync(`/proc/${this.pid}/${file}`, 'utf8')
-    } catch {
-      return undefined
-    }
   }
 
   async #ask(order: Order, withinMs: number): Promise<Answer> {

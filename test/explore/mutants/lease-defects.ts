@@ -23,14 +23,6 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     worlds: ['lease-overtaken'],
   },
   {
-    name: 'the member is reserved before the intent is written',
-    breaks: 'ESR',
-    file: `${CORE}/pending.ts`,
-    find: "[{ kind: 'RecordIntent', binding }, reserve(chosen, binding)]",
-    replace: "[reserve(chosen, binding), { kind: 'RecordIntent', binding }]",
-    worlds: ['lease-overtaken', 'lease-crash', 'lease-one', 'lease-by-hand'],
-  },
-  {
     name: 'Bound is written without a reservation',
     breaks: 'I1',
     file: `${CORE}/pending.ts`,

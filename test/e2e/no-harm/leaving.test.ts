@@ -1,0 +1,52 @@
+/** Somebody leaves while holding a lease, and the administrator of `kobe up` ends it. */
+import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { eventually, KUBECTL, kubectl, run, start } from '../../support/run.ts'
+import { type SharedServer, SKIPPED, startSharedServer } from './shared-server.ts'
+
+describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
+  let server: SharedServer
+  beforeAll(async () => {
+    server = await startSharedServer()
+    await server.addUser('ann')
+    await server.addUser('bob')
+  }, 120_000)
+  afterAll(() => server?.close())
+
+  test('outlives its policy until the administrator ends it, which cuts its watch', async () => {
+    const { kobe } = server
+    const { id, kubeconfigPath } = await server.lease('ann', '--ttl', '20h')
+    const watch = start(KUBECTL, ['--kubeconfig', kubeconfigPath, 'get', 'namespaces', '-w'], { env: kobe.env })
+    await eventually('the watch is open', 30_000, async () => watch.output().includes('kube-system'))
+    const events = await server.open('GET', `/v1/leases/${id}/events`, { token: 'token-of-ann' }).response
+    await server.host('delete accesspolicy/ann secret/ann')
+    expect(Buffer.concat(await events.toArray()).toString()).toContain('"phase":"Bound"')
+    await kubectl(kubeconfigPath, ['create', 'configmap', 'still-here'], { env: kobe.env })
+
+    expect(await kobe.cliOk('list')).not.toContain(id)
+    expect(await kobe.cliOk('list', '--all-users')).toMatch(new RegExp(`${id}.*ann`))
+    await kobe.cliOk('release', id, '--reason', 'left the company')
+
+    await eventually('the watch ends', 10_000, async () => watch.child.exitCode !== null)
+    const refused = await run(KUBECTL, ['--kubeconfig', kubeconfigPath, 'get', 'namespaces'], { env: kobe.env })
+    expect(refused.code).not.toBe(0)
+    expect(refused.stderr).toContain('ended by administrator local-admin (policy local-admin): left the company')
+    expect(kobe.log()).toMatch(new RegExp(`"audit":"lease.revoke","lease":"${id}".*"identity":"local-admin"`))
+  })
+
+  test('stays hidden from other users, and its holder learns who ended it', async () => {
+    await server.addUser('cy')
+    const { id } = await server.lease('cy')
+    const [foreign, missing] = [
+      await server.as('bob', 'release', id),
+      await server.as('bob', 'release', 'lease-000000000000'),
+    ]
+    expect([foreign.code, foreign.stderr.replaceAll(id, 'lease-000000000000')]).toEqual([missing.code, missing.stderr])
+    expect((await server.as('bob', 'list', '--all-users')).stderr).toContain('under `leases`')
+    expect((await server.as('cy', 'list')).stdout).toContain('Bound')
+
+    const events = await server.open('GET', `/v1/leases/${id}/events`, { token: 'token-of-cy' }).response
+    await server.kobe.cliOk('release', id)
+    expect(Buffer.concat(await events.toArray()).toString()).toMatch(/ended by administrator local-admin.*event: gone/s)
+    expect((await server.as('cy', 'explain', id)).stdout).toContain('ended by administrator local-admin')
+  })
+})
