@@ -2,6 +2,7 @@
 import { join } from 'node:path'
 import { decodeText } from '../base/text-encoding.ts'
 import {
+  CONFIG_FIELDS,
   type ConfigFile,
   globalConfigPath,
   LOCAL_CONFIG,
@@ -14,8 +15,6 @@ import type { CommandContext } from './define-command.ts'
 import type { Output } from './output.ts'
 
 type ConfigLocation = Pick<CommandContext, 'env' | 'cwd' | 'output'>
-
-export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
 
 export interface StoredConfig {
   readonly currentTarget?: string | undefined

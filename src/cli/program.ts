@@ -9,7 +9,7 @@ import { COMMANDS } from './command-table.ts'
 import type { CommandContext, CommandEntry } from './define-command.ts'
 import { OUTPUT_OPTIONS, TARGET_OPTIONS } from './global-options.ts'
 import { handleError } from './handle-error.ts'
-import { createOutput, OUTPUT_FORMATS, type OutputFormat, type Sink } from './output.ts'
+import { createOutput, OUTPUT_FORMATS, type Output, type OutputFormat, type Sink } from './output.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 export async function runCli(io: CliIo): Promise<number> {
@@ -66,6 +66,7 @@ function createProgram(io: CliIo, invoke: Invoke, entries: readonly CommandEntry
 function createContext(command: Command, io: CliIo): CommandContext {
   const env = readEnvironment(io.env)
   const { output: format = 'text', quiet = false, ...flags }: GlobalOptions = globalsOf(command)
+  const output = createOutput(io.stdout, io.stderr, { color: !env.noColor, plain: env.plainTerminal, format, quiet })
   let client: Promise<KobeApi> | undefined
   return {
     env,
@@ -76,9 +77,9 @@ function createContext(command: Command, io: CliIo): CommandContext {
     terminal: isDrawable(io.stdout, env, format) ? io.stdout : undefined,
     ask: io.ask,
     onSignal: io.onSignal ?? (() => () => undefined),
-    output: createOutput(io.stdout, io.stderr, { color: !env.noColor, plain: env.plainTerminal, format, quiet }),
+    output,
     api: () => {
-      client ??= connect(flags, env, io.cwd)
+      client ??= connect(flags, env, io.cwd, output)
       return client
     },
   }
@@ -87,12 +88,12 @@ function createContext(command: Command, io: CliIo): CommandContext {
 const isDrawable = ({ isTTY }: Sink, { plainTerminal }: Environment, format: OutputFormat): boolean =>
   isTTY === true && !plainTerminal && (format === 'text' || format === 'wide')
 
-async function connect(flags: GlobalOptions, env: Environment, cwd: string): Promise<KobeApi> {
+async function connect(flags: GlobalOptions, env: Environment, cwd: string, output: Output): Promise<KobeApi> {
   const [{ createApi }, { resolveTarget }] = await Promise.all([
     import('../client/api.ts'),
     import('../client/target.ts'),
   ])
-  return createApi(await resolveTarget(flags, env, cwd))
+  return createApi(await resolveTarget(flags, env, cwd, (message) => output.note(`warning: ${message}`)))
 }
 
 interface GlobalOptions {

@@ -10,6 +10,11 @@ import { type FieldPath, type ParsedFile, parseJson, parseToml, readUserFile } f
 
 export const LOCAL_CONFIG = '.kobe.toml'
 
+export const CONFIG_FIELDS: readonly string[] = ['current_target', 'current_context', 'targets', 'contexts']
+const TARGET_FIELDS = ['endpoint', 'auth', 'token', 'ca', 'ca_data']
+/** The published CLI shares these files and writes these fields. */
+const OTHER_CLIENTS_FIELDS = ['ssh_fingerprint', 'override_current_target']
+
 export interface TargetConfig {
   readonly endpoint: string
   /** `none`, `token`, or a method that only other clients support (`oidc`, `ssh`). Default: `token` if one is set. */
@@ -28,6 +33,8 @@ export interface ConfigFile {
   readonly targets: Readonly<Record<string, TargetConfig>>
   /** The whole parsed file, so that a rewrite can preserve unknown fields. */
   readonly raw: Readonly<Record<string, unknown>>
+  /** One message for each unknown field. Such a field may be a typo, or belong to a newer client. */
+  readonly warnings: readonly string[]
 }
 
 export function globalConfigPath(configHome: string): string {
@@ -55,10 +62,16 @@ export function parseConfig(path: string, file: ParsedFile): ConfigFile {
   // Legacy format: a single unnamed endpoint.
   const flat = raw['endpoint'] == null ? {} : { default: checkedTarget(file, [], raw) }
   const current = raw['current_target'] ?? raw['current_context'] ?? ('default' in flat ? 'default' : undefined)
-  const named = Object.entries(targets).map(([name, target]) => [name, checkedTarget(file, [key, name], target)])
+  const named = Object.entries(targets).map(
+    ([name, target]) => [name, checkedTarget(file, [key, name], target)] as const,
+  )
   return omitUndefined({
     path,
     raw,
+    warnings: [
+      ...unknownFields(file, [], raw, [...CONFIG_FIELDS, ...('default' in flat ? TARGET_FIELDS : [])]),
+      ...named.flatMap(([name, target]) => unknownFields(file, [key, name], target, TARGET_FIELDS)),
+    ],
     targets: { ...flat, ...Object.fromEntries(named) },
     currentTarget: typeof current === 'string' ? current : undefined,
   })
@@ -72,7 +85,7 @@ function checkedTarget(file: ParsedFile, at: FieldPath, target: unknown): Target
       'add an endpoint such as "https://kobe.example.com", or remove the target',
     )
   }
-  checkStrings(file, at, target, ['endpoint', 'auth', 'token', 'ca', 'ca_data'])
+  checkStrings(file, at, target, TARGET_FIELDS)
   // Other clients write null for a field that is not set.
   return Object.fromEntries(Object.entries(target).filter(([, value]) => value !== null)) as TargetConfig
 }
@@ -80,6 +93,12 @@ function checkedTarget(file: ParsedFile, at: FieldPath, target: unknown): Target
 function checkStrings(file: ParsedFile, at: FieldPath, fields: ParsedFile['value'], names: string[]): void {
   const wrong = names.find((name) => typeof (fields[name] ?? '') !== 'string')
   if (wrong !== undefined) throw file.mistake([...at, wrong], 'must be a string', 'put the value in double quotes')
+}
+
+function unknownFields(file: ParsedFile, at: FieldPath, fields: ParsedFile['value'], known: string[]): string[] {
+  return Object.keys(fields)
+    .filter((name) => fields[name] !== null && !known.includes(name) && !OTHER_CLIENTS_FIELDS.includes(name))
+    .map((name) => file.mistake([...at, name], 'is not a known field and is ignored').message)
 }
 
 export function findUpwards(start: string, relative: string): string | undefined {

@@ -112,6 +112,20 @@ describe('what cannot be used is an error with a way out', () => {
     })
   })
 
+  test('an unknown field is reported once with its line, and those of the published CLI are not', async () => {
+    const path = join(project, '.kobe.toml')
+    file(
+      path,
+      'current_target = "a"\nttl = "1h"\n[targets.a]\nendpoint = "http://a"\ntokn = "t"\nssh_fingerprint = "f"',
+    )
+    const warnings: string[] = []
+    await resolveTarget({}, readEnvironment({ HOME: dir }), project, (message) => warnings.push(message))
+    expect(warnings).toEqual([
+      `${path}, line 2: ttl is not a known field and is ignored`,
+      `${path}, line 5: targets.a.tokn is not a known field and is ignored`,
+    ])
+  })
+
   test('a file that cannot be parsed is named', async () => {
     file(join(project, '.kobe.toml'), 'current_target = ')
     await expect(resolve()).rejects.toThrow(join(project, '.kobe.toml'))

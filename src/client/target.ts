@@ -46,9 +46,19 @@ interface TargetCandidate extends Pick<ClientFile, 'httpsEndpoint'> {
   readonly explicit?: boolean
 }
 
-/** Throws `KobeError` `config`. */
-export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: string): Promise<ApiTarget> {
-  const candidate = await find(flags, env, cwd)
+type Warn = (message: string) => void
+
+/** Throws `KobeError` `config`. `warn` is told about unknown fields in the config files that are read. */
+export async function resolveTarget(
+  flags: TargetFlags,
+  env: Environment,
+  cwd: string,
+  warn?: Warn,
+): Promise<ApiTarget> {
+  const warnings = new Set<string>()
+  const candidate = await find(flags, { env, cwd, warnings }).finally(() => {
+    for (const message of warnings) warn?.(message)
+  })
   const read = (flag: string, path: string | undefined) =>
     path === undefined ? undefined : readUserFile(path, { flag, cwd })
   const [own, inherited] = [inline(candidate.source, candidate.token), inline('KOBE_TOKEN', env.token)]
@@ -67,15 +77,27 @@ export async function resolveTarget(flags: TargetFlags, env: Environment, cwd: s
 const inline = (name: string, text: string | undefined): UserFile | undefined =>
   text === undefined ? undefined : { name, text }
 
-async function find(flags: TargetFlags, env: Environment, cwd: string): Promise<TargetCandidate> {
+interface Search {
+  readonly env: Environment
+  readonly cwd: string
+  readonly warnings: Set<string>
+}
+
+function noted<File extends ConfigFile | undefined>({ warnings }: Search, file: File): File {
+  for (const message of file?.warnings ?? []) warnings.add(message)
+  return file
+}
+
+async function find(flags: TargetFlags, search: Search): Promise<TargetCandidate> {
+  const { env, cwd } = search
   if (flags.endpoint !== undefined) return ofUrl(flags.endpoint, '--endpoint', clientFile(env, cwd))
-  if (flags.target !== undefined) return { ...(await namedTarget(flags.target, env, cwd, '--target')), explicit: true }
+  if (flags.target !== undefined) return { ...(await namedTarget(flags.target, search, '--target')), explicit: true }
   if (env.endpoint !== undefined) return ofUrl(env.endpoint, 'KOBE_ENDPOINT', clientFile(env, cwd))
-  if (env.target !== undefined) return await namedTarget(env.target, env, cwd, 'KOBE_TARGET')
-  const near = await nearestTarget(env, cwd)
+  if (env.target !== undefined) return await namedTarget(env.target, search, 'KOBE_TARGET')
+  const near = await nearestTarget(search)
   if (near !== undefined) return near
-  const current = readGlobalConfig(env.configHome)
-  if (current?.currentTarget !== undefined) return await namedTarget(current.currentTarget, env, cwd, current.path)
+  const current = noted(search, readGlobalConfig(env.configHome))
+  if (current?.currentTarget !== undefined) return await namedTarget(current.currentTarget, search, current.path)
   throw new KobeError('config', 'no endpoint is known', {
     why: `none of --endpoint, --target, KOBE_ENDPOINT and KOBE_TARGET is set, there is no current target, and there is no ${join(env.stateDir, CLIENT_FILE)} here or in a parent directory`,
     fix: 'start Kobe here with `kobe up` (`npm start` in a clone), or run `kobe config set <name> --endpoint <url>` and `kobe config use <name>`',
@@ -89,18 +111,18 @@ function ofUrl(endpoint: string, source: string, local: TargetCandidate | undefi
     : { endpoint, source }
 }
 
-async function nearestTarget(env: Environment, cwd: string): Promise<TargetCandidate | undefined> {
-  const project = await readLocalConfig(cwd)
-  const running = clientFile(env, cwd)
+async function nearestTarget(search: Search): Promise<TargetCandidate | undefined> {
+  const project = noted(search, await readLocalConfig(search.cwd))
+  const running = clientFile(search.env, search.cwd)
   if (project?.currentTarget === undefined) return running
   const nearer = running === undefined || depth(project.path) >= depth(dirname(running.source))
-  return nearer ? await namedTarget(project.currentTarget, env, cwd, project.path) : running
+  return nearer ? await namedTarget(project.currentTarget, search, project.path) : running
 }
 
 const depth = (path: string): number => dirname(resolve(path)).length
 
-async function namedTarget(name: string, env: Environment, cwd: string, chosenBy: string): Promise<TargetCandidate> {
-  const files = await configFiles(env, cwd)
+async function namedTarget(name: string, search: Search, chosenBy: string): Promise<TargetCandidate> {
+  const files = (await configFiles(search.env, search.cwd)).map((file) => noted(search, file))
   const file = files.find(({ targets }) => Object.hasOwn(targets, name))
   const target = file?.targets[name]
   if (file !== undefined && target !== undefined) return ofTarget(name, target, file.path)

@@ -1,9 +1,9 @@
 /** `kobe config export | import`: the same shape as the user's own file. */
 import { existsSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
-import { globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
+import { CONFIG_FIELDS, globalConfigPath, parseConfig, type TargetConfig } from '../../../client/config-files.ts'
 import { parseJson, readUserFile } from '../../../client/user-file.ts'
-import { CONFIG_FIELDS, readUserConfig, saveConfig, writeUserConfig } from '../../config-store.ts'
+import { readUserConfig, saveConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
 import { EXIT } from '../../user-error.ts'
 
