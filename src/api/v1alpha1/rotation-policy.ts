@@ -46,8 +46,8 @@ const ExceptionSchema = withRules(
   ],
 )
 
-export const SIGNALS = { maxItems: 16 }
-export const SIGNAL_KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
+const SIGNALS = { maxItems: 16 }
+const SIGNAL_KEY = { maxLength: 317, pattern: '^[A-Za-z0-9][-A-Za-z0-9_./]*$' }
 
 const RestartsSchema = object('Restarts that nodes request, as after a kernel update. Independent of `mode`.', {
   enabled: flag(

@@ -16,6 +16,8 @@ import type { RunFacts } from '../run/run-facts.ts'
 
 const GUARDS: readonly Guard[] = ['loadBalancers', 'scaleDown']
 
+const RECORDS = { loadBalancers: Annotation.excludedAt, scaleDown: Annotation.scaleDownDisabledBy }
+
 type Entries<Value> = Readonly<Record<string, Value>>
 
 export function guardsOf(labels: Entries<string> = {}, annotations: Entries<string> = {}): NodeGuards {
@@ -24,8 +26,8 @@ export function guardsOf(labels: Entries<string> = {}, annotations: Entries<stri
     return annotations[record] === undefined ? 'foreign' : 'ours'
   }
   return {
-    loadBalancers: owner(labels[Label.excludeFromLoadBalancers], Annotation.excludedAt),
-    scaleDown: owner(annotations[Annotation.scaleDownDisabled], Annotation.scaleDownDisabledBy),
+    loadBalancers: owner(labels[Label.excludeFromLoadBalancers], RECORDS.loadBalancers),
+    scaleDown: owner(annotations[Annotation.scaleDownDisabled], RECORDS.scaleDown),
     excludedAt: parseTimestamp(annotations[Annotation.excludedAt]),
   }
 }
@@ -58,8 +60,10 @@ export function guardNode(node: NodeFacts, wanted = GUARDS): NodeWrite | undefin
   return missing && { kind: 'GuardNode', ...nodeFence(node), ...missing }
 }
 
+/** A record whose guard was removed by hand goes too, or it would claim the next one that somebody else sets. */
 export function unguardNode(node: NodeFacts): NodeWrite | undefined {
-  const remove = GUARDS.filter((guard) => node.guards?.[guard] === 'ours')
+  const isRecorded = (guard: Guard): boolean => node.annotations?.[RECORDS[guard]] !== undefined
+  const remove = GUARDS.filter((guard) => node.guards?.[guard] === 'ours' || isRecorded(guard))
   return remove.length === 0 ? undefined : { kind: 'GuardNode', ...nodeFence(node), remove }
 }
 

@@ -9,7 +9,7 @@ import { someOf } from '../../drain/blockers.ts'
 import type { Member, NodeFacts, Taint } from '../model.ts'
 import { type NodeAction, nodeFence } from '../run/action.ts'
 
-export type Inheritance = Pick<Replacement, 'labels' | 'taints'>
+type Inheritance = Pick<Replacement, 'labels' | 'taints'>
 
 /** Kubernetes sets these domains aside for administrators. */
 const ADMINISTERED = /(^|\.)node-(role|restriction)\.kubernetes\.io\//
