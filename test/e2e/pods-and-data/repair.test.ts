@@ -10,6 +10,8 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('repair', { timeout: 2 * PA
   let demo: BriskDemo
   beforeAll(async () => {
     demo = await startBriskDemo(cleanup)
+    // A drain waits out the grace period of pods on a dead node.
+    await demo.patchSpec({ drain: { gracePeriodSeconds: 1 } })
   }, PATIENCE_MS)
   afterAll(() => cleanup.disposeAsync())
 
@@ -22,13 +24,17 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('repair', { timeout: 2 * PA
     expect(new Set(plan.batches.map(({ group }) => group))).toEqual(new Set(['workers']))
   })
 
-  test('a rollback replaces two dead nodes, one at a time', async () => {
+  test('a rollback replaces two dead nodes, one at a time and past a closed disruption budget', async () => {
     await succeeds('node rotate demo --image v2 --node worker-1 --node worker-2')
     const broken = nodeNames(demo, 'demo-')
     await breakNodes(demo, ...broken)
+    const budgets = '/apis/policy/v1/namespaces/default/poddisruptionbudgets'
+    const spec = { selector: { matchLabels: { app: 'web' } }, maxUnavailable: 0 }
+    await demo.client.raw('POST', budgets, { metadata: { name: 'web' }, spec })
     const { code, output } = await demo.cli('node rotate demo --image v1 --group workers --max-unavailable 1')
-    expect([code, output]).toEqual([0, expect.stringContaining('2 batches')])
+    expect([code, output]).toEqual([0, expect.stringContaining('2 batch(es)')])
     expect(nodeNames(demo).filter((name) => broken.includes(name))).toEqual([])
+    await demo.client.raw('DELETE', `${budgets}/web`)
     await demo.idle()
   })
 

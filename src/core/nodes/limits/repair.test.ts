@@ -85,6 +85,18 @@ describe('dead nodes', () => {
     expect(next(observed).entries).toMatchObject([{ name: 'w2', withdrawn: true }])
   })
 
+  test.each([
+    [10, { outcome: 'Failed' }, true],
+    [10, { outcome: 'InProgress', blockers: [{ cause: 'BudgetExhausted' }] }, true],
+    [10, { outcome: 'InProgress', blockers: [{ cause: 'BudgetExhausted' }, { cause: 'Terminating' }] }, false],
+    [9, { outcome: 'InProgress', blockers: [{ cause: 'BudgetExhausted' }] }, false],
+  ] as const)('are not held by a drain that is stuck: down for %i min, %j', (minutes, drain, goes) => {
+    const member = down('w2', minutes, { drain: { ...drain, message: '' } })
+    const cordoned = { ...member, node: { ...member.node!, cordon: 'ours' as const, mark: 'boot-1' } }
+    const { entries } = next(held([aMember('w1'), cordoned], { batch: ['w2'] }))
+    expect(entries?.[0]?.stopRequestedAt !== undefined).toBe(goes)
+  })
+
   test('are dead at once in a rollback, and not in a rotation to a third image', () => {
     const on = (image: string) => ({ machine: { settings: { image } } })
     const to = (image: string, members: Member[]) =>

@@ -6,11 +6,12 @@ import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/repair.ts'
-import type { Member } from '../model.ts'
+import type { BlockCause } from '../../drain/model.ts'
+import type { DrainFacts, Member } from '../model.ts'
 import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isAutomatic } from '../rotation/gate.ts'
-import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget } from '../run/run-facts.ts'
+import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts } from '../run/run-facts.ts'
 import { named, type Problem } from './preflight.ts'
 
 /** An upgrade repairs nothing: it needs every node. */
@@ -51,6 +52,24 @@ export function imageChangesWith(facts: RunFacts, member: Member | undefined): M
 export const isRepair = (facts: RunFacts, going: readonly Member[]): boolean =>
   going.every((member) => notInService(facts.observed, member) !== undefined) &&
   going.some((member) => isDead(facts, member) || (isReplace(facts.observed) && hasFailedToJoin(facts, member)))
+
+const LASTING: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets', 'VolumeAttached'])
+
+const isStuck = ({ outcome, blockers = [] }: DrainFacts): boolean =>
+  outcome === 'InProgress'
+    ? blockers.length > 0 && blockers.every(({ cause }) => LASTING.has(cause))
+    : outcome !== 'Drained'
+
+/** A dead node is drained as far as that works. Its own pods use up their disruption budgets, and it detaches no volume. */
+export function withDeadNodesDrained(facts: RunFacts): RunFacts {
+  const { observed, holder, now } = facts
+  const isOver = (member: Member): boolean =>
+    member.drain !== undefined && isStuck(member.drain) && isDead(facts, member)
+  if (!observed.members.some(isOver)) return facts
+  const drain: DrainFacts = { outcome: 'Drained', message: 'the node is dead, so its remaining pods go down with it' }
+  const members = observed.members.map((member) => (isOver(member) ? { ...member, drain } : member))
+  return runFacts({ ...observed, members }, holder, now)
+}
 
 const MAX_DOWN_SHARE = 0.2
 

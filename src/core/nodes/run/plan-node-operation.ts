@@ -18,6 +18,7 @@ import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } fr
 import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
 import { recordBeforeEvicting } from '../limits/evicted-pods.ts'
 import { protectData } from '../limits/local-data.ts'
+import { withDeadNodesDrained } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { NodesObserved } from '../model.ts'
 import { planReplace } from '../replace/plan-replace.ts'
@@ -40,7 +41,7 @@ export type NodeOperationPlan = Plan<NodeAction, NodeOperationStatus>
 export function planNodeOperation(observed: NodesObserved, now: number): NodeOperationPlan {
   const holder = holderOf(observed.cluster)
   const mine = holder !== undefined && holder.uid === observed.operation.metadata.uid
-  const facts = mine ? runFacts(observed, holder, now) : undefined
+  const facts = mine ? withDeadNodesDrained(runFacts(observed, holder, now)) : undefined
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
     facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
