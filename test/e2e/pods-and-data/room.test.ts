@@ -47,7 +47,7 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('room for pods', { timeout:
     const template = { spec: { nodeName: null, schedulerName: 'absent' } }
     const body = { spec: { updateStrategy: { type: 'OnDelete', rollingUpdate: null }, template } }
     await demo.client.patch(STATEFUL_SETS, { name: 'foreign', namespace: 'default' }, { type: 'merge', body })
-    await demo.patchSpec({ nodeTimeout: '20s' })
+    await demo.patchSpec({ nodeTimeout: '15s' })
     const { code, output } = await demo.cli(
       'node rollout demo --restart --node worker-2 --node worker-3 --max-unavailable 1',
     )
@@ -60,7 +60,8 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('room for pods', { timeout:
     const taints = [{ key: 'cni.example.com/not-ready', effect: 'NoSchedule' }]
     const tainting: Promise<unknown>[] = []
     const stop = demo.nodes.on(({ type, object: { metadata } }) => {
-      if (type === 'ADDED') tainting.push(demo.patchNode(metadata.name, { spec: { taints } }))
+      if (type === 'ADDED' && metadata.name.startsWith('demo-'))
+        tainting.push(demo.patchNode(metadata.name, { spec: { taints } }))
     })
     const rotation = await demo.cli(
       'node rotate demo --image v2 --group workers --max-unavailable 1 --max-surge 0 --exit-on-freeze',

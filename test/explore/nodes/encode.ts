@@ -73,6 +73,7 @@ function ofCluster(world: World, { metadata, spec, status }: ManagedCluster): st
     status?.state,
     metadata.deletionTimestamp === undefined ? '' : 'D',
     status?.lastError === undefined ? '' : 'E',
+    status?.notRestarted?.map(({ name, bootId }) => name + bootId).join(),
     status?.lastOperation === undefined ? '' : status.lastOperation.name + status.lastOperation.phase,
   ]
   if (holder === undefined) return base.join(';')

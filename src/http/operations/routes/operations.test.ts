@@ -270,6 +270,8 @@ describe('POST /v1/operations', () => {
     await world.synced()
     const { body } = await post({ type: 'Rollout', settings: LARGE }, 'token-of-roller')
     expect(body).toMatchObject({ reason: 'cluster_forbidden', detail: expect.stringContaining('`set`') })
+    const overriding = await post({ type: 'Rollout', overrides: { allowNoRoom: true } }, 'token-of-roller')
+    expect(overriding.body).toMatchObject({ reason: 'cluster_forbidden', detail: expect.stringContaining('`set`') })
     expect(await post({ type: 'Rollout' }, 'token-of-blind')).toMatchObject({
       status: 404,
       body: { reason: 'cluster_not_found' },
