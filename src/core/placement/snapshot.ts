@@ -39,8 +39,7 @@ export function requestsOfResident(resident: Resident): Amounts {
   return resident.requests
 }
 
-/** What the node would have left if only these pods ran on it. */
-export function roomBeside({ status }: PlacementNode, residents: readonly Resident[]): Amounts {
+function roomLeft({ node: { status }, residents }: Host): Amounts {
   const free = addQuantities(new Map(), { pods: '110', ...status?.allocatable })
   for (const resident of residents)
     for (const [resource, amount] of requestsOfResident(resident))
@@ -49,7 +48,7 @@ export function roomBeside({ status }: PlacementNode, residents: readonly Reside
 }
 
 export function freeOn(host: Host): Amounts {
-  host.free ??= roomBeside(host.node, host.residents)
+  host.free ??= roomLeft(host)
   return host.free
 }
 

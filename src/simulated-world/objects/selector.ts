@@ -1,2 +1,2 @@
 /** Label selectors embedded in objects. */
-export { isMet, labelsMatch, selectorMatches } from '../../api/label-selector.ts'
+export { labelsMatch, selectorMatches } from '../../api/label-selector.ts'
