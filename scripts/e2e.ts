@@ -15,7 +15,7 @@ import { whyNoClusterNow } from './cluster/clusters.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 /** Without a cluster these would pass by skipping what they are run for. */
-const NEEDS_CLUSTER = ['cluster', 'install', 'install/guide', 'install/ingress', 'real-nodes']
+const NEEDS_CLUSTER = ['cluster', 'install', 'install/guide', 'install/ingress', 'pods-and-data', 'real-nodes']
 const { values, positionals } = parseArgs({
   options: { host: { type: 'string', default: 'embedded' }, test: { type: 'string', short: 't', default: '' } },
   allowPositionals: true,

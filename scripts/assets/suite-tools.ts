@@ -19,6 +19,8 @@ const WITH_KUBERNETES = [
   'first-hour',
   'install',
   'kubectl',
+  'no-harm',
+  'pods-and-data',
   'real-control-nodes',
   'real-nodes',
   'rotation',
