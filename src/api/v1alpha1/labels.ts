@@ -43,6 +43,8 @@ export const Label = {
 export const Annotation = {
   /** Leases made through the HTTP API: entry of the admission record that they belong to. */
   admission: `${GROUP}/admission`,
+  /** ManagedClusters: who registered it through the HTTP API, as `<policy>/<identity>`. */
+  registeredBy: `${GROUP}/registered-by`,
   /** Leases: acknowledges the teardown receipt, which allows the lease to be deleted. */
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
   /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */

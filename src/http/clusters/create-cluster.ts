@@ -3,12 +3,13 @@
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import { parseObject } from '../../api/parse.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
-import { KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
+import { Annotation, KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'
 import { reservedFor, uploadSecretName } from '../../api/v1alpha1/reserved-secrets.ts'
 import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import { type DecidedField, decidedFields, ownMachines } from '../../core/access/registration.ts'
 import { isAdministrator } from '../../core/access/rule.ts'
@@ -31,6 +32,8 @@ import { invalid, webhookCredentials } from './webhook-credentials.ts'
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
 const MOST_ERRORS = 10
+/** For one identity. The operator keeps connections and caches for each cluster. */
+const MOST_CLUSTERS = 100
 
 /** @throws ApiError, leaving nothing behind */
 export async function createCluster(
@@ -47,9 +50,10 @@ export async function createCluster(
   requireAuthority(principal, body.name, named)
   const secretName = uploadSecretName(body.name, deps.random.hex(3))
   const { entries, provider } = webhookCredentials(body, secretName)
+  const annotations = { ...body.annotations, [Annotation.registeredBy]: ownerKey(principal) }
   const cluster = parseCluster(
     services,
-    { ...body, provider: withOwnMachines(provider, body.name, principal) },
+    { ...body, annotations, provider: withOwnMachines(provider, body.name, principal) },
     secretName,
   )
   refuseUnknownProviderFields(cluster)
@@ -59,6 +63,7 @@ export async function createCluster(
   await refuseReservedSecrets(services, named)
   await checkConnection(services, body)
   await checkProviderSecrets(services, cluster, secretName)
+  requireRoom(services, principal)
   if (body.kubeconfig !== undefined) entries[KUBECONFIG_KEY] = body.kubeconfig
   const secret =
     Object.keys(entries).length === 0 ? undefined : await createCredentialsSecret(services, secretName, entries)
@@ -71,6 +76,16 @@ export async function createCluster(
     if (secret !== undefined && !isKubeError(error, 'Unreachable', 'Timeout')) await drop(services, secret)
     throw translated(error, body.name)
   }
+}
+
+/** Requests that are in flight together can overshoot the limit, but only by the caller's share of open requests. */
+function requireRoom({ clusters }: Stores, principal: Principal): void {
+  if (isAdministrator(principal.rule)) return
+  const owner = ownerKey(principal)
+  const own = clusters.list().filter(({ metadata }) => metadata.annotations?.[Annotation.registeredBy] === owner)
+  if (own.length < MOST_CLUSTERS) return
+  const detail = `you have registered ${own.length} clusters and the limit is ${MOST_CLUSTERS}; delete one, or ask an administrator to register this one`
+  throw new ApiError('too_many_clusters', { detail })
 }
 
 function parsedUpload({ kubeconfig: text }: CreateClusterBody): { kubeconfig?: object } {

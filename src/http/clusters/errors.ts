@@ -16,6 +16,11 @@ export const CLUSTER_ERRORS = {
     'The cluster exists already',
     'A ManagedCluster with this name exists. Choose another name.',
   ),
+  too_many_clusters: define(
+    429,
+    'Too many registered clusters',
+    'A caller who is not an administrator has registered 100 clusters. No `Retry-After`: delete one first.',
+  ),
   cluster_busy: define(
     409,
     'An operation holds the cluster',

@@ -168,6 +168,14 @@ describe('POST /v1/clusters', () => {
     expect(body.detail).toBe('nodeTimeout must NOT have more than 64 characters')
   })
 
+  test('lets one caller register 100 clusters, whoever the request claims to come from', async () => {
+    const annotations = { 'kobe.kunobi.ninja/registered-by': 'somebody/else' }
+    let answer = await create({ annotations }, 'team')
+    for (let i = 0; i < 100 && answer.status === 201; i += 1) answer = await create({ annotations }, 'team')
+    expect(answer.body).toMatchObject({ reason: 'too_many_clusters', detail: expect.stringContaining('100 clusters') })
+    expect((await create({}, 'sre')).status).toBe(201)
+  })
+
   test('names another registration of the same cluster only to those who may view it', async () => {
     await create({ name: 'd-twice' })
     const stored = await world.kube.get(MANAGED_CLUSTERS, { name: 'd-twice', namespace: NAMESPACE })

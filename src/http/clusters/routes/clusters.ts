@@ -34,6 +34,7 @@ const CREATE_SCHEMA = {
       'cluster_forbidden',
       'request_timeout',
       'cluster_exists',
+      'too_many_clusters',
       'body_too_large',
       'unsupported_media_type',
       'invalid_request',
