@@ -1,4 +1,6 @@
 /** Somebody leaves while holding a lease, and the administrator of `kobe up` ends it. */
+import { copyFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { eventually, KUBECTL, kubectl, run, start } from '../../support/run.ts'
 import { type SharedServer, SKIPPED, startSharedServer } from './shared-server.ts'
@@ -14,7 +16,10 @@ describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
 
   test('outlives its policy until the administrator ends it, which cuts its watch', async () => {
     const { kobe } = server
-    const { id, kubeconfigPath } = await server.lease('ann', '--ttl', '20h')
+    const { id, kubeconfigPath: written } = await server.lease('ann', '--ttl', '20h')
+    // The users of this test share a home, where the administrator's release also removes the file.
+    const kubeconfigPath = join(kobe.dir, 'on-anns-laptop')
+    copyFileSync(written, kubeconfigPath)
     const watch = start(KUBECTL, ['--kubeconfig', kubeconfigPath, 'get', 'namespaces', '-w'], { env: kobe.env })
     await eventually('the watch is open', 30_000, async () => watch.output().includes('kube-system'))
     const events = await server.open('GET', `/v1/leases/${id}/events`, { token: 'token-of-ann' }).response
@@ -47,6 +52,6 @@ describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
     const events = await server.open('GET', `/v1/leases/${id}/events`, { token: 'token-of-cy' }).response
     await server.kobe.cliOk('release', id)
     expect(Buffer.concat(await events.toArray()).toString()).toMatch(/ended by administrator local-admin.*event: gone/s)
-    expect((await server.as('cy', 'explain', id)).stdout).toContain('ended by administrator local-admin')
+    expect((await server.as('cy', 'explain', 'lease', id)).stdout).toContain('ended by administrator local-admin')
   })
 })
