@@ -45,6 +45,8 @@ export const Annotation = {
   admission: `${GROUP}/admission`,
   /** ManagedClusters: who registered it through the HTTP API, as `<policy>/<identity>`. */
   registeredBy: `${GROUP}/registered-by`,
+  /** Leases that the operator ended: SHA-256 of the revoked token, by which its holder is told the cause. */
+  revokedToken: `${GROUP}/revoked-token-sha256`,
   /** Leases: acknowledges the teardown receipt, which allows the lease to be deleted. */
   teardownReceiptAcknowledged: `${GROUP}/teardown-receipt-acknowledged`,
   /** Instances: gives up on a quarantined instance; the value is the reason, for the audit. */

@@ -2,10 +2,10 @@
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/core-resources.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
+import { Annotation, CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { isTokenOf, REVOKED_TOKEN, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
+import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
 import type { ObjectRef } from '../../kube/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
@@ -41,7 +41,7 @@ export async function keepTokenDigest(deps: ControllerDeps, lease: ClusterLease)
   const secret = caches.secrets.get(ref.namespace, ref.name) ?? (await getIfPresent(client, SECRETS, ref))
   const token = secret && isTokenOf(secret, lease) ? secretText(secret, CONNECT_TOKEN_KEY) : undefined
   if (token === undefined) return undefined
-  const annotations = { ...lease.metadata.annotations, [REVOKED_TOKEN]: hash('sha256', token) }
+  const annotations = { ...lease.metadata.annotations, [Annotation.revokedToken]: hash('sha256', token) }
   const patch = fencedPatch(lease, { metadata: { annotations } })
   return patch && (await client.patch(CLUSTER_LEASES, refOf(lease), patch))
 }

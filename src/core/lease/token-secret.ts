@@ -4,12 +4,10 @@ import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { CLUSTER_LEASES, GROUP } from '../../api/v1alpha1/resources.ts'
+import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 
 export const TOKEN_BYTES = 32
-/** Annotation of leases that the operator ended: SHA-256 of the revoked token, by which its holder is told the cause. */
-export const REVOKED_TOKEN = `${GROUP}/revoked-token-sha256`
 
 /** The Secret of an earlier lease of the same name grants nothing on this one. */
 export const isTokenOf = (secret: Secret, { metadata }: ClusterLease): boolean =>

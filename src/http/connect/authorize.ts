@@ -3,10 +3,11 @@
  * account. Both only while the lease is Bound and unexpired and both sides of its binding agree. A wrong token and an unknown lease
  * get the same answer; only the holder of a lease is told what state it is in.
  */
+
 import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
-import { REVOKED_TOKEN } from '../../core/lease/token-secret.ts'
 import { endedByOperator, whyNotReady } from '../../core/lease/trouble.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { ConnectTokens } from '../leases/connect-token.ts'
@@ -132,7 +133,7 @@ async function findIssuer(
 /** Undefined unless the token is the revoked one of this lease. */
 async function revokedOn(deps: AuthorizeDeps, lease: ClusterLease, token: string): Promise<ClusterLease | undefined> {
   // The cache of Secrets may show the deletion before the cache of leases shows the digest.
-  const hasDigest = lease.metadata.annotations?.[REVOKED_TOKEN] !== undefined
+  const hasDigest = lease.metadata.annotations?.[Annotation.revokedToken] !== undefined
   const current = hasDigest ? lease : await deps.store.refresh(lease.metadata.name)
   return current !== undefined && isRevokedToken(current, token) ? current : undefined
 }

@@ -2,16 +2,17 @@
  * What the holder of an ended lease is told. Its token is deleted, and kubectl hides the message of a 401, so the lease
  * keeps a digest of the token: enough to recognise the holder, and of no use for getting in.
  */
+
 import { hash } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { isActive, isOver, phaseOf } from '../../core/lease/lease-state.ts'
-import { REVOKED_TOKEN } from '../../core/lease/token-secret.ts'
 import { endedByOperator, whyEnded } from '../../core/lease/trouble.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
 import type { Refusal } from './status-body.ts'
 
 const digestOn = (lease: ClusterLease | undefined): string | undefined =>
-  lease !== undefined && isOver(lease) ? lease.metadata.annotations?.[REVOKED_TOKEN] : undefined
+  lease !== undefined && isOver(lease) ? lease.metadata.annotations?.[Annotation.revokedToken] : undefined
 
 /** Digests are compared, so the time that it takes reveals nothing about the token. */
 export const isRevokedToken = (lease: ClusterLease, token: string): boolean => digestOn(lease) === hash('sha256', token)

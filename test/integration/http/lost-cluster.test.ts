@@ -1,10 +1,11 @@
 /** What the holder of a lease, and nobody else, is told about a cluster that is down or lost. */
+
 import { hash } from 'node:crypto'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
 import { SECRETS } from '../../../src/api/core-resources.ts'
+import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { endedStatus, readinessStatus } from '../../../src/core/lease/lease-status.ts'
-import { REVOKED_TOKEN } from '../../../src/core/lease/token-secret.ts'
 import { NAMESPACE } from '../../support/http-world.ts'
 import { type ConnectFixture, createConnectPki, type Lease, type SendOptions, startConnect } from './connect-fixture.ts'
 
@@ -33,7 +34,7 @@ async function loseCluster(): Promise<void> {
   const { world } = fixture
   const status = endedStatus(await stored(), 'Released', { reason: 'InstanceVanished', message }, Date.now())
   await world.setLeaseStatus(lease.id, status)
-  const metadata = { annotations: { [REVOKED_TOKEN]: hash('sha256', lease.token) } }
+  const metadata = { annotations: { [Annotation.revokedToken]: hash('sha256', lease.token) } }
   await world.kube.patch(CLUSTER_LEASES, ref(), { type: 'merge', body: { metadata } })
   await world.kube.delete(SECRETS, { namespace: NAMESPACE, name: `${lease.id}-connect-token` })
 }
