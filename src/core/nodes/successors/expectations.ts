@@ -34,8 +34,9 @@ function taintsOfGroup(observed: NodesObserved, group: string): Taint[] {
 
 /** The list outlives an operation whose ledger is still open: a DaemonSet that fails on its replacement must not look unhealthy beforehand to the next. */
 function daemonSetsBefore({ observed, holder }: RunFacts): string[] | undefined {
-  const recorded = observed.cluster.status?.daemonSets
+  const { daemonSets: recorded, replacements, surges } = observed.cluster.status ?? {}
   if (holder.batches !== undefined || observed.scheduling === undefined) return recorded
-  const names = [...new Set([...(recorded ?? []), ...healthyDaemonSets(observed.scheduling)])]
+  const stillAwaited = (replacements ?? surges) && recorded
+  const names = [...new Set([...(stillAwaited ?? []), ...healthyDaemonSets(observed.scheduling)])]
   return names.length === 0 ? undefined : names.slice(0, MAX_BATCH)
 }

@@ -91,6 +91,10 @@ describe('a new node counts once it takes pods', () => {
       settledLedger(before),
     ).daemonSets!
     expect(recorded).toEqual(['system/network'])
+    const settled = seen({ daemonSets: ['system/broken'] }, 'w1')
+    delete settled.cluster.status!.replacements
+    const next = runFacts(settled, settled.cluster.status!.operation!, T0)
+    expect(withExpectations(next, [], settledLedger(settled)).daemonSets).toEqual(recorded)
     expect(planNodeOperation(seen({ daemonSets: recorded }, 'w1'), T0)).toMatchObject({
       actions: [],
       status: { message: 'replacement w9: it has no Ready pod of DaemonSet system/network' },
