@@ -16,7 +16,7 @@ import type {
   ValidatedSettings,
 } from '../../core/nodes/preview/cluster-insight.ts'
 import type { RolloutObserved } from '../../core/nodes/preview/rollout-plan.ts'
-import { planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
+import { deadNodes, factsOf, planRollout, withFindings } from '../../core/nodes/preview/rollout-plan.ts'
 import type { ProviderProblems, Settings } from '../../core/nodes/provider-facts.ts'
 import { rotationRefusal, targetGroups } from '../../core/nodes/rotation/check-rotation.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
@@ -130,7 +130,8 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   })
   const found = planRollout(observed, request, deps.clock.now())
   const withProvider = verdict.refusal === undefined ? found : { ...found, refused: found.refused ?? verdict.refusal }
-  return await withDrains(planner, { cluster, seen, request }, withProvider)
+  const dead = deadNodes(factsOf(observed, request, deps.clock.now()).facts)
+  return await withDrains(planner, { cluster, seen, request, dead }, withProvider)
 }
 
 export async function checkRotation(
@@ -164,11 +165,12 @@ interface PlanSubject {
   readonly cluster: ManagedCluster
   readonly seen: ObservedCluster
   readonly request: RolloutRequest
+  readonly dead: ReadonlySet<string>
 }
 
 async function withDrains(
   { deps, tryAll }: Planner,
-  { cluster, seen, request }: PlanSubject,
+  { cluster, seen, request, dead }: PlanSubject,
   found: RolloutPlan,
 ): Promise<RolloutPlan> {
   const { session, facts } = seen
@@ -180,7 +182,7 @@ async function withDrains(
       return member === undefined ? [] : [member]
     }),
   )
-  const { findings, notes } = await previewDrains(deps, { cluster, session, members, request }, tryAll)
+  const { findings, notes } = await previewDrains(deps, { cluster, session, members, dead, request }, tryAll)
   return withFindings(found, findings, notes)
 }
 

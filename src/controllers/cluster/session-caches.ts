@@ -110,9 +110,9 @@ export function startSessionCaches({
     lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
     async scheduling(options) {
       isHeld = options.isHeld
-      const { pods, budgets, daemonSets } = watched
-      const listed = await optional.read(pods.list(), options.fresh)
-      return { ...listed, pods: pods.list(), budgets: budgets.list(), daemonSets: daemonSets.list() }
+      const pods = watched.pods.list()
+      const listed = await optional.read(pods, options.fresh)
+      return { ...listed, pods, budgets: watched.budgets.list(), daemonSets: watched.daemonSets.list() }
     },
     workloads() {
       workloads ??= { deployments: cache(DEPLOYMENTS), statefulSets: cache(STATEFUL_SETS) }

@@ -10,6 +10,7 @@ import { workOf } from '../../core/nodes/limits/pick-batch.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import { MOST_PREVIEWED_NODES, placementNotes } from '../../core/nodes/preview/planned-pods.ts'
 import { predictBatches } from '../../core/nodes/preview/predict-batches.ts'
+import { deadNodes } from '../../core/nodes/preview/rollout-plan.ts'
 import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
@@ -35,12 +36,14 @@ interface PreviewSubject {
   readonly session: ClusterSession
   /** In the order in which they go. Those that have no Node, or are stopped, have no drain. */
   readonly members: readonly Member[]
+  /** Names of the members that go even if their drain is stuck. */
+  readonly dead: ReadonlySet<string>
   readonly request?: Pick<NodeOperationSpec, 'drainTimeout'>
 }
 
 export async function previewDrains(
   { clock, client: host }: Pick<NodeDeps, 'clock' | 'client'>,
-  { cluster, session, members, request = {} }: PreviewSubject,
+  { cluster, session, members, dead, request = {} }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
   const drained = members.filter((member) => member.node !== undefined && !isStopped(member)).map(({ name }) => name)
@@ -62,12 +65,13 @@ export async function previewDrains(
     },
     clock.now(),
   )
-  const findings = previews.flatMap((preview) => preview.findings)
+  const unlessDead = (finding: Finding): Finding => (dead.has(finding.node) ? { ...finding, blocks: false } : finding)
+  const findings = previews.flatMap((preview) => preview.findings).map(unlessDead)
   const pods = podsToTry(previews)
   if (pods.length === 0) return { findings, notes }
   const answers = await tryAll(session.client, pods)
   return {
-    findings: [...findings, ...trialFindings(previews, answers)],
+    findings: [...findings, ...trialFindings(previews, answers).map(unlessDead)],
     notes: [...notes, info(describeTrials(previews, answers))],
   }
 }
@@ -121,7 +125,13 @@ async function previewRun(
   const members =
     scale === undefined ? work.queue.flatMap(({ candidates }) => candidates) : leavingMembers(facts, scale)
   const placements = predictBatches(facts, work, MOST_PREVIEWED_NODES).flatMap((batch) => batch.placements)
-  const drains = await previewDrains(deps, { cluster, session, members, request: operation.spec })
+  const drains = await previewDrains(deps, {
+    cluster,
+    session,
+    members,
+    dead: deadNodes(facts),
+    request: operation.spec,
+  })
   return [...(members.length === 0 ? [] : placementNotes(scheduling, placements)), ...notesOf(drains)]
 }
 

@@ -1,6 +1,6 @@
 /** Plans of replicas that do not lead: with fewer permissions, and on another node than the leader. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { LEASES, PODS } from '../../../src/api/core-resources.ts'
+import { LEASES, NODES, PODS } from '../../../src/api/core-resources.ts'
 import type { ResourceType } from '../../../src/api/resource.ts'
 import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import type { RolloutRequest } from '../../../src/core/nodes/preview/cluster-insight.ts'
@@ -8,6 +8,7 @@ import type { KubeClient } from '../../../src/kube/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { replicaIdentity } from '../../../src/operator/replica-identity.ts'
+import { NODE_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import {
   NAMESPACE,
   type NodesWorld,
@@ -92,4 +93,17 @@ test("every replica puts the leader's node last", async () => {
     const { batches } = await planOf(world.client, { restart: { when: 'Always' }, groups: ['workers'] }, { ownNode })
     expect(batches.flatMap(({ nodes }) => nodes.map(({ name }) => name))).toEqual(['worker-2', 'worker-3', 'worker-1'])
   }
+})
+
+test('a pod that would block a drain does not block a dead node', async () => {
+  const bare = { nodeName: 'worker-3', containers: [{ name: 'main', image: 'bare' }] }
+  await world.client.create(PODS, { metadata: { name: 'bare', namespace: 'default' }, spec: bare })
+  const blocks = async () => {
+    const { batches } = await planOf(world.client, { ...ROTATION, selector: { names: ['worker-3'] } })
+    return batches[0]?.nodes[0]?.findings.find(({ kind }) => kind === 'Unmanaged')?.blocks
+  }
+  expect(await blocks()).toBe(true)
+  const body = { metadata: { annotations: { [NODE_ANNOTATIONS.neverReady]: 'true' } } }
+  await world.client.patch(NODES, { name: 'worker-3' }, { type: 'merge', body })
+  await world.until('the node is dead, and nothing blocks it', async () => (await blocks()) === false)
 })

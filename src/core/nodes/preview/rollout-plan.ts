@@ -18,6 +18,7 @@ import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/preflight.ts'
 import { missingData } from '../limits/preflight.ts'
+import { isDead } from '../limits/repair.ts'
 import { placementRequest, roomProblem } from '../limits/room.ts'
 import type { Freeze, ManagedClusterObserved, Member, NodesObserved } from '../model.ts'
 import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
@@ -84,7 +85,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
 }
 
 /** The run as it would be with this request, once it has put back in use what an earlier one left behind. */
-function factsOf(
+export function factsOf(
   observed: RolloutObserved,
   request: RolloutRequest,
   now: number,
@@ -226,6 +227,9 @@ function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly 
   const outside = own.some((member) => differs(facts, member) && !isWork(facts, member))
   return outside ? 'none of its nodes is selected' : undefined
 }
+
+export const deadNodes = (facts: RunFacts): Set<string> =>
+  new Set(facts.observed.members.flatMap((member) => (isDead(facts, member) ? member.name : [])))
 
 /** Puts what was found of each node where the node is. */
 export function withFindings(
