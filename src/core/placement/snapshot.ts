@@ -39,16 +39,15 @@ export function requestsOfResident(resident: Resident): Amounts {
   return resident.requests
 }
 
-function roomLeft({ node: { status }, residents }: Host): Amounts {
-  const free = addQuantities(new Map(), { pods: '110', ...status?.allocatable })
-  for (const resident of residents)
-    for (const [resource, amount] of requestsOfResident(resident))
-      free.set(resource, (free.get(resource) ?? 0) - amount)
-  return free
+function subtract(free: Amounts, requests: Amounts): void {
+  for (const [resource, amount] of requests) free.set(resource, (free.get(resource) ?? 0) - amount)
 }
 
+/** The requests of pods that stay are not kept: for 150,000 pods they would be most of the snapshot. */
 export function freeOn(host: Host): Amounts {
-  host.free ??= roomLeft(host)
+  if (host.free !== undefined) return host.free
+  host.free = addQuantities(new Map(), { pods: '110', ...host.node.status?.allocatable })
+  for (const { pod, requests } of host.residents) subtract(host.free, requests ?? requestsOf(pod))
   return host.free
 }
 
@@ -147,12 +146,11 @@ export class Snapshot {
     const from = resident.host
     if (from !== undefined)
       Object.assign(from, { residents: from.residents.filter((one) => one !== resident), free: undefined })
-    if (to !== undefined)
-      Object.assign(to, {
-        residents: [...to.residents, resident],
-        lowestPriority: Math.min(to.lowestPriority, resident.pod.spec?.priority ?? 0),
-        free: undefined,
-      })
+    if (to !== undefined) {
+      to.residents.push(resident)
+      to.lowestPriority = Math.min(to.lowestPriority, resident.pod.spec?.priority ?? 0)
+      if (to.free !== undefined) subtract(to.free, requestsOfResident(resident))
+    }
     resident.host = to
     this.#undo?.push(() => this.move(resident, from))
   }
