@@ -8,7 +8,7 @@ import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/repair.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import type { DrainFacts, Member } from '../model.ts'
-import { notInService } from '../replace/ledger.ts'
+import { isInLedger, notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isAutomatic } from '../rotation/gate.ts'
 import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts } from '../run/run-facts.ts'
@@ -77,7 +77,8 @@ const MAX_DOWN_SHARE = 0.2
 export function tooManyDead(facts: RunFacts): Problem | undefined {
   if (!isAutomatic(facts.observed.operation)) return undefined
   for (const [group, members] of facts.byGroup) {
-    const down = members.filter(({ node }) => node?.ready === false)
+    // Replacements that never became Ready point to their image, not to the network.
+    const down = members.filter((member) => member.node?.ready === false && !isInLedger(facts.observed, member))
     if (down.length <= Math.max(1, members.length * MAX_DOWN_SHARE)) continue
     if (!down.some((member) => isDead(facts, member))) continue
     const advice = `check the network, then replace them with \`kobe node rotate ${facts.observed.cluster.metadata.name} --node <name>\``
