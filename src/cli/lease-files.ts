@@ -72,9 +72,6 @@ export function filesOf(context: CommandContext, api: KobeApi, ids: readonly str
   return [...recorded, ...named.filter((file) => !recorded.some((record) => isSameFile(file, record)))]
 }
 
-/** Unauthorized, Conflict and Gone: what Kobe answers to the kubeconfig of a lease that has ended. */
-const ENDED_STATUSES = [401, 409, 410]
-
 /**
  * Returns the caller's files whose leases have ended. IMPORTANT: read `files` before `leases`, or a lease that another
  * command creates in between looks ended.
@@ -103,9 +100,9 @@ async function hasEnded(file: FileRecord, caller: string | undefined): Promise<b
     throw error
   })
   if (access === undefined) return true
-  const status = await probeCluster(access)
+  const { state } = await probeCluster(access)
   // Without an answer, as after `kobe down --purge`, only a record that names the caller is known to be an orphan.
-  return status === undefined ? file.identity !== undefined : ENDED_STATUSES.includes(status)
+  return state === 'unknown' ? file.identity !== undefined : state === 'ended'
 }
 
 export interface Cleanup {

@@ -168,7 +168,11 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
   const release = () => {
     watch.stop()
     released ??= alive.stop().then(async () => {
-      await Promise.all([remove(), releaseLease(api, id)])
+      // A lease that has ended needs no release, so a refusal must not hide why it ended.
+      const ignoreIfEnded = (error: unknown) => {
+        if (!watch.signal.aborted) throw error
+      }
+      await Promise.all([remove(), releaseLease(api, id).catch(ignoreIfEnded)])
     })
     return released
   }

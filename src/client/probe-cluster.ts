@@ -1,7 +1,7 @@
 import { isRecord } from '../base/is-record.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
-import { exchange } from './transport.ts'
+import { type ApiResponse, exchange } from './transport.ts'
 
 /** From a lease's kubeconfig. */
 export interface ClusterAccess {
@@ -13,18 +13,33 @@ export interface ClusterAccess {
 
 export const PROBE_TIMEOUT_MS = 5_000
 
-/**
- * Asks a leased cluster for its version, as kubectl would. Returns the HTTP status: 504 also if Kobe accepts the request
- * and stays silent, and undefined if Kobe cannot be reached, which says nothing about the cluster.
- */
-export async function probeCluster({ server, caData, token }: ClusterAccess): Promise<number | undefined> {
-  if (!URL.canParse(server)) return undefined
+export interface Probe {
+  /** `unknown`: Kobe cannot be reached, which says nothing about the cluster. */
+  readonly state: 'up' | 'down' | 'ended' | 'unknown'
+  /** What kubectl would be told. */
+  readonly message?: string | undefined
+}
+
+/** Unauthorized, Conflict and Gone: what Kobe answers to the kubeconfig of a lease that has ended. */
+const ENDED_STATUSES = [401, 409, 410]
+const DOWN_STATUSES = [502, 503, 504]
+
+/** Asks a leased cluster for its version, as kubectl would. */
+export async function probeCluster({ server, caData, token }: ClusterAccess): Promise<Probe> {
+  if (!URL.canParse(server)) return { state: 'unknown' }
   const ca = caData && Buffer.from(caData, 'base64').toString()
   try {
     const request = { method: 'GET', path: '/version', timeoutMs: PROBE_TIMEOUT_MS }
-    return (await exchange(omitUndefined({ endpoint: server, source: 'the kubeconfig', token, ca }), request)).status
+    return probeOf(await exchange(omitUndefined({ endpoint: server, source: 'the kubeconfig', token, ca }), request))
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
-    return isRecord(error.cause) && error.cause['connected'] === true ? 504 : undefined
+    // Kobe accepted the request and stayed silent, so it waits for the cluster.
+    return { state: isRecord(error.cause) && error.cause['connected'] === true ? 'down' : 'unknown' }
   }
+}
+
+function probeOf({ status, body }: ApiResponse): Probe {
+  const message = isRecord(body) && typeof body['message'] === 'string' ? body['message'] : undefined
+  if (ENDED_STATUSES.includes(status)) return { state: 'ended', message }
+  return { state: DOWN_STATUSES.includes(status) ? 'down' : 'up', message }
 }

@@ -68,11 +68,12 @@ describe.runIf(hasKubectl && isNamedRun)('the verdict of a job', () => {
     expect(job.output()).toContain('killing sh and its subprocesses')
   })
 
-  test('is 125 when the cluster hangs as the command ends, and stays so', async () => {
+  test('is 125 when the cluster hangs, which is reported while the command runs', async () => {
     const job = await startJob('while :; do sleep 0.05; done')
     const pid = pidOf(job.cluster)
     process.kill(pid, 'SIGSTOP')
     try {
+      await eventually('the hang is reported', 60_000, async () => job.output().includes('is not ready'))
       process.kill(job.shellPid, 'SIGUSR1')
       expect(await job.exited).toBe(125)
       expect(job.output()).toMatch(/kobe: the cluster of \S+ is not ready\n {2}why: .+\n$/)

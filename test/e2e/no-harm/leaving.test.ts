@@ -2,7 +2,7 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { eventually, KUBECTL, kubectl, run, start } from '../../support/run.ts'
+import { eventually, KUBECTL, kubectl, NODE, ROOT, run, start } from '../../support/run.ts'
 import { type SharedServer, SKIPPED, startSharedServer } from './shared-server.ts'
 
 describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
@@ -38,6 +38,29 @@ describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
     expect(kobe.log()).toMatch(new RegExp(`"audit":"lease.revoke","lease":"${id}".*"identity":"local-admin"`))
   })
 
+  test('fails the job that uses it, although the job can no longer ask the API', async () => {
+    const { kobe } = server
+    await server.addUser('dee')
+    const words = [
+      'with-lease',
+      'shared',
+      '--token-file',
+      'dee.token',
+      '--',
+      'sh',
+      '-c',
+      'echo "$KOBE_LEASE_ID"; sleep 400',
+    ]
+    const job = start(NODE, [join(ROOT, 'bin', 'kobe.js'), ...words], { cwd: kobe.dir, env: kobe.env })
+    const [id = ''] = await eventually('the job begins', 60_000, async () => /^lease-\w+$/m.exec(job.output()) ?? false)
+    await server.host('delete accesspolicy/dee secret/dee')
+    await eventually('the token is refused', 10_000, async () => (await server.as('dee', 'list')).code !== 0)
+    await kobe.cliOk('release', id, '--reason', 'left the company')
+    expect(await job.exited).toBe(125)
+    expect(job.output()).toMatch(/the cluster is gone\n {2}why: .*left the company/)
+    expect(job.output()).not.toContain('could not be released')
+  })
+
   test('stays hidden from other users, and its holder learns who ended it', async () => {
     await server.addUser('cy')
     const { id } = await server.lease('cy')
@@ -46,6 +69,7 @@ describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
       await server.as('bob', 'release', 'lease-000000000000'),
     ]
     expect([foreign.code, foreign.stderr.replaceAll(id, 'lease-000000000000')]).toEqual([missing.code, missing.stderr])
+    expect(foreign.stdout).toContain("or it is someone else's")
     expect((await server.as('bob', 'list', '--all-users')).stderr).toContain('under `leases`')
     expect((await server.as('cy', 'list')).stdout).toContain('Bound')
 
