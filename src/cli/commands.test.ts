@@ -143,6 +143,25 @@ describe('lease', () => {
     expect(await written('github')).toContain(`${heredoc}KUBECONFIG=${dir}/a b\n`)
   })
 
+  test("--dotenv leaves other variables' lines alone, and ends its own as a shell needs them", async () => {
+    const others = 'A=1\r\nNOTE="first\nKOBE_POOL=inside\nlast"\n'
+    writeFileSync(join(dir, '.env'), `${others}KUBECONFIG=old\r\n`)
+    await kobe('lease', 'ci', '--kubeconfig', 'k', '--dotenv', '.env')
+    expect(readFileSync(join(dir, '.env'), 'utf8')).toBe(
+      `${others}KUBECONFIG=${dir}/k\nKOBE_LEASE_ID=${ID}\nKOBE_POOL=ci\nKOBE_CLUSTER=c-1\n`,
+    )
+  })
+
+  test.each([[[]], [['--kubeconfig', 'own']]])('--dotenv refuses a kubeconfig, with the flags %j', async (flags) => {
+    const own =
+      '# mine\napiVersion: v1\nkind: Config\nclusters:\n  - name: prod\n    cluster: {server: https://prod.test}\n'
+    writeFileSync(join(dir, 'own'), own)
+    const { code, stderr } = await kobe('lease', 'ci', '--dotenv', 'own', ...flags)
+    expect([code, stderr]).toEqual([2, expect.stringContaining('own is a kubeconfig')])
+    expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
+    expect(readFileSync(join(dir, 'own'), 'utf8')).not.toMatch(/KUBECONFIG=|kobe-ci/)
+  })
+
   test('a --dotenv that cannot be written leaves neither a lease nor a kubeconfig', async () => {
     expect((await kobe('lease', 'ci', '--kubeconfig', 'k', '--dotenv', '.')).code).toBe(1)
     expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)

@@ -5,7 +5,7 @@ import type { LeaseDetail } from '../client/api.ts'
 import { contentOf, saveFile, writing } from '../client/save-file.ts'
 import type { CommandContext } from './define-command.ts'
 import { quoted } from './show-lease.ts'
-import { UserError } from './user-error.ts'
+import { EXIT, UserError } from './user-error.ts'
 
 /** Environment variables for commands that use the cluster. */
 export function leaseVariables(
@@ -23,6 +23,10 @@ export function leaseVariables(
 
 export const DOTENV_FORMATS = ['shell', 'plain'] as const
 
+/** In YAML or JSON, with one of its usual first fields. */
+const KUBECONFIG_START =
+  /^(?:[ \t]*(?:#.*|---)?\r?\n)*[ \t]*(?:\{\s*)?"?(?:apiVersion|kind|clusters|contexts|current-context|users)"?:/
+
 /**
  * Replaces our variables and preserves every other byte. `shell` quotes the values that need it; `plain` is for readers
  * that would take the quotes for a part of the value. Throws `KobeError` `file`.
@@ -36,22 +40,36 @@ export function writeDotenv(
   const isGithub = env.githubEnv !== undefined && resolve(cwd, env.githubEnv) === path
   const isPlain = format === undefined ? isGithub : format === 'plain'
   const { text, encode } = decodeText(writing(path, () => contentOf(path)) ?? Buffer.alloc(0))
+  if (!isGithub && KUBECONFIG_START.test(text)) {
+    throw new UserError(`${file} is a kubeconfig, and variables would make it unreadable`, {
+      fix: 'pass it to --kubeconfig, and give --dotenv a file of its own',
+      exitCode: EXIT.usage,
+    })
+  }
   const assignments = Object.entries(variables).map(([name, value]) => {
     if (/[\r\n]/.test(value)) throw new UserError(`cannot write ${name} to ${file}: its value has a line break`)
     return `${name}=${isPlain ? value : quoted(value)}`
   })
+  // A shell would take a carriage return for a part of the value.
+  const eol = isPlain && text.includes('\r\n') ? '\r\n' : '\n'
   // In GitHub's file the last assignment wins, and a line that looks like one may be part of a multi-line value.
-  saveFile(path, encode(assignments.reduce(isGithub ? append : replaceOrAppend, text)))
+  const add = isGithub ? append : replaceOrAppend
+  saveFile(path, encode(assignments.reduce((before, line) => add(before, line, eol), text)))
 }
 
-function append(text: string, assignment: string): string {
-  const eol = text.includes('\r\n') ? '\r\n' : '\n'
+function append(text: string, assignment: string, eol: string): string {
   return `${text}${text === '' || text.endsWith('\n') ? '' : eol}${assignment}${eol}`
 }
 
-function replaceOrAppend(text: string, assignment: string): string {
-  const existing = new RegExp(`^([ \\t]*(?:export +)?)${assignment.split('=', 1)[0]} *=.*`, 'gm')
-  return existing.test(text)
-    ? text.replace(existing, (_, start: string) => start + assignment)
-    : append(text, assignment)
+/** A quoted value may span lines, and those are not assignments. */
+const ASSIGNMENT = /^([ \t]*(?:export +)?)(\w+) *=(?:"[^"\\]*(?:\\[\s\S][^"\\]*)*"|'[^']*')?.*(?:\r?\n|$)/gm
+
+function replaceOrAppend(text: string, assignment: string, eol: string): string {
+  let isFound = false
+  const replaced = text.replace(ASSIGNMENT, (whole, start: string, name: string) => {
+    if (!assignment.startsWith(`${name}=`)) return whole
+    isFound = true
+    return `${start}${assignment}${eol}`
+  })
+  return isFound ? replaced : append(text, assignment, eol)
 }
