@@ -40,7 +40,9 @@ export const releaseCommand = defineCommand({
       await output.data({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, format)
       return 0
     }
-    output.line(status === 'released' ? `${id} released` : `${id} was already gone`)
+    output.line(
+      status === 'released' ? `${id} released` : `${id} was not released: it is already gone, or it is someone else's`,
+    )
     for (const path of removed) output.hint(`removed ${path}`)
     for (const path of updated) output.hint(`removed its context from ${path}`)
     warnOfStaleKubeconfig(context, removed)
