@@ -163,6 +163,11 @@ describe('POST /v1/clusters', () => {
     expect(body.detail).toContain('nodeGroups[0].max, drain.timout are not fields')
   })
 
+  test('names a misspelt field of a selector', async () => {
+    const { body } = await create({ nodeGroups: [{ name: 'w', type: 'worker', selector: { matchLabel: {} } }] })
+    expect(body.detail).toMatch(/selector\.matchLabel is not a known field/)
+  })
+
   test('does not match a pattern against text that is too long', async () => {
     const { body } = await create({ nodeTimeout: '1'.repeat(500_000) }, 'team')
     expect(body.detail).toBe('nodeTimeout must NOT have more than 64 characters')

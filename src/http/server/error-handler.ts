@@ -79,11 +79,13 @@ function shapeProblem(error: unknown): ApiError | undefined {
   const path = String(finding?.instancePath ?? '')
     .replace(/^\//, '')
     .replaceAll('/', '.')
-  const missing = finding?.params?.missingProperty
-  const field = [path, typeof missing === 'string' ? missing : ''].filter(Boolean).join('.') || 'body'
-  const detail =
-    typeof missing === 'string' ? `${field} is required` : `${field} ${finding?.message ?? 'has the wrong shape'}`
-  return new ApiError('invalid_request', { detail, field })
+  const { missingProperty: missing, additionalProperty: unknown } = finding?.params ?? {}
+  const field = [path, String(missing ?? unknown ?? '').slice(0, 80)].filter(Boolean).join('.') || 'body'
+  const problem = unknown === undefined ? (finding?.message ?? 'has the wrong shape') : 'is not a known field'
+  return new ApiError('invalid_request', {
+    detail: `${field} ${missing === undefined ? problem : 'is required'}`,
+    field,
+  })
 }
 
 function pathOf(request: FastifyRequest): string {
