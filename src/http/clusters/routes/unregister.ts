@@ -20,7 +20,7 @@ const SCHEMA = {
   ...clusterRoute(
     'deleteCluster',
     'Unregister a cluster',
-    'Deletes the ManagedCluster and the credentials uploaded with it. Nodes and machines are not touched. Rejected while an operation holds the cluster. Requires the verb `destroy`.',
+    'Deletes the ManagedCluster and the credentials uploaded with it. Kobe removes its own labels, taints and marker pods from the nodes; machines are not touched. Rejected while an operation holds the cluster. Requires the verb `destroy`.',
   ),
   response: {
     200: ClusterView,
