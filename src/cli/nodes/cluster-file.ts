@@ -1,6 +1,4 @@
 /** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
-import { DEFAULT_NAMESPACE } from '../../api/v1alpha1/labels.ts'
-import { API_VERSION, MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
@@ -9,6 +7,9 @@ import type { CommandContext } from '../define-command.ts'
 
 export type ClusterDescription = Input<'createCluster'>['body']
 type Fields = Readonly<Record<string, unknown>>
+
+const TYPE = { kind: 'ManagedCluster', apiVersion: 'kobe.kunobi.ninja/v1alpha1' }
+const DEFAULT_NAMESPACE = 'kobe-system'
 
 /** The API server sets these, so a file from `kubectl get` has them and a new object cannot. */
 const SERVER_SET = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields']
@@ -42,7 +43,7 @@ export async function readDescription(
 
 function checkObject(file: ParsedFile): void {
   const fields = fieldsAt(file, [], ['apiVersion', 'kind', 'metadata', 'spec', 'status'])
-  for (const [field, wanted] of Object.entries({ kind: MANAGED_CLUSTERS.kind, apiVersion: API_VERSION })) {
+  for (const [field, wanted] of Object.entries(TYPE)) {
     if ((fields[field] ?? wanted) !== wanted) throw file.mistake([field], `must be ${wanted}`)
   }
 }

@@ -2,7 +2,7 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { missingData } from '../../core/nodes/limits/preflight.ts'
+import { missingData } from '../../core/nodes/limits/problem.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type {
   ClusterInsight,

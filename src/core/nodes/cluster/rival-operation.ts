@@ -6,7 +6,7 @@
 
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Problem } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
 import { holderOf } from './held-cluster.ts'
 

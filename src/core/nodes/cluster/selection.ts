@@ -1,8 +1,8 @@
 /** A selection that misses is a typo: it must not end as a successful rollout of nothing. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { Problem } from '../limits/preflight.ts'
-import { missingData, named } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
+import { missingData, named } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
 import { isSelected } from '../run/run-facts.ts'
 

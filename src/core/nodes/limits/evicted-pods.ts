@@ -14,7 +14,7 @@ import { overridesOf } from '../run/overrides.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { podsGivenUp } from './local-data.ts'
-import type { Problem } from './preflight.ts'
+import type { Problem } from './problem.ts'
 
 type Evicted = NonNullable<OperationHolder['evicted']>[number]
 

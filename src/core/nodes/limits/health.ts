@@ -2,7 +2,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { ClusterFacts, Member } from '../model.ts'
 import { hasNode, isRunning, isServing } from '../run/run-facts.ts'
-import { missingData, named, type Problem } from './preflight.ts'
+import { missingData, named, type Problem } from './problem.ts'
 import { etcdUnknown, firstEtcdComplaint } from './quorum.ts'
 
 /** Undefined if every machine is running, every node is Ready and etcd is healthy. Missing data is a problem. */

@@ -9,7 +9,7 @@ import type { NodeAction } from '../run/action.ts'
 import { overridesOf } from '../run/overrides.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { note, POLL_MS, type Step } from '../run/step.ts'
-import type { Problem } from './preflight.ts'
+import type { Problem } from './problem.ts'
 
 const terminates = (observed: NodesObserved): boolean => observed.operation.spec.type === 'Scale' || isReplace(observed)
 

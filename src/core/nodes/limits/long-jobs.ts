@@ -12,8 +12,8 @@ import type { RunFacts } from '../run/run-facts.ts'
 import { isServing, momentOf } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { note, POLL_MS } from '../run/step.ts'
-import type { Problem } from './preflight.ts'
-import { named } from './preflight.ts'
+import type { Problem } from './problem.ts'
+import { named } from './problem.ts'
 
 /** Epoch milliseconds; undefined if the operation does not postpone nodes. It runs from the start, so new jobs cannot extend it. */
 export function jobDeadline(

@@ -4,7 +4,7 @@
  */
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import type { ClusterFacts, Member } from '../model.ts'
+import type { Member } from '../model.ts'
 import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isLeftover } from '../run/left-out.ts'
@@ -13,14 +13,10 @@ import { hasNode, isRunning, isServing, type RunFacts } from '../run/run-facts.t
 import { budgetOf } from './budget.ts'
 import { hasDisplacedPods, isEvicting, pendingProblem } from './evicted-pods.ts'
 import { dataProblem } from './local-data.ts'
+import { missingData, named, type Problem } from './problem.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
 import { isRepair } from './repair.ts'
 import { roomProblem } from './room.ts'
-
-export interface Problem {
-  readonly reason: NodeReason
-  readonly message: string
-}
 
 interface PreflightInput {
   readonly facts: RunFacts
@@ -53,25 +49,6 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
 /** Only between batches. Nodes that are out of service go regardless: they may be why the pods have no place. */
 const awaitsEvictedPods = ({ batch, observed }: RunFacts, going: readonly Member[]): boolean =>
   batch === undefined && going.some((member) => notInService(observed, member) === undefined)
-
-/** What could not be read, and why; undefined if both nodes and machines are known. */
-export function missingData(facts: ClusterFacts): Problem | undefined {
-  if (facts.providerMissing !== undefined) return { reason: NodeReason.Unsupported, message: facts.providerMissing }
-  const failed = (what: string, why?: string): string => `the ${what} could not be read${why ? `: ${why}` : ''}`
-  const parts = [
-    ...(facts.nodesKnown ? [] : [failed('nodes', facts.nodesError)]),
-    ...(facts.machinesKnown ? [] : [failed('machines', facts.machinesError)]),
-  ]
-  return parts.length === 0 ? undefined : { reason: NodeReason.NoData, message: parts.join('; ') }
-}
-
-/** Maximum number of names in a message. */
-const NAMED = 5
-
-export function named(members: readonly { readonly name: string }[]): string {
-  const names = members.slice(0, NAMED).map(({ name }) => name)
-  return members.length > NAMED ? `${names.join(', ')} and ${members.length - NAMED} more` : names.join(', ')
-}
 
 type Check = (question: PreflightInput) => Problem | undefined
 

@@ -12,7 +12,7 @@ import { isInLedger, notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isAutomatic } from '../rotation/gate.ts'
 import { hasFailedToJoin, momentOf, type RunFacts, replacementTarget, runFacts } from '../run/run-facts.ts'
-import { named, type Problem } from './preflight.ts'
+import { named, type Problem } from './problem.ts'
 
 /** An upgrade repairs nothing: it needs every node. */
 export function isDead(facts: RunFacts, member: Member): boolean {

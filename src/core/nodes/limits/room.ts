@@ -7,14 +7,13 @@ import { nodeOf, restartedNode, successorOf } from '../../placement/future-nodes
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { Member } from '../model.ts'
-import { isSpareMember, surges } from '../replace/claim-replacements.ts'
 import { notInService } from '../replace/ledger.ts'
-import { isCordonedInAdvance } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { isSpareMember, surges } from '../replace/surge.ts'
 import { overridesOf } from '../run/overrides.ts'
-import { isServing, type RunFacts } from '../run/run-facts.ts'
+import { isCordonedInAdvance, isServing, type RunFacts } from '../run/run-facts.ts'
 import { podsGivenUp } from './local-data.ts'
-import type { Problem } from './preflight.ts'
+import type { Problem } from './problem.ts'
 
 export function placementRequest(facts: RunFacts, going: readonly Member[]): PlacementRequest {
   const { observed } = facts

@@ -4,7 +4,7 @@ import { someOf } from '../../drain/blockers.ts'
 import type { PodPlacement, SchedulingFacts, Verdict } from '../../placement/model.ts'
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
-import type { Problem } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
 import { note } from '../run/step.ts'
 import type { PlannedNode } from './cluster-insight.ts'
 

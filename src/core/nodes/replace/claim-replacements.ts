@@ -13,32 +13,30 @@ import { beforeBatch } from '../limits/evicted-pods.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import type { BatchSelection, Work } from '../limits/pick-batch.ts'
 import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
-import { named } from '../limits/preflight.ts'
+import { named } from '../limits/problem.ts'
 import { imageChangesWith } from '../limits/repair.ts'
 import type { Member } from '../model.ts'
 import { leavesOut } from '../run/left-out.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import { differs, hasMachine, needsRepair } from '../run/run-facts.ts'
+import { differs, hasMachine } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { note } from '../run/step.ts'
+import { needsRepair } from '../run/work.ts'
 import { withExpectations } from '../successors/expectations.ts'
 import type { Ledger } from './ledger.ts'
 import {
   aliveIn,
   baseSize,
-  isAlive,
   isInLedger,
   isSpare,
   notInService,
-  predecessorOf,
-  replacementRecordOf,
   replacementsOf,
   scalingGroupOf,
   settledLedger,
   successorOf,
-  surgeRoom,
 } from './ledger.ts'
 import { newestOf, othersInGroup } from './new-machines.ts'
+import { isSpareMember, surges } from './surge.ts'
 
 /** Nodes that are down go first, then a spare of an earlier batch is used or removed, then the regular order applies. */
 export function pickReplacements(facts: RunFacts, work: Work): BatchSelection | undefined {
@@ -99,20 +97,6 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
     notes: [note(NodeReason.BatchClaimed, message)],
   }
 }
-
-export function isSpareMember(facts: RunFacts, member: Member): boolean {
-  const record = replacementRecordOf(facts.observed, member)
-  return record !== undefined && isAlive(predecessorOf(facts.observed, record))
-}
-
-/** There is no point in keeping a node that is down until its replacement is Ready. */
-export const surges = (facts: RunFacts, members: readonly Member[]): boolean =>
-  members[0] !== undefined &&
-  surgeRoom(facts.observed, members[0].group) > 0 &&
-  members.every(
-    (member) =>
-      notInService(facts.observed, member) === undefined && differs(facts, member) && !isSpareMember(facts, member),
-  )
 
 const entryFor = (facts: RunFacts, member: Member): BatchNode =>
   omitUndefined({

@@ -7,7 +7,7 @@ import { unguardNode } from '../neighbours/guards.ts'
 import type { NodeAction, NodeWrite } from '../run/action.ts'
 import { nodeFence, releaseNode } from '../run/action.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import { differs, hasMachine, isSelected } from '../run/run-facts.ts'
+import { differs, hasMachine, isCordonedInAdvance, isSelected } from '../run/run-facts.ts'
 import { replacementReasons } from '../settings/out-of-date.ts'
 import { carryOver } from '../successors/inheritance.ts'
 import { notInService, replacementRecordOf } from './ledger.ts'
@@ -27,9 +27,6 @@ export function labelNode(node: NodeFacts, rotation: RotationLabel): NodeWrite |
 
 export const hasRotationTaint = ({ taints = [] }: NodeFacts): boolean =>
   taints.some(({ key }) => key === Label.rotation)
-
-/** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
-export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
 
 function forNodes(
   facts: RunFacts,

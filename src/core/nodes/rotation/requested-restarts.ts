@@ -2,7 +2,7 @@
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MAX_SELECTED_NAMES } from '../../../api/v1alpha1/node-group.ts'
-import { named } from '../limits/preflight.ts'
+import { named } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
 import { requestedRestart } from '../run/restart.ts'
 import type { RotationObserved } from './model.ts'

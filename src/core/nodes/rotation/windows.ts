@@ -6,7 +6,7 @@ import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { type MaintenanceWindow, type RotationPolicy, WEEKDAYS } from '../../../api/v1alpha1/rotation-policy.ts'
-import type { Problem } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 import { DAY_MS, type Interval, isTimeZone, localTime, offsetIntervals } from './time-zone.ts'
 

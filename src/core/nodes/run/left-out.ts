@@ -9,15 +9,8 @@ import { cannotReplace } from '../replace/cannot-replace.ts'
 import { isAlive, surgeRoom } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { isRestart, restartUndecided } from './restart.ts'
-import {
-  hasFailedToJoin,
-  isSchedulableWorker,
-  isSelected,
-  isServing,
-  isStopped,
-  isWork,
-  type RunFacts,
-} from './run-facts.ts'
+import { hasFailedToJoin, isSchedulableWorker, isSelected, isServing, isStopped, type RunFacts } from './run-facts.ts'
+import { isWork } from './work.ts'
 
 export interface LeftOut {
   readonly name: string

@@ -7,7 +7,8 @@ import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { LeftOut } from './left-out.ts'
 import { isRestart } from './restart.ts'
-import { differs, isRunning, isSelected, isWork, type RunFacts } from './run-facts.ts'
+import { differs, isRunning, isSelected, type RunFacts } from './run-facts.ts'
+import { isWork } from './work.ts'
 
 type Records = NonNullable<ManagedClusterStatus['notRestarted']>
 

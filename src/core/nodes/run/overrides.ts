@@ -2,7 +2,7 @@
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Overrides } from '../../../api/v1alpha1/overrides.ts'
 import type { Note } from '../../plan.ts'
-import { named, type Problem } from '../limits/preflight.ts'
+import { named, type Problem } from '../limits/problem.ts'
 import type { NodesObserved } from '../model.ts'
 import { note } from './step.ts'
 

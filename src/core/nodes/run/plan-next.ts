@@ -15,12 +15,12 @@ import { beforeBatch, strandedProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
 import type { Work } from '../limits/pick-batch.ts'
 import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
-import { named, type Problem, preflight } from '../limits/preflight.ts'
+import { preflight } from '../limits/preflight.ts'
+import { named, type Problem } from '../limits/problem.ts'
 import { tooManyDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { withFailure } from '../replace/auto-freeze.ts'
-import { isCordonedInAdvance } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { deferred } from '../rotation/gate.ts'
 import { isScaleUp } from '../scale/scale-target.ts'
@@ -31,14 +31,15 @@ import { isHeld } from './node-step.ts'
 import { isRestart } from './restart.ts'
 import {
   differs,
+  isCordonedInAdvance,
   isSelected,
-  isWork,
   momentOf,
   nodeTimeoutMs,
   PROVIDER_PATIENCE_MS,
   type RunFacts,
 } from './run-facts.ts'
 import { aboutNode, foreignCordonNotes, note, POLL_MS, type Step } from './step.ts'
+import { isWork } from './work.ts'
 
 /** Where strategies differ between batches. */
 export interface Procedure {

@@ -11,16 +11,14 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
-import { isDead, isNamed } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
-import type { Member, NodesObserved } from '../model.ts'
+import type { Member, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { isFailedReplacement, replacementRecordOf, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { ReplacementTarget } from '../settings/out-of-date.ts'
 import { createdAtOf, outOfDate, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
-import { restartReason } from './restart.ts'
 
 export interface RunFacts {
   readonly observed: NodesObserved
@@ -74,6 +72,9 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
 /** Our own cordons end with their batch, and a worker that is down is expected back. */
 export const isSchedulableWorker = ({ type, node }: Member): boolean => type === 'worker' && node?.cordon !== 'foreign'
 
+/** The cordon of `cordonAllOld`: that of a batch always comes with a mark. */
+export const isCordonedInAdvance = ({ cordon, mark }: NodeFacts): boolean => cordon === 'ours' && mark === undefined
+
 /** The settings are fixed when the work begins: a group that appears later waits for the next run. */
 export const wantedOf = (facts: RunFacts, member: Member): Settings => facts.wanted.get(member.group) ?? {}
 
@@ -109,9 +110,6 @@ export const differs = (facts: RunFacts, member: Member): boolean =>
   facts.holder.type === 'Upgrade'
     ? isBehind(member, facts.observed.operation.spec.version ?? '')
     : reasonsToUpdate(facts, member).length > 0
-
-const needsRestart = (facts: RunFacts, member: Member): boolean =>
-  differs(facts, member) || restartReason(facts, member) !== undefined
 
 export const hasMachine = ({ machine }: Member): boolean => machine !== undefined
 
@@ -152,20 +150,6 @@ export function hasFailedToJoin(facts: RunFacts, member: Member): boolean {
   if (!isFailedReplacement(facts.observed, member)) return false
   if (replacementRecordOf(facts.observed, member) !== undefined || member.machine?.state === 'Error') return true
   return differs(facts, member) || facts.now >= (createdAtOf(member) ?? 0) + nodeTimeoutMs(facts)
-}
-
-/** A rotation replaces a dead node even if it is up to date: a worker always, any other node if it was named. */
-export const needsRepair = (facts: RunFacts, member: Member): boolean =>
-  isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
-
-/** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
-export function isWork(facts: RunFacts, member: Member): boolean {
-  if (facts.holder.type === 'Upgrade') return differs(facts, member)
-  const replaces = isReplace(facts.observed)
-  if (replaces && hasFailedToJoin(facts, member)) return true
-  if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
-  if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)
-  return isStopped(member) || needsRestart(facts, member)
 }
 
 const NODE_TIMEOUT_MS = 1_800_000

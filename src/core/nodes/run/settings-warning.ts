@@ -2,7 +2,7 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
-import { named } from '../limits/preflight.ts'
+import { named } from '../limits/problem.ts'
 import type { Settings } from '../provider-facts.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { RunFacts } from './run-facts.ts'

@@ -1,7 +1,7 @@
 /** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
-import { missingData } from '../limits/preflight.ts'
+import { missingData } from '../limits/problem.ts'
 import { cancelled, end, freezesOf, frozen, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'

@@ -1,6 +1,6 @@
 /** The single batch of a Scale, for a dry run. */
 
-import { missingData } from '../limits/preflight.ts'
+import { missingData } from '../limits/problem.ts'
 import type { PlannedBatch } from '../preview/cluster-insight.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { removalBlockers } from './scale-down.ts'

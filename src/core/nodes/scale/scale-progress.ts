@@ -1,7 +1,7 @@
 /** How a Scale stores and reports its progress. */
 import type { OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
-import type { Problem } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
 import { momentOf, nodeTimeoutMs, type RunFacts } from '../run/run-facts.ts'
 import { note, type Step } from '../run/step.ts'
 import type { ScaleTarget } from './scale-target.ts'

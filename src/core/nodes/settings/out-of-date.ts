@@ -2,7 +2,7 @@
 
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { named } from '../limits/preflight.ts'
+import { named } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
 import type { MachineFacts, Settings } from '../provider-facts.ts'
 import { isBehind } from '../upgrade/version.ts'

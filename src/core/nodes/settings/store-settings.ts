@@ -3,7 +3,7 @@ import type { ManagedCluster, NodeGroup, NodeSettings } from '../../../api/v1alp
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
-import type { Problem } from '../limits/preflight.ts'
+import type { Problem } from '../limits/problem.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterFacts, ManagedClusterObserved, Member } from '../model.ts'
 import type { SettingsChanges } from '../preview/cluster-insight.ts'

@@ -1,7 +1,7 @@
 /** Why an upgrade may not start. The first rule that objects wins. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
-import { missingData, named, type Problem } from '../limits/preflight.ts'
+import { missingData, named, type Problem } from '../limits/problem.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { isRunning, isServing } from '../run/run-facts.ts'

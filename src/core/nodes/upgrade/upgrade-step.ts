@@ -8,7 +8,8 @@
  */
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { missingData, preflight } from '../limits/preflight.ts'
+import { preflight } from '../limits/preflight.ts'
+import { missingData } from '../limits/problem.ts'
 import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import { releaseNode } from '../run/action.ts'

@@ -1,0 +1,23 @@
+/** Which members an operation still has to restart or replace. */
+import { isDead, isNamed } from '../limits/repair.ts'
+import type { Member } from '../model.ts'
+import { isReplace } from '../replace/strategy.ts'
+import { restartReason } from './restart.ts'
+import { differs, hasFailedToJoin, hasMachine, isOrphan, isSelected, isStopped, type RunFacts } from './run-facts.ts'
+
+const needsRestart = (facts: RunFacts, member: Member): boolean =>
+  differs(facts, member) || restartReason(facts, member) !== undefined
+
+/** A rotation replaces a dead node even if it is up to date: a worker always, any other node if it was named. */
+export const needsRepair = (facts: RunFacts, member: Member): boolean =>
+  isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
+
+/** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
+export function isWork(facts: RunFacts, member: Member): boolean {
+  if (facts.holder.type === 'Upgrade') return differs(facts, member)
+  const replaces = isReplace(facts.observed)
+  if (replaces && hasFailedToJoin(facts, member)) return true
+  if (!isSelected(facts.observed, member) || !facts.wanted.has(member.group)) return false
+  if (replaces) return isOrphan(member) || differs(facts, member) || needsRepair(facts, member)
+  return isStopped(member) || needsRestart(facts, member)
+}
