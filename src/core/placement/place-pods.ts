@@ -43,23 +43,13 @@ export function placePods(facts: SchedulingFacts, request: PlacementRequest): Po
 export interface PlacementProjection {
   /** For the functions of this folder, the cluster after the batches so far. Its lists still show the start. */
   readonly facts: SchedulingFacts
-  /** `stayCordoned` names nodes of the batch that somebody else has cordoned. */
-  apply(request: PlacementRequest, stayCordoned?: readonly string[]): PodPlacement[]
+  apply(request: PlacementRequest): PodPlacement[]
 }
 
 /** Plays batch after batch on a private copy, for a preview. */
 export function projectPlacement(start: SchedulingFacts): PlacementProjection {
   const facts = { ...start }
-  return {
-    facts,
-    apply(request, stayCordoned = []) {
-      const placements = movePods(facts, request)
-      const snapshot = snapshotOf(facts)
-      for (const { node } of stayCordoned.flatMap((name) => snapshot.host(name) ?? []))
-        snapshot.setNode(cordonedNode(node))
-      return placements
-    },
-  }
+  return { facts, apply: (request) => movePods(facts, request) }
 }
 
 interface Mover {

@@ -3,7 +3,7 @@
  * replacement without surge, it may also wait for its node or the successor. What the filters cannot judge is let through.
  */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
+import { cordonedNode, nodeOf, restartedNode, successorOf } from '../../placement/future-nodes.ts'
 import type { PlacementNode, PodPlacement } from '../../placement/model.ts'
 import { describeUnplaced, type PlacementRequest, placePods } from '../../placement/place-pods.ts'
 import type { Member } from '../model.ts'
@@ -32,7 +32,11 @@ function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRe
     members.flatMap(({ name }) => (observed.scheduling && nodeOf(observed.scheduling, name)) ?? [])
   // The replacements of a running batch with surge have joined, so they are judged as they are.
   if (holder.type === 'Scale' || batch?.surge) return {}
-  if (!isReplace(observed)) return { afterwards: nodesOf(going).map(restartedNode) }
+  const restarted = (member: Member): PlacementNode[] =>
+    nodesOf([member]).map((node) =>
+      member.node?.cordon === 'foreign' ? cordonedNode(restartedNode(node)) : restartedNode(node),
+    )
+  if (!isReplace(observed)) return { afterwards: going.flatMap(restarted) }
   const successors = nodesOf(going.filter((member) => !isSpareMember(facts, member))).map((node) => successorOf(node))
   return batch === undefined && surges(facts, going) ? { coming: successors } : { afterwards: successors }
 }

@@ -61,6 +61,13 @@ test("a node under somebody else's cordon is no room after its restart either", 
   ])
 })
 
+test("no pod waits for a node under somebody else's cordon", () => {
+  const workers = [aMember('w1', { node: { cordon: 'foreign' } }), aMember('w2', upToDate), aMember('w3', upToDate)]
+  const nodes = [placementNode('w1', { unschedulable: true }), placementNode('w2'), placementNode('w3')]
+  const pods = [placementPod('a', 'w1', { nodeSelector: { 'kubernetes.io/hostname': 'w1' } })]
+  expect(movesOf(plan({ nodes, pods }, {}, workers))).toEqual(['w1 DoesNotFit undefined'])
+})
+
 test('what cannot be judged is named', () => {
   const volumes = [boundVolume('old-data', 'data', { hostPath: {} })]
   const unreadable = [{ resource: 'services', forbidden: false, message: 'timeout' }]

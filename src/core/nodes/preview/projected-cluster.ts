@@ -47,8 +47,7 @@ export function createProjection(start: RunFacts): ProjectedCluster {
       return facts
     },
     renew(renewed) {
-      const cordoned = renewed.flatMap(({ name, node }) => (node?.cordon === 'foreign' ? name : []))
-      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed), cordoned)
+      const placements = facts.observed.scheduling && pods?.apply(placementRequest(facts, renewed))
       previewed += renewed.length
       if (placements !== undefined && previewed >= MOST_PREVIEWED_NODES) observe({ scheduling: undefined })
       for (const member of renewed) replace(renewedMember(facts, member))
