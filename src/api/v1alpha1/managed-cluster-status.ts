@@ -127,6 +127,7 @@ const HolderSchema = object('The operation that holds the cluster.', {
       object('One controller.', {
         uid: name('Its UID.', { maxLength: 64 }),
         pending: optional(count('How many of its pods had no node before the first eviction.')),
+        unready: optional(count('How many of its pods had a node but were not Ready before the first eviction.')),
       }),
       ['uid'],
       { maxItems: MAX_EVICTED },

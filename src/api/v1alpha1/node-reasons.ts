@@ -105,6 +105,8 @@ export const NodeReason = {
   NoRoom: 'NoRoom',
   /** Pods that the operation evicted have no node yet. */
   PodsPending: 'PodsPending',
+  /** Pods that the operation evicted crash, or cannot start, on their new nodes. */
+  PodsFailing: 'PodsFailing',
   /** So many nodes of a group are down that the network may be at fault, so automatic mode stops. */
   TooManyDead: 'TooManyDead',
   /** Waiting for `bakeTime` after the last batch. */

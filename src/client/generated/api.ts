@@ -3734,7 +3734,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -4363,7 +4363,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -4657,7 +4657,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -4745,7 +4745,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -5882,7 +5882,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are unschedulable.
+           * Continue while pods that this operation evicted are unschedulable or fail.
            */
           allowPendingPods?: boolean
           /**
@@ -6036,7 +6036,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -6341,7 +6341,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -6625,7 +6625,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**
@@ -6907,7 +6907,7 @@ export interface Operations {
            */
           allowNoRoom?: boolean
           /**
-           * Continue while pods that this operation evicted are unschedulable.
+           * Continue while pods that this operation evicted are unschedulable or fail.
            */
           allowPendingPods?: boolean
           /**
@@ -7209,7 +7209,7 @@ export interface Operations {
          */
         allowNoRoom?: boolean
         /**
-         * Continue while pods that this operation evicted are unschedulable.
+         * Continue while pods that this operation evicted are unschedulable or fail.
          */
         allowPendingPods?: boolean
         /**

@@ -1,7 +1,4 @@
-/** The workload fields that health checks read. */
-import type { ContainerStatus } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { PlacementPod } from '../../core/placement/model.ts'
 
 /** Of any kind; a kind has the counts that it has. */
 export interface Workload extends KubeObject {
@@ -16,13 +13,6 @@ export interface Workload extends KubeObject {
 
 export interface StatefulSet extends Workload {
   readonly spec?: { readonly replicas?: number }
-}
-
-export interface WorkloadPod extends PlacementPod {
-  readonly status?: PlacementPod['status'] & {
-    readonly containerStatuses?: readonly ContainerStatus[]
-    readonly initContainerStatuses?: readonly ContainerStatus[]
-  }
 }
 
 const apps = <T extends KubeObject>(kind: string, plural: string): ResourceType<T> => ({

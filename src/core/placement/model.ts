@@ -102,7 +102,16 @@ interface Condition {
 
 export interface PlacementPod extends DrainPod {
   readonly spec?: PlacementSpec
-  readonly status?: { readonly phase?: string; readonly conditions?: readonly Condition[] }
+  readonly status?: {
+    readonly phase?: string
+    readonly conditions?: readonly Condition[]
+    readonly containerStatuses?: readonly ContainerStatus[]
+    readonly initContainerStatuses?: readonly ContainerStatus[]
+  }
+}
+
+interface ContainerStatus {
+  readonly state?: { readonly waiting?: { readonly reason?: string } }
 }
 
 export interface PlacementNode extends KubeObject {

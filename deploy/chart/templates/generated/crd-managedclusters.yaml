@@ -1698,6 +1698,12 @@ spec:
                             minimum: 0
                             maximum: 2147483647
                             type: integer
+                          unready:
+                            description: How many of its pods had a node but were not Ready before the first eviction.
+                            format: int32
+                            minimum: 0
+                            maximum: 2147483647
+                            type: integer
                         required:
                           - uid
                     restarted:

@@ -126,7 +126,7 @@ spec:
                       description: Evict pods even if they fit on no node.
                       type: boolean
                     allowPendingPods:
-                      description: Continue while pods that this operation evicted are unschedulable.
+                      description: Continue while pods that this operation evicted are unschedulable or fail.
                       type: boolean
                     discardVolumes:
                       description: PersistentVolumes whose only copy may be lost with its machine.

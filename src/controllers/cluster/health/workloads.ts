@@ -13,7 +13,8 @@ import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isServing } from '../../../core/nodes/run/run-facts.ts'
-import type { StatefulSet, Workload, WorkloadPod } from '../workload-kinds.ts'
+import type { PlacementPod } from '../../../core/placement/model.ts'
+import type { StatefulSet, Workload } from '../workload-kinds.ts'
 import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './check.ts'
 
 type Selection = NonNullable<NodeHealthCheck['workloads']>
@@ -75,7 +76,7 @@ function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: Workload)
 }
 
 /** Pods in trouble, counted by workload. */
-function troubleOf({ facts }: CheckInput, pods: readonly WorkloadPod[]): ReadonlyMap<string, number> {
+function troubleOf({ facts }: CheckInput, pods: readonly PlacementPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
   const counts = new Map<string, number>()
   for (const pod of pods) {
@@ -86,7 +87,7 @@ function troubleOf({ facts }: CheckInput, pods: readonly WorkloadPod[]): Readonl
   return counts
 }
 
-function isInTrouble({ metadata, spec, status }: WorkloadPod, serving: ReadonlySet<string>): boolean {
+function isInTrouble({ metadata, spec, status }: PlacementPod, serving: ReadonlySet<string>): boolean {
   if (metadata.deletionTimestamp !== undefined || metadata.labels?.[Label.healthCheck] !== undefined) return false
   // Such as the pods that restart nodes.
   if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
@@ -97,7 +98,7 @@ function isInTrouble({ metadata, spec, status }: WorkloadPod, serving: ReadonlyS
 }
 
 /** A name that survives recreating the pods: the Deployment's rather than its ReplicaSet's. */
-function workloadOf({ metadata }: WorkloadPod): string {
+function workloadOf({ metadata }: PlacementPod): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true)
   if (owner === undefined) return `Pod ${metadata.namespace}/${metadata.name}`
   const hash = metadata.labels?.['pod-template-hash']

@@ -1,7 +1,8 @@
 /**
- * No batch starts, and no operation succeeds, while pods that it evicted have no node. Their successors are recognized by their
+ * No batch starts, and no operation succeeds, while pods that it evicted have no node or fail on it. Their successors are recognized by their
  * controller, which is stored in the claim before the eviction, so an operator that takes over knows them too.
  */
+import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
@@ -25,8 +26,26 @@ const lacksNode = (pod: PlacementPod): boolean =>
   !isTerminating(pod) &&
   !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulingGated')
 
-const waitingByController = ({ observed }: RunFacts): Map<string | undefined, PlacementPod[]> =>
-  Map.groupBy((observed.scheduling?.pods ?? []).filter(lacksNode), (pod) => controllerOf(pod)?.uid)
+const isUnready = (pod: PlacementPod): boolean =>
+  Boolean(pod.spec?.nodeName) && !isFinished(pod) && !isTerminating(pod) && !hasReadyCondition(pod)
+
+/** Reasons for which the kubelet keeps retrying a container. A pod that is only slow to become Ready has none of them. */
+const FAILURES: ReadonlySet<unknown> = new Set([
+  'CrashLoopBackOff',
+  'ErrImagePull',
+  'ImagePullBackOff',
+  'CreateContainerConfigError',
+  'CreateContainerError',
+  'RunContainerError',
+])
+
+const failureOf = ({ status }: PlacementPod): string | undefined =>
+  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
+    .map(({ state }) => state?.waiting?.reason)
+    .find((reason) => FAILURES.has(reason))
+
+const byController = ({ observed }: RunFacts, matches: (pod: PlacementPod) => boolean) =>
+  Map.groupBy((observed.scheduling?.pods ?? []).filter(matches), (pod) => controllerOf(pod)?.uid)
 
 /** Turns a step that would evict pods of controllers that are not stored yet into the write that stores them. */
 export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
@@ -38,10 +57,12 @@ export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
   const onNodes = serving.flatMap(({ workload }) => workload?.controllers ?? [])
   const needed = new Set([...new Set(onNodes)].slice(0, MAX_EVICTED))
   if ([...needed].every((uid) => known.has(uid))) return step
-  const waiting = waitingByController(facts)
+  const [waiting, unready] = [byController(facts, lacksNode), byController(facts, isUnready)]
+  const recordOf = (uid: string): Evicted =>
+    omitUndefined<Evicted>({ uid, pending: waiting.get(uid)?.length, unready: unready.get(uid)?.length })
   const evicted = [
     ...[...known.values()].filter(({ uid }) => !needed.has(uid)),
-    ...[...needed].map((uid) => known.get(uid) ?? omitUndefined<Evicted>({ uid, pending: waiting.get(uid)?.length })),
+    ...[...needed].map((uid) => known.get(uid) ?? recordOf(uid)),
   ].slice(-MAX_EVICTED)
   return { ...step, actions: [setHolder(observed.cluster, { ...holder, evicted })] }
 }
@@ -58,7 +79,7 @@ export function beforeBatch({ holdSince: _over, evicted, ...holder }: OperationH
 function displacedPods(facts: RunFacts): PlacementPod[] {
   const { evicted = [] } = facts.holder
   if (evicted.length === 0) return []
-  const waiting = waitingByController(facts)
+  const waiting = byController(facts, lacksNode)
   const newestLast = (a: PlacementPod, b: PlacementPod): number =>
     (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
   return evicted.flatMap(({ uid, pending = 0 }) => (waiting.get(uid) ?? []).toSorted(newestLast).slice(pending))
@@ -89,7 +110,22 @@ function isBehindForeignCordon({ byName }: RunFacts, scheduling: SchedulingFacts
 
 /** Before the end, or before a scale-down removes `leaving`. Whoever allowed evictions without room expects pending pods then. */
 export const strandedProblem = (facts: RunFacts, leaving: readonly string[] = []): Problem | undefined =>
-  overridesOf(facts.observed).allowNoRoom ? undefined : pendingProblem(facts, leaving)
+  (overridesOf(facts.observed).allowNoRoom ? undefined : pendingProblem(facts, leaving)) ?? failingProblem(facts)
+
+/** A bad node image often shows only in pods that are scheduled and then crash. What was broken before does not count. */
+export function failingProblem(facts: RunFacts): Problem | undefined {
+  const { evicted = [] } = facts.holder
+  if (evicted.length === 0 || overridesOf(facts.observed).allowPendingPods) return undefined
+  const givenUp = podsGivenUp(facts.observed)
+  const failing = byController(
+    facts,
+    (pod) => isUnready(pod) && failureOf(pod) !== undefined && !givenUp.has(podName(pod)),
+  )
+  const pods = evicted.flatMap(({ uid, pending = 0, unready = 0 }) => (failing.get(uid) ?? []).slice(pending + unready))
+  if (pods[0] === undefined) return undefined
+  const message = `evicted pods fail on their new nodes: ${someOf(pods.map(podName))} (${failureOf(pods[0])})`
+  return { reason: NodeReason.PodsFailing, message }
+}
 
 /** With `leaving`, pods that will find a node once those nodes are gone do not count. */
 export function pendingProblem(facts: RunFacts, leaving: readonly string[] = []): Problem | undefined {

@@ -142,6 +142,32 @@ describe('evicted pods', () => {
     expect(nextBatch(held(pending, options)).reasons).toEqual(reasons)
   })
 
+  const waitingFor = (reason: string) => ({
+    pods: [{ ...placementPod('app', 'w2'), status: { containerStatuses: [{ state: { waiting: { reason } } }] } }],
+  })
+
+  test.each([
+    ['that crash hold the next batch', 'CrashLoopBackOff', { holder }, ['PodsFailing']],
+    ['as do those whose image cannot be pulled', 'ImagePullBackOff', { holder }, ['PodsFailing']],
+    ['but not those that are starting', 'ContainerCreating', { holder }, []],
+    ['or were broken before', 'CrashLoopBackOff', { holder: { evicted: [{ uid: 'app', unready: 1 }] } }, []],
+    ['or are allowed to', 'CrashLoopBackOff', { holder, operation: { overrides: { allowPendingPods: true } } }, []],
+  ])('%s', (_title, reason, options, reasons) => {
+    expect(nextBatch(held(waitingFor(reason), options)).reasons).toEqual(reasons)
+  })
+
+  test('that crash keep the operation from succeeding', () => {
+    const options = { holder: { ...holder, holdSince: NOW } }
+    const observed = held(waitingFor('CrashLoopBackOff'), options, [aMember('w2', upToDate)])
+    expect(pass(observed, T0 + 1_800_000).holder?.outcome).toMatchObject({ phase: 'Failed', reason: 'PodsFailing' })
+  })
+
+  test('record those that were not Ready before the eviction', () => {
+    const pods = [placementPod('app-1', 'w1', { owner: 'app' }), ...waitingFor('CrashLoopBackOff').pods]
+    const members = [taken('w1', 'InProgress'), ...workers.slice(1)]
+    expect(pass(held({ pods }, { batch: ['w1'] }, members)).holder?.evicted).toEqual([{ uid: 'app', unready: 1 }])
+  })
+
   test('fail a restart after nodeTimeout, also after its last batch, with the reason of the scheduler', () => {
     const observed = held(pending, { holder: { ...holder, holdSince: NOW } }, [aMember('w1', upToDate)])
     expect(pass(observed, T0 + 1_800_000).holder?.outcome).toEqual({

@@ -11,7 +11,7 @@ import { isLeftover } from '../run/left-out.ts'
 import { overridesOf } from '../run/overrides.ts'
 import { hasNode, isRunning, isServing, type RunFacts } from '../run/run-facts.ts'
 import { budgetOf } from './budget.ts'
-import { hasDisplacedPods, isEvicting, pendingProblem } from './evicted-pods.ts'
+import { failingProblem, hasDisplacedPods, isEvicting, pendingProblem } from './evicted-pods.ts'
 import { dataProblem } from './local-data.ts'
 import { missingData, named, type Problem } from './problem.ts'
 import { cannotLose, holdsEtcd, quorumRisk } from './quorum.ts'
@@ -41,7 +41,7 @@ export function preflight(facts: RunFacts, going: readonly Member[]): Problem[] 
   return [
     ...(repairs ? CONTROL_PLANE_CHECKS : CHECKS).map((check) => check(question)),
     dataProblem(facts.observed, going),
-    awaitsEvictedPods(facts, going) ? pendingProblem(facts) : undefined,
+    awaitsEvictedPods(facts, going) ? (pendingProblem(facts) ?? failingProblem(facts)) : undefined,
     roomProblem(facts, going),
   ].filter((problem) => problem !== undefined)
 }
