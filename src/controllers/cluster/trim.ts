@@ -121,6 +121,7 @@ export const trimVolume = trimmer<PersistentVolume>({
   spec: {
     claimRef: each(['name', 'namespace', 'uid']),
     nodeAffinity: true,
+    persistentVolumeReclaimPolicy: true,
     local: {},
     hostPath: {},
     csi: { driver: true },

@@ -125,6 +125,7 @@ export interface PersistentVolume extends KubeObject {
   readonly spec?: {
     readonly claimRef?: { readonly namespace?: string; readonly name?: string; readonly uid?: string }
     readonly nodeAffinity?: { readonly required?: NodeSelectorTerms }
+    readonly persistentVolumeReclaimPolicy?: string
     readonly local?: object
     readonly hostPath?: object
     readonly csi?: { readonly driver?: string }

@@ -49,6 +49,15 @@ export function onlyCopiesOn(
     .map(({ claim, volume, pod }) => omitUndefined<OnlyCopy>({ claim, volume, node, pod }))
 }
 
+/** Volumes on these nodes whose claim is deleted and whose data was retained. They keep no node, since they pile up. */
+export function retainedOn(facts: SchedulingFacts, nodes: readonly string[]): OnlyCopy[] {
+  const volumes = (facts.volumes ?? [])
+    .filter(({ spec, status }) => status?.phase === 'Released' && spec?.persistentVolumeReclaimPolicy === 'Retain')
+    .map((volume) => ({ ...volume, status: { phase: 'Bound' } }))
+  const retained = { ...facts, volumes, pods: [], claims: [] }
+  return nodes.flatMap((node) => onlyCopiesOn(retained, node, nodes) ?? [])
+}
+
 /** Names of bound `hostPath` volumes that have no node affinity and no pod, so that no node can be protected for them. */
 export const unlocatedVolumes = (facts: SchedulingFacts): string[] =>
   (locationsOf(facts).get(undefined) ?? []).map(({ volume }) => volume)

@@ -1,8 +1,9 @@
 /** No machine is terminated that holds the only copy of a volume, unless the operation names that volume. Destroy is exempt. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { claimsOf, podName } from '../../drain/pod.ts'
-import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn } from '../../placement/only-copies.ts'
+import { describeOnlyCopies, type OnlyCopy, onlyCopiesOn, retainedOn } from '../../placement/only-copies.ts'
 import { boundClaimOf } from '../../placement/snapshot.ts'
+import type { Note } from '../../plan.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { isReplace } from '../replace/strategy.ts'
 import type { NodeAction } from '../run/action.ts'
@@ -45,6 +46,14 @@ export function dataProblem(observed: NodesObserved, going: readonly Member[]): 
   const why = scheduling.unreadable.find(({ resource }) => resource === 'persistentvolumes')?.message
   const message = `no machine is terminated while the PersistentVolumes cannot be listed${why ? `: ${why}` : ''}`
   return { reason: NodeReason.NoData, message }
+}
+
+/** A warning about released volumes that are lost with these nodes. */
+export function retainedDataNotes(observed: NodesObserved, nodes: readonly string[]): Note[] {
+  const copies = observed.scheduling && terminates(observed) ? retainedOn(observed.scheduling, nodes) : []
+  if (copies.length === 0) return []
+  const message = `released volumes with the reclaim policy Retain are lost with their machine: ${describeOnlyCopies(copies)}`
+  return [note(NodeReason.LocalData, message, 'Warning')]
 }
 
 /** `namespace/name` of the pods that mount a discarded volume. They cannot have a place afterwards, and nobody expects it. */

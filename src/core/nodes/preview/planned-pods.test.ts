@@ -7,7 +7,13 @@ import {
   observedNodes,
   upToDate,
 } from '../../../../test/support/objects/node-builders.ts'
-import { boundVolume, placementNode, placementPod, schedulingFacts } from '../../../../test/support/placement.ts'
+import {
+  boundVolume,
+  localVolume,
+  placementNode,
+  placementPod,
+  schedulingFacts,
+} from '../../../../test/support/placement.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { Member } from '../model.ts'
 import type { RolloutPlan, RolloutRequest } from './cluster-insight.ts'
@@ -66,6 +72,20 @@ test("no pod waits for a node under somebody else's cordon", () => {
   const nodes = [placementNode('w1', { unschedulable: true }), placementNode('w2'), placementNode('w3')]
   const pods = [placementPod('a', 'w1', { nodeSelector: { 'kubernetes.io/hostname': 'w1' } })]
   expect(movesOf(plan({ nodes, pods }, {}, workers))).toEqual(['w1 DoesNotFit undefined'])
+})
+
+test('a released volume that was retained is named where its machine would be terminated', () => {
+  const released = (name: string, persistentVolumeReclaimPolicy: string) => {
+    const volume = localVolume(name, 'w2', name)
+    return { ...volume, spec: { ...volume.spec, persistentVolumeReclaimPolicy }, status: { phase: 'Released' } }
+  }
+  const volumes = [released('kept', 'Retain'), released('scratch', 'Delete')]
+  const rotation = plan({ volumes }, { strategy: 'Replace' })
+  expect(notesOf(rotation)).toContainEqual(
+    expect.stringMatching(/Retain .*w2 holds the only copy of volume kept \(claim default\/kept\)$/),
+  )
+  expect(rotation.leftOut).toEqual([])
+  expect(notesOf(plan({ volumes })).join()).not.toContain('Retain')
 })
 
 test('what cannot be judged is named', () => {

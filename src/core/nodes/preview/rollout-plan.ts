@@ -15,6 +15,7 @@ import { placePods } from '../../placement/place-pods.ts'
 import type { Note } from '../../plan.ts'
 import { refusal, wantedNow } from '../cluster/claim-cluster.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
+import { retainedDataNotes } from '../limits/local-data.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
 import type { Problem } from '../limits/problem.ts'
 import { missingData } from '../limits/problem.ts'
@@ -80,6 +81,10 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
     estimateBasis: pace.basis,
     notes: [
       ...planNotes(observed, facts, batches),
+      ...retainedDataNotes(
+        facts.observed,
+        batches.flatMap(({ nodes }) => nodes.map(({ name }) => name)),
+      ),
       ...(batches.length + work.leftOut.length === 0 ? [] : placementNotes(observed.scheduling, placements)),
     ],
   })
