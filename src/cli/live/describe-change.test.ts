@@ -66,6 +66,15 @@ describe('the log of an operation', () => {
     ])
   })
 
+  test('a node that a rotation gives back before it freezes is not called done', () => {
+    const log = createChangeLog()
+    log.push(operation(0, [node('a', 'Provisioning')]), 0)
+    expect(log.push(operation(0, []), 1)).toEqual([])
+    expect(log.push(operation(0, [], { phase: 'Frozen' }), 2)).toEqual(['demo: Rollout demo-x1 is Frozen, 0/2 done'])
+    log.push(operation(0, [node('b', 'Draining')]), 3)
+    expect(log.push(operation(1, []), 4)).toEqual(['demo: 1/2 done', 'b: done'])
+  })
+
   test('a node that failed is not called done', () => {
     const log = createChangeLog()
     log.push(operation(0, [node('a', 'Draining')]), 0)

@@ -20,12 +20,13 @@ const REPEAT_MS = 15_000
 
 export function createChangeLog(): ChangeLog {
   const told = new Map<string, ChangeLine>()
+  const finished: Finished = { names: new Set(), counted: undefined }
   let last: OperationView | undefined
   return {
     push(operation, now) {
       const lines = [
         ...phaseLines(last, operation, now),
-        ...doneLines(told, operation),
+        ...doneLines(told, finished, operation),
         ...shownNodes(operation).flatMap((node) => nodeLines(told, node, now)),
       ]
       last = operation
@@ -66,10 +67,34 @@ function nodeLines(told: Map<string, ChangeLine>, node: OperationNodeView, now: 
   return [`${name}: ${step}${waitingFor === '' ? '' : `, waits for: ${waitingFor}`}${estimate}`]
 }
 
-/** A node that is no longer shown is through: those that failed or were skipped stay in the list. */
-function doneLines(told: Map<string, ChangeLine>, operation: OperationView): string[] {
+/** Nodes that are no longer shown and not yet reported, and how many of the operation's count are accounted for. */
+interface Finished {
+  readonly names: Set<string>
+  counted: number | undefined
+}
+
+/**
+ * Nodes that failed or were skipped stay in the list. One that leaves it is done once the count says so: a rotation that
+ * freezes also drops the nodes that it gives back.
+ */
+function doneLines(told: Map<string, ChangeLine>, finished: Finished, operation: OperationView): string[] {
+  const { phase, progress } = operation
+  collectGone(told, finished, operation)
+  const names = [...finished.names]
+  finished.counted ??= progress?.done ?? 0
+  const isCounted = phase === 'Succeeded' || finished.counted + names.length <= (progress?.done ?? 0)
+  if (isCounted || phase === 'Frozen') finished.names.clear()
+  if (!isCounted || phase === 'Failed') return []
+  finished.counted += names.length
+  return names.map((name) => `${name}: done`)
+}
+
+function collectGone(told: Map<string, ChangeLine>, finished: Finished, operation: OperationView): void {
   const shown = new Set(shownNodes(operation).map(({ name }) => name))
-  const gone = [...told].filter(([name, { step }]) => !shown.has(name) && step !== 'Failed' && step !== 'Skipped')
-  for (const [name] of gone) told.delete(name)
-  return operation.phase === 'Failed' ? [] : gone.map(([name]) => `${name}: done`)
+  for (const name of shown) finished.names.delete(name)
+  for (const [name, { step }] of told) {
+    if (shown.has(name) || step === 'Failed' || step === 'Skipped') continue
+    told.delete(name)
+    finished.names.add(name)
+  }
 }
