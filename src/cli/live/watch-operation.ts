@@ -74,7 +74,11 @@ function withWayOn(error: unknown, operation: Watched['operation']): unknown {
   return new KobeError(error.code, error.message, { why: error.why, fix: goesOn(operation), cause: error })
 }
 
-function howToResume({ type, cluster, restart, uid, version, strategy, groups = [] }: OperationView): string {
+function howToResume(operation: OperationView): string {
+  const { type, cluster, restart, uid, version, strategy, selector, groups = [] } = operation
+  // A command without the selection would roll other nodes.
+  if (selector !== undefined && restart === undefined)
+    return 'the same command, with its selection of nodes, continues it'
   const target = [cluster, ...groups].join(' --group ')
   if (type === 'Upgrade') return `\`kobe cluster upgrade ${cluster} --to ${version}\` resumes it`
   if (type === 'Scale') return `\`kobe cluster show ${cluster}\` lists the nodes as they are now`

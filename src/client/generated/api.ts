@@ -4640,6 +4640,33 @@ export interface Operations {
         id?: string
       }
       /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
+      }
+      /**
        * Only the nodes of these groups.
        *
        * @minItems 1
@@ -5865,6 +5892,33 @@ export interface Operations {
           id?: string
         }
         /**
+         * Selects the nodes that match all given criteria.
+         */
+        selector?: {
+          /**
+           * Labels the Node must have.
+           */
+          matchLabels?: {
+            [k: string]: string
+          }
+          /**
+           * The machine must be in one of these zones.
+           *
+           * @maxItems 64
+           *
+           * Items: One zone.
+           */
+          zones?: string[]
+          /**
+           * The Node or machine must have one of these names.
+           *
+           * @maxItems 512
+           *
+           * Items: One name.
+           */
+          names?: string[]
+        }
+        /**
          * Only the nodes of these groups.
          *
          * @minItems 1
@@ -6324,6 +6378,33 @@ export interface Operations {
         id?: string
       }
       /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
+      }
+      /**
        * Only the nodes of these groups.
        *
        * @minItems 1
@@ -6608,6 +6689,33 @@ export interface Operations {
         id?: string
       }
       /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
+      }
+      /**
        * Only the nodes of these groups.
        *
        * @minItems 1
@@ -6888,6 +6996,33 @@ export interface Operations {
            * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
            */
           id?: string
+        }
+        /**
+         * Selects the nodes that match all given criteria.
+         */
+        selector?: {
+          /**
+           * Labels the Node must have.
+           */
+          matchLabels?: {
+            [k: string]: string
+          }
+          /**
+           * The machine must be in one of these zones.
+           *
+           * @maxItems 64
+           *
+           * Items: One zone.
+           */
+          zones?: string[]
+          /**
+           * The Node or machine must have one of these names.
+           *
+           * @maxItems 512
+           *
+           * Items: One name.
+           */
+          names?: string[]
         }
         /**
          * Only the nodes of these groups.
@@ -7190,6 +7325,33 @@ export interface Operations {
          * Recorded on each restarted Node. Nodes that already have this ID are skipped, so reusing it resumes an interrupted restart. Default: the UID of the operation.
          */
         id?: string
+      }
+      /**
+       * Selects the nodes that match all given criteria.
+       */
+      selector?: {
+        /**
+         * Labels the Node must have.
+         */
+        matchLabels?: {
+          [k: string]: string
+        }
+        /**
+         * The machine must be in one of these zones.
+         *
+         * @maxItems 64
+         *
+         * Items: One zone.
+         */
+        zones?: string[]
+        /**
+         * The Node or machine must have one of these names.
+         *
+         * @maxItems 512
+         *
+         * Items: One name.
+         */
+        names?: string[]
       }
       /**
        * Only the nodes of these groups.

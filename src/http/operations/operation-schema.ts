@@ -93,6 +93,7 @@ export const OperationView = Type.Object(
     ),
     allowLastWorker: Type.Boolean({ description: 'Whether the only worker may be taken down.' }),
     restart: Type.Optional(RestartBody),
+    selector: Type.Optional(SelectorBody),
     groups: Type.Optional(GroupsBody),
     overrides: Type.Optional(OverridesBody),
     version: ScaleUpgradeFields.properties.version,

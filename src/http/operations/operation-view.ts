@@ -33,6 +33,7 @@ export function operationView(operation: NodeOperation, now: number): OperationV
     maxUnavailable: spec.maxUnavailable,
     allowLastWorker: spec.allowLastWorker,
     restart: spec.restart,
+    selector: spec.selector,
     groups: spec.groups,
     overrides: spec.overrides,
     version: spec.version,
