@@ -59,8 +59,8 @@ export function visibleOperations({ operations }: Stores, { rule }: Principal): 
     .sort(newestFirst)
 }
 
-function newestFirst({ metadata: a }: NodeOperation, { metadata: b }: NodeOperation): number {
-  const [left, right] = [a.creationTimestamp ?? '', b.creationTimestamp ?? '']
-  if (left !== right) return left < right ? 1 : -1
-  return a.name < b.name ? 1 : -1
-}
+/** Timestamps have whole seconds. Of two operations from the same second, the one that ends later is the newer. */
+const ageKey = ({ metadata, status }: NodeOperation): string =>
+  [metadata.creationTimestamp, status?.finishedAt ?? 'running', metadata.name].join(' ')
+
+const newestFirst = (a: NodeOperation, b: NodeOperation): number => (ageKey(a) < ageKey(b) ? 1 : -1)
