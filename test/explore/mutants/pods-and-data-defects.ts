@@ -23,13 +23,13 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
       "=== 'Scale')",
       'rotation-small',
     ],
-    ['a pod may not wait for its own node', 'limits/room', 'nodesOf(going).map(restartedNode)', '[]', 'nodes-pinned'],
+    ['a pod may not wait for its own node', 'limits/room', 'going.flatMap(restarted)', '[]', 'nodes-pinned'],
   ]),
   ...breaking('N10', [
     [
       'the next batch does not wait for evicted pods',
       'limits/preflight',
-      '? pendingProblem(facts) :',
+      '? (pendingProblem(facts) ?? failingProblem(facts)) :',
       '? undefined :',
       'rotation-unknown',
     ],
