@@ -134,8 +134,8 @@ export const NODE_DEFECTS: readonly PlantedDefect[] = [
     name: 'what is left behind is not named',
     breaks: 'N4',
     file: `${NODES}/run/release.ts`,
-    find: "...list('needs attention', leftBehind(facts)),",
-    replace: '',
+    find: 'giveBack ? before : errorAfter(facts, outcome, before)',
+    replace: "outcome.phase === 'Failed' ? errorAfter(facts, outcome, before) : undefined",
     worlds: ['nodes-left-behind'],
   },
   {

@@ -22,6 +22,7 @@ import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'
+import { lastAction } from '../run/release.ts'
 import { runFacts } from '../run/run-facts.ts'
 import { pickBatch, workOf } from './pick-batch.ts'
 import { preflight } from './preflight.ts'
@@ -202,6 +203,15 @@ describe('evicted pods', () => {
       reason: 'HealthCheckFailing',
       message: expect.stringMatching(/^paused: health check p99.*not done within/),
     })
+  })
+})
+
+test('an earlier failure stays in lastError, and does not hide what this operation left out', () => {
+  const observed = held({}, {}, [aMember('w1', { node: { doNotDisrupt: true } }), aMember('w2', upToDate)])
+  const status = { ...observed.cluster.status, failedNodes: ['w1'], lastError: 'NodeTimeout: w1' }
+  const facts = runFacts({ ...observed, cluster: { ...observed.cluster, status } }, status.operation!, T0)
+  expect(lastAction(facts, { phase: 'Succeeded', reason: 'Succeeded', message: '' })).toMatchObject({
+    status: { lastError: expect.stringMatching(/^left out: w1: .*Earlier: NodeTimeout: w1$/) },
   })
 })
 

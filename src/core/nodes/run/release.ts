@@ -159,8 +159,7 @@ function releaseCluster(facts: RunFacts, outcome: Outcome): NodeAction {
   const { cluster, members } = facts.observed
   const { operation: _released, lastError: before, ...status } = cluster.status ?? {}
   const giveBack = isGivenBack(outcome)
-  const remains = outcome.phase !== 'Failed' && remainingFailure(facts).length > 0
-  const error = giveBack || (remains && before !== undefined) ? before : lastError(facts, outcome)
+  const error = giveBack ? before : errorAfter(facts, outcome, before)
   const ledger = ledgerAfter(facts, outcome)
   const next: ManagedClusterStatus = omitUndefined({
     ...status,
@@ -211,6 +210,13 @@ const isGivenBack = ({ reason }: Outcome): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
 
 const MAX_ERROR = 8_000
+
+/** An earlier failure stays until its nodes are repaired, but must not hide what this operation leaves behind. */
+function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefined): string | undefined {
+  const own = lastError(facts, outcome)
+  if (earlier === undefined || outcome.phase === 'Failed' || remainingFailure(facts).length === 0) return own
+  return own === undefined || earlier.includes(own) ? earlier : `${own}. Earlier: ${earlier}`.slice(0, MAX_ERROR)
+}
 
 /** The failure, the skipped nodes and those that need attention; undefined if there are none. */
 export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
