@@ -24,6 +24,13 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
       'rotation-small',
     ],
     ['a pod may not wait for its own node', 'limits/room', 'going.flatMap(restarted)', '[]', 'nodes-pinned'],
+    [
+      'a pod may wait for a node that stays cordoned',
+      'limits/room',
+      "member.node?.cordon === 'foreign'",
+      'false',
+      'nodes-pinned-cordoned',
+    ],
   ]),
   ...breaking('N10', [
     [
@@ -53,7 +60,7 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
       'limits/evicted-pods',
       'uncordoned.size > 0 &&',
       'false &&',
-      'nodes-pinned-cordoned',
+      'nodes-pinned-cordoned-allowed',
     ],
   ]),
   ...breaking('N11', [

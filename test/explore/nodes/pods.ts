@@ -44,11 +44,14 @@ export function afterAction(before: World, after: World, action: NodeAction): Wo
   return changeMember(after, name, (one) => (one.node ? { ...one, node: { ...one.node, guards } } : one))
 }
 
-/** It may wait for its own node. */
-const hasPlace = (world: World, app: App): boolean =>
-  placesOf(world).some((place) =>
-    seemsToFit(app, place.name === app.node ? { ...place, cordoned: false } : place, world.apps ?? []),
+/** It may wait for its own node, unless that stays under somebody else's cordon. */
+function hasPlace(world: World, app: App): boolean {
+  if (world.config.operation?.overrides?.allowNoRoom) return true
+  const cordoned = memberNamed(world, app.node ?? '')?.node?.cordon === 'foreign'
+  return placesOf(world).some((place) =>
+    seemsToFit(app, place.name === app.node ? { ...place, cordoned } : place, world.apps ?? []),
   )
+}
 
 function checkStop(before: World, after: World, name: string): World {
   const member = memberNamed(before, name)

@@ -144,7 +144,16 @@ const CRASH = { budget: { crashes: 1 } }
 /** With pods, guards and dead nodes. */
 const WITH_PODS: readonly NodesConfig[] = [
   { name: 'nodes-pinned', succeeds: true, workers: 2, apps: [app('pinned')], spec: CHECKED, ...CRASH },
-  { name: 'nodes-pinned-cordoned', succeeds: true, workers: 3, apps: [app('pinned')], cordoned: ['w1'], ...CRASH },
+  { name: 'nodes-pinned-cordoned', workers: 3, apps: [app('pinned')], cordoned: ['w1'], ...CRASH },
+  {
+    name: 'nodes-pinned-cordoned-allowed',
+    succeeds: true,
+    workers: 3,
+    apps: [app('pinned')],
+    cordoned: ['w1'],
+    operation: { overrides: { allowNoRoom: true } },
+    ...CRASH,
+  },
   { name: 'nodes-volume', succeeds: true, workers: 2, apps: [app('volume', 'w2')], ...CRASH },
   {
     name: 'nodes-large',
