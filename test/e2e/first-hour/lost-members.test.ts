@@ -1,6 +1,6 @@
 /** Members that hang, or whose state folder is lost, under an operator whose objects live in another cluster. */
 
-import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { probeTimeoutMs } from '../../../src/backends/embedded/lifecycle/health-probe.ts'
@@ -31,11 +31,20 @@ describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('embedded mem
     return lease
   }
 
-  async function expectEnded(lease: Lease): Promise<void> {
+  async function expectEnded(lease: Lease, alsoLost: readonly string[] = []): Promise<void> {
     const start = performance.now()
     await eventually('the lease ends', 10_000, async () => (await statusOf(lease)).phase === 'Released')
     say(`ended after ${Math.round(performance.now() - start)} ms: ${(await statusOf(lease)).message}`)
     expect(await kobe.cliOk('explain', 'lease', lease.id)).toMatch(/is lost: its files are gone from the state folder/)
+    // Each loss is noticed by itself, and an idle member can still be leased until then.
+    await eventually('no lost member is Ready', 30_000, async () => {
+      const ready = await host(
+        'get',
+        'clusterinstance',
+        '-o=jsonpath={.items[?(@.status.phase=="Ready")].metadata.name}',
+      )
+      return !ready.split(' ').some((name) => alsoLost.includes(name))
+    })
     await workingLease()
   }
 
@@ -70,8 +79,10 @@ describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('embedded mem
 
   test('leases end with the reason when the files are deleted under a running operator', async () => {
     const lease = await workingLease()
+    await kobe.cliOk('wait', 'pool', 'ci-small', '--for', 'ready=2')
+    const members = readdirSync(join(kobe.stateDir, 'members'))
     rmSync(join(kobe.stateDir, 'members'), { recursive: true, maxRetries: 5 })
-    await expectEnded(lease)
+    await expectEnded(lease, members)
   })
 
   test('leases end with the reason when the operator restarts without its state folder', async () => {
