@@ -11,6 +11,7 @@ import type { Clock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { EventRecorder } from '../kube/event-recorder.ts'
 import { fencedStatusPatch } from '../kube/fenced-patch.ts'
+import { getIfPresent } from '../kube/get-if-present.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../kube/pruned-status.ts'
@@ -109,11 +110,15 @@ class PrunedWrites implements CrdGuard {
   async #markStalled(key: string): Promise<void> {
     for (const write of this.#writes.values()) {
       if (objectKey(write.stored) !== key) continue
-      const stored: StatusPrunedError['stored'] = write.stored
-      await this.#patch(
-        write,
-        withCrdOutdated(stored, stored.status ?? {}, write.error.message, this.#deps.clock.now()),
-      )
+      const { client, clock } = this.#deps
+      const { type, message } = write.error
+      const current: StatusPrunedError['stored'] | undefined = await getIfPresent(client, type, refOf(write.stored))
+      if (current === undefined || current.metadata.uid !== write.stored.metadata.uid) continue
+      // A pass that was already running may have written since. The object still has to say why nothing happens, but the fence
+      // for restoring the fields must not move past that write.
+      const isLatest = current.metadata.resourceVersion === write.stored.metadata.resourceVersion
+      const target = isLatest ? write : { ...write, stored: current }
+      await this.#patch(target, withCrdOutdated(current, current.status ?? {}, message, clock.now()))
     }
   }
 

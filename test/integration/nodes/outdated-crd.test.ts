@@ -1,6 +1,12 @@
 import { expect, test } from 'vitest'
 import { findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
+import { createCrdGuard } from '../../../src/controllers/crd-guard.ts'
+import { systemClock } from '../../../src/kube/clock.ts'
+import type { EventRecorder } from '../../../src/kube/event-recorder.ts'
+import { silentLog } from '../../../src/kube/log.ts'
+import { objectKey } from '../../../src/kube/object-key.ts'
+import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
 import { startNodesWorld } from '../../support/nodes-world.ts'
 import { dropStatusField, upgradeCrds } from '../../support/older-crd.ts'
 
@@ -25,4 +31,20 @@ test.concurrent.for([
   await upgradeCrds(world.client)
   await world.until('the rollout succeeds', async () => (await world.operation('roll')).status?.phase === 'Succeeded')
   expect(await stalled()).toBeUndefined()
+})
+
+test.concurrent('an object says that its CRD is outdated even if it was written to since', async () => {
+  await using world = await startNodesWorld({ size: { control: 1, workers: 1, etcd: 0 } })
+  const recorder = { record: () => undefined } as unknown as EventRecorder
+  const guard = createCrdGuard({ client: world.client, clock: systemClock, log: silentLog, recorder })
+  await dropStatusField(world.client, MANAGED_CLUSTERS, 'operation')
+  const stored = await world.cluster()
+  guard.report(new StatusPrunedError(MANAGED_CLUSTERS, { operation: { name: 'roll' } }, stored))
+  await world.want('workers', { offering: 'large' })
+  const reconcile = guard.suspend(async () => ({}))
+  const stalled = await world.until('it is stalled', async () => {
+    await reconcile(objectKey(stored), new AbortController().signal)
+    return findCondition((await world.cluster()).status?.conditions, 'Stalled')
+  })
+  expect(stalled).toMatchObject({ reason: 'CrdOutdated' })
 })
