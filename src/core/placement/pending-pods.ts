@@ -1,20 +1,9 @@
 /** Pods for which the scheduler has found no node. */
-import { controllerOf, isFinished, isTerminating, podName } from '../drain/pod.ts'
+import { isFinished, isTerminating } from '../drain/pod.ts'
 import { findPlace } from './find-place.ts'
 import type { Judgement, PlacementPod, SchedulingFacts } from './model.ts'
 import { type PlacementRequest, uncordon } from './place-pods.ts'
 import { snapshotOf } from './snapshot.ts'
-
-export interface UnschedulablePod {
-  /** `namespace/name`. */
-  readonly pod: string
-  readonly uid: string
-  readonly controllerUid: string | undefined
-  readonly createdAt: string | undefined
-  /** The scheduler's reason. */
-  readonly message: string
-  readonly object: PlacementPod
-}
 
 /** Undefined unless the scheduler has tried the pod and failed. A scheduling gate is not a failure. */
 export function schedulingFailureOf(pod: PlacementPod): string | undefined {
@@ -22,21 +11,6 @@ export function schedulingFailureOf(pod: PlacementPod): string | undefined {
   const condition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
   if (condition?.status !== 'False' || condition.reason === 'SchedulingGated') return undefined
   return condition.message ?? condition.reason ?? 'Unschedulable'
-}
-
-/** Sorted by name. */
-export function unschedulablePods({ pods }: SchedulingFacts): UnschedulablePod[] {
-  return pods
-    .filter((pod) => schedulingFailureOf(pod) !== undefined)
-    .map((object) => ({
-      pod: podName(object),
-      uid: object.metadata.uid,
-      controllerUid: controllerOf(object)?.uid,
-      createdAt: object.metadata.creationTimestamp,
-      message: schedulingFailureOf(object) ?? '',
-      object,
-    }))
-    .toSorted((a, b) => (a.pod < b.pod ? -1 : 1))
 }
 
 /** Whether a pod that has no node would find one. */

@@ -8,9 +8,10 @@ import {
   requiring,
   schedulingFacts,
 } from '../../../test/support/placement.ts'
+import { podName } from '../drain/pod.ts'
 import { nodeOf, restartedNode, successorOf } from './future-nodes.ts'
 import type { PlacementPod, SchedulingFacts } from './model.ts'
-import { judgePod, unschedulablePods } from './pending-pods.ts'
+import { judgePod, schedulingFailureOf } from './pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods, projectPlacement } from './place-pods.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
@@ -187,7 +188,8 @@ test('an unschedulable pod can be told from one that only a cordon holds back', 
   const gate = { type: 'PodScheduled', status: 'False', reason: 'SchedulingGated' }
   const gated = { ...pod('gated', undefined), status: { conditions: [gate] } }
   const facts = schedulingFacts({ nodes: [node('n1', { unschedulable: true })], pods: [large, held, gated] })
-  expect(unschedulablePods(facts).map((one) => one.pod)).toEqual(['default/held', 'default/large'])
+  const unschedulable = facts.pods.filter((one) => schedulingFailureOf(one) !== undefined)
+  expect(unschedulable.map(podName).toSorted()).toEqual(['default/held', 'default/large'])
   const verdicts = [held, large].map((one) => judgePod(facts, one, { uncordoned: new Set(['n1']) }).verdict)
   expect(verdicts).toEqual(['Fits', 'DoesNotFit'])
 })
