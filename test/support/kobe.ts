@@ -54,7 +54,8 @@ export function createTestKobe({ hostKubeconfig }: TestKobeOptions = {}): TestKo
       try {
         await eventually('kobe up prints that it is ready', 60_000, async () => {
           if (running.child.exitCode !== null) return 'ended'
-          return running.output().includes('Kobe is ready')
+          // The screen arrives line by line, and tests read addresses from it.
+          return /Kobe is ready.*Ctrl-C stops everything/s.test(running.output())
         })
       } catch (cause) {
         throw new Error(`kobe up did not get ready; it printed:\n${running.output()}`, { cause })
