@@ -17,6 +17,7 @@ module.exports = {
       to: { circular: true },
     },
     only('base-imports-nothing', 'base/ holds pure helpers that every layer may use.', '^src/base/', []),
+    only('pki-imports-nothing', 'pki/ issues certificates and renders kubeconfigs.', '^src/pki/', []),
     only('api-imports-nothing', 'api/ holds schemas and constants only.', '^src/api/', []),
     only('core-is-pure', 'core/ may see api/ only: gather what it needs in observe.ts and pass it in.', '^src/core/', [
       '^src/api/',
@@ -36,7 +37,7 @@ module.exports = {
       'control-plane-stands-alone',
       'control-plane/ is a library of its own and knows nothing of Kobe.',
       '^src/control-plane/',
-      [],
+      ['^src/pki/'],
     ),
     only(
       'controllers',
@@ -53,9 +54,9 @@ module.exports = {
     ),
     only(
       'simulated-world',
-      'the simulated world is a client like any other: api, kube, the controller engine and the scheduling filters, nothing else of Kobe.',
+      'the simulated world is a client like any other: api, kube and the scheduling filters, nothing else of Kobe.',
       '^src/simulated-world/',
-      ['^src/api/', '^src/kube/', '^src/controllers/engine/', '^src/core/placement/'],
+      ['^src/api/', '^src/kube/', '^src/core/placement/'],
     ),
     only('providers', 'a provider sees api, core and kube.', '^src/providers/(?!simulated/)', [
       '^src/net/',
@@ -63,24 +64,25 @@ module.exports = {
       '^src/core/',
       '^src/kube/',
     ]),
-    only(
-      'simulated-provider',
-      'the cloud of the simulated provider moves simulated nodes, with the controller engine.',
-      '^src/providers/',
-      ['^src/net/', '^src/api/', '^src/core/', '^src/kube/', '^src/simulated-world/', '^src/controllers/engine/'],
-    ),
+    only('simulated-provider', 'the cloud of the simulated provider moves simulated nodes.', '^src/providers/', [
+      '^src/net/',
+      '^src/api/',
+      '^src/core/',
+      '^src/kube/',
+      '^src/simulated-world/',
+    ]),
     only('backends', 'a backend sees api, core and kube; only embedded/ may see the control plane.', '^src/backends/', [
       '^src/api/',
       '^src/core/',
       '^src/kube/',
+      '^src/pki/',
       '^src/control-plane/',
       '^src/simulated-world/',
     ]),
     {
       name: 'only-embedded-sees-control-plane',
       severity: 'error',
-      comment: 'k3s/credentials.ts borrows its certificates and kubeconfigs, nothing else.',
-      from: { path: '^src/backends/(?!embedded/|k3s/credentials\\.ts$)', pathNot: '\\.test\\.ts$' },
+      from: { path: '^src/backends/(?!embedded/)', pathNot: '\\.test\\.ts$' },
       to: { path: '^src/(control-plane|simulated-world)/' },
     },
     {
@@ -109,7 +111,7 @@ module.exports = {
         '^src/api/duration\\.ts$',
         '^src/client/',
         '^src/up/',
-        '^src/operator/operator\\.ts$',
+        '^src/operator/(operator\\.ts$|start/)',
         '^src/config\\.ts$',
         '^src/main\\.ts$',
         '^src/version\\.ts$',

@@ -2,7 +2,7 @@
  * A rollout over simulated nodes: API writes per node, and the wall clock beside the bound that the machines set. Arguments: how
  * many workers (default 200), and how many at a time (default 20).
  */
-import type { KubeClient } from '../src/kube/client.ts'
+import type { KubeClient } from '../src/kube/client/client.ts'
 import { startNodesWorld } from '../test/support/nodes-world.ts'
 
 const WORKERS = Number(process.argv[2] ?? 200)

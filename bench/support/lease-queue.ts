@@ -4,7 +4,7 @@
  *   at once  -> ten members in the same moment, again and again: the last of them waits for the work of all
  */
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../src/api/v1alpha1/resources.ts'
-import { createInformer } from '../../src/kube/informer.ts'
+import { createInformer } from '../../src/kube/cache/informer.ts'
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
 import { NAMESPACE } from '../../test/support/fake-kobe/figures.ts'
 import { warmUp } from '../../test/support/fake-kobe/warm-up.ts'

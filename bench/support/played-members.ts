@@ -8,9 +8,9 @@ import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { secretValue } from '../../src/backends/k3s/credentials.ts'
 import { API_PORT, serverHost } from '../../src/backends/k3s/render/input.ts'
 import { issueServingCertificate } from '../../src/control-plane/index.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
-import { createInformer } from '../../src/kube/informer.ts'
-import { refOf } from '../../src/kube/request-path.ts'
+import { createInformer } from '../../src/kube/cache/informer.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
+import { refOf } from '../../src/kube/client/request-path.ts'
 import { ENDPOINT_SLICES } from '../../src/simulated-world/kinds.ts'
 
 /** Listens on `ip`, an address of this machine. Returns the function that stops it. */

@@ -3,7 +3,7 @@ import { type Metric, Registry } from 'prom-client'
 import { createOperatorMetrics } from '../../src/controllers/metrics.ts'
 import { createNodeMetrics } from '../../src/controllers/node-metrics.ts'
 import { createHttpMetrics } from '../../src/http/server/metrics.ts'
-import { createCertificateMetric } from '../../src/up/certificate-ends.ts'
+import { createCertificateMetric } from '../../src/operator/tls/certificate-ends.ts'
 import type { Generator } from './generated-files.ts'
 
 export const METRICS_PAGE = 'docs/reference/metrics.md'

@@ -2,7 +2,7 @@
 import { resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError } from '../config.ts'
-import type { ListenerOptions } from '../up/listener-tls.ts'
+import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
 import { type CommandContext, type CommandInput, type OptionDefinition, stringOption } from './define-command.ts'
 
 export const LISTENER_OPTIONS: readonly OptionDefinition[] = [

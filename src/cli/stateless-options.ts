@@ -1,7 +1,7 @@
 /** The options of `kobe operator` that the Helm chart sets. */
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError } from '../config.ts'
-import type { StatelessFlags } from '../up/stateless/exposure.ts'
+import type { StatelessFlags } from '../operator/tls/stateless/exposure.ts'
 import { type CommandInput, type OptionDefinition, stringOption } from './define-command.ts'
 
 export const STATELESS_OPTIONS: readonly OptionDefinition[] = [

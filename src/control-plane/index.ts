@@ -4,8 +4,8 @@
  */
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 
-export type { ControlPlane, ControlPlaneOptions, DamagedObject, Pki, TokenRecord } from './options.ts'
-export { createPki, issueClientCertificate, issueServingCertificate, renderKubeconfig } from './pki/index.ts'
+export { createPki, issueClientCertificate, issueServingCertificate, type Pki, renderKubeconfig } from '../pki/index.ts'
+export type { ControlPlane, ControlPlaneOptions, DamagedObject, TokenRecord } from './options.ts'
 export { StoreError, type StoreErrorCode } from './store/store-error.ts'
 
 /**

@@ -64,16 +64,3 @@ export interface ControlPlane {
   /** Ends watches, closes connections and the store. */
   close(): Promise<void>
 }
-
-/** Keys and certificates of one cluster, all PEM. ECDSA P-256. */
-export interface Pki {
-  readonly caCert: string
-  readonly caKey: string
-  readonly servingCert: string
-  readonly servingKey: string
-  /** Client certificate of `kubernetes-admin` in group `system:masters`. */
-  readonly adminCert: string
-  readonly adminKey: string
-  /** For `ControlPlaneOptions.serviceAccountKey`. */
-  readonly serviceAccountKey?: string
-}

@@ -5,9 +5,9 @@
 import { CONFIG_MAPS } from '../api/core-resources.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../core/lease/admission/record.ts'
+import { refOf } from '../kube/client/request-path.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fenceOf } from '../kube/fenced-patch.ts'
-import { refOf } from '../kube/request-path.ts'
 import type { ControllerDeps } from './deps.ts'
 
 type Deps = Pick<ControllerDeps, 'client' | 'clock' | 'log'>

@@ -6,17 +6,17 @@
 import type { KubeObject } from '../api/resource.ts'
 import { Reason } from '../api/v1alpha1/reasons.ts'
 import { withCrdOutdated } from '../core/crd-outdated.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { refOf } from '../kube/client/request-path.ts'
 import type { Clock } from '../kube/clock.ts'
+import type { Reconcile } from '../kube/controller/controller.ts'
 import { isKubeError } from '../kube/errors.ts'
-import type { EventRecorder } from '../kube/event-recorder.ts'
+import type { EventRecorder } from '../kube/events/event-recorder.ts'
 import { fencedStatusPatch } from '../kube/fenced-patch.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../kube/pruned-status.ts'
-import { refOf } from '../kube/request-path.ts'
-import type { Reconcile } from './engine/controller.ts'
 
 export interface CrdGuard {
   /** The missing fields and the upgrade command; undefined while all is well. */

@@ -1,7 +1,7 @@
 /** The counters of the engine, per controller. */
 
 import { initSeries } from '../base/init-series.ts'
-import type { ControllerMetrics } from './engine/controller.ts'
+import type { ControllerMetrics } from '../kube/controller/controller.ts'
 import type { OperatorMetrics } from './metrics.ts'
 
 export function engineMetrics(metrics: OperatorMetrics, controller: string): ControllerMetrics {

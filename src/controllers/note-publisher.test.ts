@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import type { Note } from '../core/plan.ts'
-import type { EventRecorder } from '../kube/event-recorder.ts'
+import type { EventRecorder } from '../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../kube/log.ts'
 import { createNotePublisher } from './note-publisher.ts'
 

@@ -3,7 +3,7 @@
  */
 import type { KubeObject } from '../api/resource.ts'
 import type { Note } from '../core/plan.ts'
-import type { EventRecorder, EventSubject } from '../kube/event-recorder.ts'
+import type { EventRecorder, EventSubject } from '../kube/events/event-recorder.ts'
 import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 

@@ -1,11 +1,11 @@
 /** Every status write of a controller goes through here. */
 
 import type { KubeObject, ResourceType } from '../api/resource.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { refOf } from '../kube/client/request-path.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedStatusPatch } from '../kube/fenced-patch.ts'
 import { assertStatusStored } from '../kube/pruned-status.ts'
-import { refOf } from '../kube/request-path.ts'
 
 /** `gone`: the object was deleted, which ends whatever was planned for it. */
 export type WriteResult = 'written' | 'unchanged' | 'gone'

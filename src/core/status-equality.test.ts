@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
-import { canonicalJson } from './fleet/canonical-json.ts'
+import { canonicalJson } from '../base/canonical-json.ts'
 import { sameStatus } from './status-equality.ts'
 
 describe('sameStatus', () => {

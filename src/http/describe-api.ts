@@ -1,7 +1,7 @@
 /** The OpenAPI document without a running server: for the generated file, its test, and clients that are generated from it. */
 import { Registry } from 'prom-client'
 import type { KubeObject } from '../api/resource.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'
 import { createApp } from './app.ts'

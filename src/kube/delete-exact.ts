@@ -1,6 +1,6 @@
 /** Deletes one object by UID; its dependents follow in the background. */
 import type { ResourceType } from '../api/resource.ts'
-import type { KubeClient, ObjectRef } from './client.ts'
+import type { KubeClient, ObjectRef } from './client/client.ts'
 import { isKubeError } from './errors.ts'
 
 /** Succeeds if it is gone already. */

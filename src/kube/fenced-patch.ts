@@ -3,7 +3,7 @@
  * write or a recreated object gives 409 (`Conflict`). If nothing differs, there is no patch.
  */
 import type { KubeObject } from '../api/resource.ts'
-import type { Patch } from './client.ts'
+import type { Patch } from './client/client.ts'
 import { mergeDiff } from './merge-diff.ts'
 
 /** What identifies the observed state of an object. */

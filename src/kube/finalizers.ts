@@ -3,10 +3,10 @@
  * finalizer.
  */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
-import type { KubeClient, Patch } from './client.ts'
+import type { KubeClient, Patch } from './client/client.ts'
+import { refOf } from './client/request-path.ts'
 import { isKubeError } from './errors.ts'
 import { fencedPatch } from './fenced-patch.ts'
-import { refOf } from './request-path.ts'
 
 export function hasFinalizer(object: KubeObject, finalizer: string): boolean {
   return object.metadata.finalizers?.includes(finalizer) ?? false

@@ -1,6 +1,6 @@
 /** Gets an object that may not exist. */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
-import type { KubeClient, ObjectRef } from './client.ts'
+import type { KubeClient, ObjectRef } from './client/client.ts'
 import { isKubeError } from './errors.ts'
 
 /** Undefined if not found. @throws KubeError for any other failure */

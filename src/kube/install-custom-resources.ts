@@ -3,7 +3,7 @@
 import type { CustomResourceDefinition } from '../api/core-resources.ts'
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../api/core-resources.ts'
 import type { Draft } from '../api/resource.ts'
-import type { KubeClient } from './client.ts'
+import type { KubeClient } from './client/client.ts'
 import type { Clock } from './clock.ts'
 import { isKubeError } from './errors.ts'
 

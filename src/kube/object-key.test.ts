@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
+import { compareResourceVersions, isNewer } from './cache/resource-version.ts'
 import { keyOf, objectKey, splitKey } from './object-key.ts'
-import { compareResourceVersions, isNewer } from './resource-version.ts'
 
 describe('an object key', () => {
   it.each<[{ namespace?: string; name: string }, string]>([

@@ -2,7 +2,7 @@
 import { CONFIG_MAPS, type ConfigMap } from '../api/core-resources.ts'
 import type { Draft, KubeObject } from '../api/resource.ts'
 import { Label } from '../api/v1alpha1/labels.ts'
-import type { KubeClient } from './client.ts'
+import type { KubeClient } from './client/client.ts'
 
 /** All triggers in the cluster's namespace. @throws KubeError: unreadable freezes must not pass for none */
 export async function listTriggers(client: KubeClient, { metadata }: KubeObject): Promise<ConfigMap[]> {

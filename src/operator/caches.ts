@@ -13,11 +13,11 @@ import {
 import { BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
 import { createOwnTokens } from '../controllers/lease/own-tokens.ts'
 import { leaseUidOf } from '../core/instance/holder.ts'
-import type { KubeClient } from '../kube/client.ts'
+import { createInformer, type Informer } from '../kube/cache/informer.ts'
+import { createOwnWrites, type OwnWrites } from '../kube/cache/own-writes.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
-import { createInformer, type Informer } from '../kube/informer.ts'
 import type { Log } from '../kube/log.ts'
-import { createOwnWrites, type OwnWrites } from '../kube/own-writes.ts'
 
 interface CacheOptions {
   readonly client: KubeClient

@@ -1,5 +1,5 @@
 import { isRecord } from '../base/is-record.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 
 export interface HostFeatures {
   /** A real Kubernetes, as opposed to the embedded API server. */

@@ -4,7 +4,7 @@ import { FakeClock } from '../../test/support/fake-clock.ts'
 import { NAMESPACE } from '../../test/support/nodes-world.ts'
 import { type SyntheticOptions, startSyntheticCluster } from '../../test/support/synthetic-cluster.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
-import { refOf } from '../kube/request-path.ts'
+import { refOf } from '../kube/client/request-path.ts'
 
 const MINUTE = 60_000
 

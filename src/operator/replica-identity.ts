@@ -1,9 +1,9 @@
 /** A replica's identity in the leader election, and what the kubelet knows about the process behind it. */
 import { type ContainerState, PODS } from '../api/core-resources.ts'
-import type { KubeClient } from '../kube/client.ts'
-import { createInformer } from '../kube/informer.ts'
+import { createInformer } from '../kube/cache/informer.ts'
+import type { KubeClient } from '../kube/client/client.ts'
+import { parseReplicaIdentity } from '../kube/election/replica-pod.ts'
 import type { Log } from '../kube/log.ts'
-import { parseReplicaIdentity } from '../kube/replica-pod.ts'
 
 /** The name of the container in the chart. The exit of a sidecar says nothing about the operator. */
 const CONTAINER = 'operator'

@@ -9,7 +9,7 @@
 
 import type { ContainerStatus, CoreCondition, Node } from '../api/core-resources.ts'
 import type { KubeObject } from '../api/resource.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 
 export const MACHINE_TYPES = { control: 'control', worker: 'worker', etcd: 'etcd' } as const
 export type MachineType = keyof typeof MACHINE_TYPES

@@ -1,5 +1,5 @@
 /** Reads a provider's credentials, and reports failures as ProviderErrors. */
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { readClusterSecret, UnusableSecret } from '../kube/cluster-secret.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { type ClusterTarget, ProviderError } from './provider.ts'

@@ -2,7 +2,7 @@
  * Which controllers an API server lacks: real ones that hold their leader election Lease do their part themselves, and
  * two that do the same would fight.
  */
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import { LEASES } from './kinds.ts'
 import { NODES_ONLY, WORLD_CONTROLLERS, type WorldControllerName } from './world.ts'

@@ -6,10 +6,10 @@
 
 import { randomUUID } from 'node:crypto'
 import type { KubeObject } from '../api/resource.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { type Clock, systemClock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'
-import { createEventRecorder, type EventRecorder } from '../kube/event-recorder.ts'
+import { createEventRecorder, type EventRecorder } from '../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../kube/log.ts'
 import { awaitNodes } from './await-nodes.ts'
 import { createCronJobController } from './cron-job/controller.ts'

@@ -4,9 +4,9 @@ import { isAlive, signalProcess } from '../backends/embedded/processes/process-i
 import type { Output } from '../cli/output.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
+import { openStateDir, removeStateDir } from '../operator/start/state-dir.ts'
 import { stopLeftovers } from './leftovers.ts'
 import { runningProcess } from './run-lock.ts'
-import { openStateDir, removeStateDir } from './state-dir.ts'
 
 const STOP_TIMEOUT_MS = 30_000
 

@@ -7,7 +7,7 @@ import { memberNodeFlags } from '../backends/embedded/node-flags.ts'
 import { UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'
-import type { StateDir } from './state-dir.ts'
+import type { StateDir } from '../operator/start/state-dir.ts'
 
 /** Returns how many processes were running. */
 export async function stopLeftovers(dir: StateDir): Promise<number> {

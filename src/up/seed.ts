@@ -7,7 +7,7 @@ import { type AccessRule, CLUSTER_VERBS, LEASE_VERBS, QUARANTINE_VERBS } from '.
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'
 import { ACCESS_POLICIES, CLUSTER_POOLS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { fencedPatch } from '../kube/fenced-patch.ts'
 import { encodeSecretData, secretText } from '../kube/secret-data.ts'

@@ -1,5 +1,5 @@
 /** `kobe up --simulate-nodes N` and `--demo nodes`: a simulated world on the host API, in this process. */
-import type { KubeClient } from '../kube/client.ts'
+import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
 import type { NodeSpec } from '../simulated-world/node-spec.ts'

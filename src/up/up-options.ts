@@ -2,11 +2,11 @@
 
 import type { CommandContext } from '../cli/define-command.ts'
 import type { LogLevel } from '../config.ts'
-import type { TlsContext } from './authority/ensure-authority.ts'
-import type { ListenerOptions } from './listener-tls.ts'
-import type { OperatorLog } from './operator-log.ts'
-import type { StateDir } from './state-dir.ts'
-import type { TlsSource } from './tls-refresh.ts'
+import type { OperatorLog } from '../operator/start/operator-log.ts'
+import type { StateDir } from '../operator/start/state-dir.ts'
+import type { TlsContext } from '../operator/tls/authority/ensure-authority.ts'
+import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
+import type { TlsSource } from '../operator/tls/tls-refresh.ts'
 
 export interface UpOptions extends ListenerOptions {
   readonly stateDir: string

@@ -2,7 +2,7 @@
 import type { ClusterPool } from '../api/v1alpha1/cluster-pool.ts'
 import { ConditionType, findCondition } from '../api/v1alpha1/conditions.ts'
 import { Reason } from '../api/v1alpha1/reasons.ts'
-import type { Informer } from '../kube/informer.ts'
+import type { Informer } from '../kube/cache/informer.ts'
 
 export interface PoolSummary {
   readonly name: string

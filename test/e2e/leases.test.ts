@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../src/api/v1alpha1/resources.ts'
-import { type Change, createInformer } from '../../src/kube/informer.ts'
+import { type Change, createInformer } from '../../src/kube/cache/informer.ts'
 import { type Answer, createFakeKobe, type FakeKobe, type FakeOperator } from '../support/fake-kobe/fake-kobe.ts'
 import { NAMESPACE } from '../support/fake-kobe/figures.ts'
 import { createPoolHistory } from '../support/pool-history.ts'

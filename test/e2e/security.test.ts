@@ -19,7 +19,7 @@ import {
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from '../../src/api/v1alpha1/resources.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../src/kube/kube-client.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { checkAnswer, type OpenApiDocument } from '../support/answer-check.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../support/kobe.ts'
 import { eventually } from '../support/run.ts'

@@ -1,7 +1,7 @@
 /** Watches under several writers obey the law: whatever they select and from wherever they start, they equal the writes. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
-import type { KubeClient, WatchEvent, WatchOptions } from '../../src/kube/client.ts'
+import type { KubeClient, WatchEvent, WatchOptions } from '../../src/kube/client/client.ts'
 import { HOST_KINDS, type HostUnderTest } from '../support/host-under-test.ts'
 import {
   judgeAgainstHistory,

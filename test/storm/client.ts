@@ -1,7 +1,7 @@
 /** A plain client with one kept connection. It repeats nothing: a request without an answer is one whose end nobody knows. */
 import { Client } from 'undici'
 import type { KubeObject } from '../../src/api/resource.ts'
-import { createLineSplitter } from '../../src/kube/watch-stream.ts'
+import { createLineSplitter } from '../../src/kube/client/watch-stream.ts'
 import { TOKEN } from './server.ts'
 
 export interface Reply {

@@ -1,5 +1,5 @@
 /** A way to the API server that ends after so many writes, as it does for a process that is killed. */
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 
 export interface Death {

@@ -4,11 +4,15 @@
  * cluster's provider settings turns on scaling groups.
  */
 import type { Clock } from '../../src/kube/clock.ts'
-import type { CloudChange, ClusterRecord } from '../../src/providers/cloud-state.ts'
-import { advance, isListed, type LifeTimes, type MachineRecord } from '../../src/providers/machine-life.ts'
 import type { ClusterTarget, Provider } from '../../src/providers/provider.ts'
-import { launchMissing } from '../../src/providers/record-groups.ts'
-import { type CloudFacts, createRecordProvider, type RecordStore } from '../../src/providers/record-provider.ts'
+import type { CloudChange, ClusterRecord } from '../../src/providers/simulated/cloud-state.ts'
+import { advance, isListed, type LifeTimes, type MachineRecord } from '../../src/providers/simulated/machine-life.ts'
+import { launchMissing } from '../../src/providers/simulated/record-groups.ts'
+import {
+  type CloudFacts,
+  createRecordProvider,
+  type RecordStore,
+} from '../../src/providers/simulated/record-provider.ts'
 
 /** What outlives a provider, as a cloud does; tests write to it. */
 export interface FakeCloud {

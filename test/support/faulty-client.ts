@@ -7,7 +7,7 @@
  * Events are not counted: they are written in the background and nothing depends on them.
  */
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 
 export type Fault = { readonly kind: 'before' | 'after' | 'lost'; readonly write: number }

@@ -4,7 +4,7 @@
  */
 import { readFile } from 'node:fs/promises'
 import { createPki, renderKubeconfig, startControlPlane } from '../../src/control-plane/index.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../src/kube/kube-client.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { type CuttingProxy, startCuttingProxy } from './cutting-proxy.ts'
 import { hasRealPair, startRealPair } from './real-pair.ts'
 import { WatchLaw } from './watch-law.ts'

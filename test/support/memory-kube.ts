@@ -16,9 +16,9 @@ import type {
   WatchEvent,
   WatchOptions,
   WriteOptions,
-} from '../../src/kube/client.ts'
+} from '../../src/kube/client/client.ts'
+import { refOf } from '../../src/kube/client/request-path.ts'
 import { KubeError } from '../../src/kube/errors.ts'
-import { refOf } from '../../src/kube/request-path.ts'
 
 export interface StoreChange {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'

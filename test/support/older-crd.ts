@@ -2,7 +2,7 @@
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../src/api/core-resources.ts'
 import type { ResourceType } from '../../src/api/resource.ts'
 import { customResourceDefinitions } from '../../src/api/v1alpha1/crds.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
 import { installCustomResources } from '../../src/kube/install-custom-resources.ts'
 

@@ -15,7 +15,7 @@ import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../src/api/
 import type { Backend, BackendRenderer } from '../../src/backends/backend.ts'
 import type { ControllerCaches, ControllerDeps } from '../../src/controllers/deps.ts'
 import { releasedStatus } from '../../src/core/lease/lease-status.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
 import { installCustomResources } from '../../src/kube/install-custom-resources.ts'
 import { type Log, silentLog } from '../../src/kube/log.ts'

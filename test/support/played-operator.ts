@@ -8,11 +8,11 @@ import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../src/api/v1alpha1/resour
 import type { Member, NodesObserved } from '../../src/core/nodes/model.ts'
 import type { NodeAction } from '../../src/core/nodes/run/action.ts'
 import { planNodeOperation } from '../../src/core/nodes/run/plan-node-operation.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
+import { refOf } from '../../src/kube/client/request-path.ts'
 import { isKubeError } from '../../src/kube/errors.ts'
 import { fencedStatusPatch } from '../../src/kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../src/kube/finalizers.ts'
-import { refOf } from '../../src/kube/request-path.ts'
 import { NAMESPACE } from './http-world.ts'
 import type { MemoryKube } from './memory-kube.ts'
 

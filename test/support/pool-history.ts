@@ -2,7 +2,7 @@
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../src/api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
-import type { Change } from '../../src/kube/informer.ts'
+import type { Change } from '../../src/kube/cache/informer.ts'
 
 export interface PoolHistory {
   record(change: Change<ClusterInstance>): void

@@ -1,6 +1,6 @@
 /** Counts what the operator reads from a cluster and from its provider. */
 
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import type { Provider } from '../../src/providers/provider.ts'
 
 /** By `list <plural>`, `evictions` and `provider reads`. */

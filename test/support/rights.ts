@@ -1,6 +1,6 @@
 /** What a client asks of an API server, in the words of RBAC, and what rules allow in the same words. */
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { isKubeError } from '../../src/kube/errors.ts'
 
 export interface AskedFor {

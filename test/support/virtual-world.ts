@@ -1,6 +1,6 @@
 /** A rotation world whose operator and cloud run on virtual time. Kubelets and workloads stay on real time. */
 import type { ManagedCluster } from '../../src/api/v1alpha1/managed-cluster.ts'
-import type { KubeClient } from '../../src/kube/client.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 import { startRotationWorld } from './rotation-world.ts'

@@ -6,7 +6,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
-import type { KubeClient, WatchEvent, WatchOptions } from '../../src/kube/client.ts'
+import type { KubeClient, WatchEvent, WatchOptions } from '../../src/kube/client/client.ts'
 
 /** An event as any client sees it. */
 export interface SeenEvent {

@@ -1,7 +1,7 @@
 /** Finds out why the pods of a member are not ready. Events are read only for objects that are stuck. */
 import { PODS, type Pod } from '../../api/core-resources.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
-import { refOf } from '../../kube/request-path.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import type { MemberProblem } from '../backend.ts'
 import { admissionCause, claimCause, isReady, podCause, sandboxCause } from './causes.ts'
 import type { HostNamespace } from './host-namespace.ts'

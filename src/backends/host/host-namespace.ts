@@ -2,10 +2,10 @@
 import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import { createInformer, type Informer } from '../../kube/cache/informer.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { createInformer, type Informer } from '../../kube/informer.ts'
 import type { Log } from '../../kube/log.ts'
 import { MEMBER_KINDS } from './kinds.ts'
 

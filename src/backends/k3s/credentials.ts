@@ -2,8 +2,8 @@
 
 import { randomBytes } from 'node:crypto'
 import type { Secret } from '../../api/core-resources.ts'
-import { createPki, renderKubeconfig } from '../../control-plane/index.ts'
 import { secretText } from '../../kube/secret-data.ts'
+import { createPki, renderKubeconfig } from '../../pki/index.ts'
 
 export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('hex')
 

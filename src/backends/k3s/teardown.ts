@@ -4,9 +4,9 @@
  */
 import { PODS, type Pod } from '../../api/core-resources.ts'
 import type { KubeObject } from '../../api/resource.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { refOf } from '../../kube/request-path.ts'
 import type { DestroyState } from '../backend.ts'
 import { MEMBER_KINDS, STATEFUL_SETS, typeOf, VOLUMES } from '../host/kinds.ts'
 import { dropDatabase } from './datastore.ts'

@@ -1,7 +1,7 @@
 import type { ConfigMap } from '../../api/core-resources.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import type { Informer } from '../../kube/informer.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 
 /** Index of operations by the name of their cluster. */
 export const BY_CLUSTER = 'cluster'

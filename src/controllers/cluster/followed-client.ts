@@ -3,7 +3,7 @@
  * be taken for how they are.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { KubeClient, WatchEvent, WatchOptions } from '../../kube/client.ts'
+import type { KubeClient, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 /** Servers end watches every few minutes; they are opened again at once. */

@@ -2,8 +2,8 @@
 import { LEASES, PODS } from '../../api/core-resources.ts'
 import { OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { parseReplicaIdentity } from '../../kube/replica-pod.ts'
 import type { NodeDeps } from './deps.ts'
 
 /** The dependencies as the leader has them. While nobody leads, this replica is as likely to be next as any. */

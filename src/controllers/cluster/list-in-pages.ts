@@ -1,6 +1,6 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient, ListOptions, ListResult } from '../../kube/client.ts'
+import type { KubeClient, ListOptions, ListResult } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 
 const PAGE_SIZE = 500

@@ -10,7 +10,7 @@ import type { Capabilities, MachineFacts } from '../../core/nodes/provider-facts
 import { isReplace } from '../../core/nodes/replace/strategy.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ClusterTarget } from '../../providers/provider.ts'

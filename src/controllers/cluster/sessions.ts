@@ -4,9 +4,9 @@
  */
 
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import type { EventRecorder } from '../../kube/event-recorder.ts'
+import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { followClient } from './followed-client.ts'

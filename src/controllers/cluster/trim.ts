@@ -11,7 +11,7 @@ import { type CsiNode, INLINE_DISKS, type PersistentVolume, type PlacementPod } 
 import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
-import type { KubeClient, ListOptions, WatchOptions } from '../../kube/client.ts'
+import type { KubeClient, ListOptions, WatchOptions } from '../../kube/client/client.ts'
 
 /** `true` keeps a field whole. A list is trimmed item by item. */
 interface Fields {

@@ -7,9 +7,9 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient, ObjectRef } from '../../kube/client.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import type { Informer } from '../../kube/informer.ts'
 import { encodeSecretData, secretText } from '../../kube/secret-data.ts'
 
 export async function publishKubeconfig(

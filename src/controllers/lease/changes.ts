@@ -6,7 +6,7 @@ import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
 import { isFree } from '../../core/lease/candidates.ts'
 import { phaseOf } from '../../core/lease/lease-state.ts'
 import { isQueued } from '../../core/lease/queue.ts'
-import type { Change } from '../../kube/informer.ts'
+import type { Change } from '../../kube/cache/informer.ts'
 
 export const isPending = (lease: ClusterLease): boolean => phaseOf(lease) === 'Pending'
 

@@ -6,11 +6,11 @@ import { Annotation, CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'
-import type { ObjectRef } from '../../kube/client.ts'
+import type { ObjectRef } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { refOf } from '../../kube/request-path.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import type { ControllerDeps } from '../deps.ts'
 

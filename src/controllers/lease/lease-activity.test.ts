@@ -3,7 +3,7 @@ import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { aLease, SECOND } from '../../../test/support/objects/builders.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import type { InformerListener } from '../../kube/informer.ts'
+import type { InformerListener } from '../../kube/cache/informer.ts'
 import { followLeaseActivity } from './lease-activity.ts'
 
 function world() {

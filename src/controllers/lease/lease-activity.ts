@@ -4,8 +4,8 @@
  * while the API server was down), and when `idleTimeout` changes.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
-import type { Informer } from '../../kube/informer.ts'
 
 export interface LeaseActivity {
   /** Epoch milliseconds; undefined without an idle timeout. Also records any new activity in `lease`. */

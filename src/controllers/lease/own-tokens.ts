@@ -2,7 +2,7 @@
 import type { Secret } from '../../api/core-resources.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
-import type { Informer } from '../../kube/informer.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 
 export interface OwnTokens {
   created(lease: string): void

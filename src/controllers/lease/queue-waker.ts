@@ -3,9 +3,9 @@
  * update their position and reason.
  */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { Controller } from '../../kube/controller/controller.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
-import type { Controller } from '../engine/controller.ts'
 import { isPending } from './changes.ts'
 import type { PoolQueues } from './pool-queues.ts'
 

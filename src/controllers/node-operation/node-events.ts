@@ -6,7 +6,7 @@
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { Note } from '../../core/plan.ts'
-import type { EventRecorder } from '../../kube/event-recorder.ts'
+import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { recordEvent } from '../note-publisher.ts'

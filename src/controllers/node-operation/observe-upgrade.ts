@@ -8,7 +8,7 @@ import { KNOWN_MINORS, REMOVED_APIS, type RemovedApi, writerUsing } from '../../
 import type { UpgradeFacts } from '../../core/nodes/upgrade/upgrade-facts.ts'
 import { raisesControlPlaneMinor } from '../../core/nodes/upgrade/upgrade-refusal.ts'
 import { parseVersion } from '../../core/nodes/upgrade/version.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { listInPages } from '../cluster/list-in-pages.ts'

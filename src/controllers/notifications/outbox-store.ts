@@ -4,7 +4,7 @@ import { ownerReference } from '../../api/resource.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { ClusterRef } from '../../core/notifications/payloads.ts'
 import type { Outbox } from '../../core/notifications/plan-outbox.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 
 const KEY = 'outbox.json'

@@ -3,10 +3,10 @@ import { PAGERDUTY_URL, type Receiver } from '../../api/v1alpha1/notifications.t
 import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
 import { type ClusterRef, payloadFor } from '../../core/notifications/payloads.ts'
 import type { Send, SendResult } from '../../core/notifications/plan-outbox.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { retryAfterSeconds } from '../../kube/client/http-request.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { readClusterSecret, UnusableSecret } from '../../kube/cluster-secret.ts'
-import { retryAfterSeconds } from '../../kube/http-request.ts'
 import { type OutsideResponse, RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 

@@ -1,8 +1,8 @@
 /** The record of a member's creation settings. */
 import type { CreatedWith } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { canonicalJson } from '../../core/fleet/canonical-json.ts'
 import type { OperatorFacts } from '../deps.ts'
 
 /** Access and teardown go by this, so a pool that is edited or deleted later never cuts off a member. */

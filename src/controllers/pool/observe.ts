@@ -2,7 +2,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { instanceName } from '../../api/v1alpha1/labels.ts'
 import type { PoolCapabilities, PoolObserved } from '../../core/pool/observed.ts'
-import type { Expectations } from '../../kube/expectations.ts'
+import type { Expectations } from '../../kube/cache/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
 

@@ -19,7 +19,7 @@ import {
   specHashInputs,
   specHashSources,
 } from '../../core/pool/spec-hash.ts'
-import type { Informer } from '../../kube/informer.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 
 interface HashSources {

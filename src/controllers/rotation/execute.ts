@@ -6,8 +6,8 @@ import type { NodeOperation, NodeOperationSpec } from '../../api/v1alpha1/node-o
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import type { RotationAction } from '../../core/nodes/rotation/model.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
-import { refOf } from '../../kube/request-path.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
 
 export async function executeRotation(deps: NodeDeps, cluster: ManagedCluster, action: RotationAction): Promise<void> {

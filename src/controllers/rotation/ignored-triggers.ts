@@ -1,10 +1,10 @@
 /** Records an Event on each trigger that no cluster will act on. */
 import { ignoredTrigger } from '../../core/nodes/rotation/plan-triggers.ts'
+import { type Controller, createController } from '../../kube/controller/controller.ts'
+import { enqueueOnChange } from '../../kube/controller/sources.ts'
+import { withSources } from '../../kube/controller/with-sources.ts'
 import { splitKey } from '../../kube/object-key.ts'
 import type { NodeDeps } from '../cluster/deps.ts'
-import { type Controller, createController } from '../engine/controller.ts'
-import { enqueueOnChange } from '../engine/sources.ts'
-import { withSources } from '../engine/with-sources.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 
 export function createIgnoredTriggerController({ caches, clock, log, metrics, recorder }: NodeDeps): Controller {

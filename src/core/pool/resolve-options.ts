@@ -1,8 +1,8 @@
 /** The settings of a pool with all defaults applied. Durations are milliseconds. */
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool, FailureBackoff } from '../../api/v1alpha1/cluster-pool.ts'
+import { type BackoffOptions, DEFAULT_BACKOFF } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type BackoffOptions, DEFAULT_BACKOFF } from '../fleet/backoff.ts'
 
 /** Fixed pools: members above `size`, leased and dying ones included, before creation stops. */
 const FIXED_POOL_HEADROOM = 10

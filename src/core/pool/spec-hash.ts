@@ -7,8 +7,8 @@
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
+import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { canonicalJson } from '../fleet/canonical-json.ts'
 
 /**
  * Version of the algorithm below. IMPORTANT: raise it with *any* change of what the same manifest hashes to; members with an

@@ -1,8 +1,8 @@
 /** Validates an uploaded kubeconfig. The operator will use it, so it must be self-contained: no programs and no file paths. */
 import { Lexer } from 'yaml'
+import { KubeconfigError } from '../../kube/client/connection.ts'
+import { kubeconfigConnection, parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { systemClock } from '../../kube/clock.ts'
-import { KubeconfigError } from '../../kube/connection.ts'
-import { kubeconfigConnection, parseKubeconfig } from '../../kube/kubeconfig.ts'
 
 /** Forbidden fields, and what to use instead. */
 const REFUSED: Readonly<Record<'users' | 'clusters', Readonly<Record<string, string>>>> = {

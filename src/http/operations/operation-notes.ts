@@ -2,7 +2,7 @@
 import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import { createInformer, type Informer } from '../../kube/informer.ts'
+import { createInformer, type Informer } from '../../kube/cache/informer.ts'
 import type { HttpDeps } from '../deps.ts'
 import type { NoteView } from '../server/note-schema.ts'
 

@@ -10,9 +10,9 @@ import {
   renderFreeze,
   requestedFreezeName,
 } from '../../core/nodes/rotation/freeze.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
-import { refOf } from '../../kube/request-path.ts'
 import { applyTrigger, listTriggers } from '../../kube/triggers.ts'
 import { ClusterView } from '../clusters/cluster-schema.ts'
 import { clusterView } from '../clusters/cluster-view.ts'

@@ -1,8 +1,8 @@
 /** Sets annotations on an object. Fenced by UID only, so a concurrent status write is no conflict. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { refOf } from '../../kube/request-path.ts'
 
 /** Undefined: the object is gone. */
 export async function annotate<T extends KubeObject>(

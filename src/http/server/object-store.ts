@@ -3,9 +3,9 @@
  * after creating it.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import { compareResourceVersions } from '../../kube/cache/resource-version.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { compareResourceVersions } from '../../kube/resource-version.ts'
 import type { ObjectCache } from '../deps.ts'
 import { createNameSignals } from './name-signals.ts'
 import { readObject } from './read-object.ts'

@@ -1,6 +1,6 @@
 /** Reads an object by a caller-supplied name. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { KubeClient, ObjectRef } from '../../kube/client.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 
 /** Invalid names are never sent to the API server. */

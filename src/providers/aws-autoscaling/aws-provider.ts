@@ -1,9 +1,9 @@
 /** Instances of EC2 Auto Scaling groups, one per node group. They are only ever replaced. */
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { createKeyedQueue } from '../../kube/keyed-queue.ts'
+import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
 import {
   type ClusterTarget,

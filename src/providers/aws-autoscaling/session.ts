@@ -3,7 +3,7 @@ import type { AutoScaling, AutoScalingClientConfig } from '@aws-sdk/client-auto-
 import type { EC2, EC2ClientConfig } from '@aws-sdk/client-ec2'
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
 import { readSecretKeys } from '../read-secret.ts'
 

@@ -4,7 +4,7 @@ import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { once } from '../../base/once.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { cloudStackSignature, cloudStackTime } from '../../net/cloudstack-signature.ts'
 import { type OutsideResponse, RequestError, request } from '../../net/request.ts'

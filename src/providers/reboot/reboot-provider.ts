@@ -6,11 +6,11 @@ import { toStructural } from '../../api/structural.ts'
 import { MANAGED_BY_SELECTOR } from '../../api/v1alpha1/labels.ts'
 import { type RebootSettings, RebootSettingsSchema } from '../../api/v1alpha1/provider-settings.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { refOf } from '../../kube/client/request-path.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { refOf } from '../../kube/request-path.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
 import {
   type ClusterApi,

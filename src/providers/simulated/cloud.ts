@@ -11,15 +11,15 @@
  * such as those of an external etcd, only have their record. All state is in the ConfigMap and the Nodes.
  */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
-import { createController } from '../../controllers/engine/controller.ts'
-import type { KubeClient, ObjectRef } from '../../kube/client.ts'
+import { createInformer } from '../../kube/cache/informer.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { createInformer } from '../../kube/informer.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
-import { advance, dueAt, isListed, type MachineRecord } from '../machine-life.ts'
-import { launchMissing } from '../record-groups.ts'
+import { advance, dueAt, isListed, type MachineRecord } from './machine-life.ts'
 import { recordsOf, stateOf, updateMachineMap } from './machine-map.ts'
 import { createNodePower, NOT_YET, type NodePower } from './node-power.ts'
+import { launchMissing } from './record-groups.ts'
 import { type CloudScript, scriptOf } from './script.ts'
 
 interface SimulatedCloudOptions {

@@ -1,9 +1,9 @@
 /** The ConfigMap that holds the machines of one simulated cluster: one key per machine, its record as JSON. */
 import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
-import type { KubeClient, ObjectRef } from '../../kube/client.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import type { CloudChange, CloudState, ClusterRecord, Records } from '../cloud-state.ts'
-import type { MachineRecord } from '../machine-life.ts'
+import type { CloudChange, CloudState, ClusterRecord, Records } from './cloud-state.ts'
+import type { MachineRecord } from './machine-life.ts'
 
 /** Holds the ClusterRecord as JSON. */
 export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'

@@ -6,9 +6,9 @@
 import type { KubeObject } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs } from '../../simulated-world/annotations.ts'
-import { isListed, type LifeTimes, type LifeTroubles, type MachineRecord } from '../machine-life.ts'
 import type { MachineSettings } from '../provider.ts'
 import { ProviderError } from '../provider.ts'
+import { isListed, type LifeTimes, type LifeTroubles, type MachineRecord } from './machine-life.ts'
 
 const PREFIX = 'sim.kobe.kunobi.ninja'
 

@@ -4,14 +4,14 @@
  */
 import type { ConfigMap } from '../../api/core-resources.ts'
 import { CONFIG_MAPS } from '../../api/core-resources.ts'
-import type { KubeClient, ObjectRef } from '../../kube/client.ts'
+import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { createKeyedQueue } from '../../kube/keyed-queue.ts'
-import type { CloudChange, CloudState } from '../cloud-state.ts'
 import { type ClusterTarget, type Provider, ProviderError } from '../provider.ts'
-import { type CloudFacts, createRecordProvider, type RecordStore } from '../record-provider.ts'
+import type { CloudChange, CloudState } from './cloud-state.ts'
 import { stateOf, updateMachineMap } from './machine-map.ts'
+import { type CloudFacts, createRecordProvider, type RecordStore } from './record-provider.ts'
 import { scriptOf } from './script.ts'
 
 interface SimulatedProviderOptions {

@@ -10,9 +10,9 @@ import {
   WebhookSettingsSchema,
 } from '../../api/v1alpha1/provider-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
+import { answerOf, type HttpAnswer } from '../../kube/client/http-request.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { answerOf, type HttpAnswer } from '../../kube/http-request.ts'
 import { RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'

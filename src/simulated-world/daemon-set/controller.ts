@@ -1,6 +1,6 @@
 /** The DaemonSet controller. */
 import { isDeepStrictEqual } from 'node:util'
-import { ownerKeys } from '../../controllers/engine/sources.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'

@@ -1,5 +1,5 @@
 /** The EndpointSlice controller. */
-import { ownerKeys } from '../../controllers/engine/sources.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'

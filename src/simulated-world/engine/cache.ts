@@ -1,8 +1,8 @@
 /** An informer that shows the writes of this process at once. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { KubeClient } from '../../kube/client.ts'
-import { createInformer, type Informer, type InformerOptions } from '../../kube/informer.ts'
-import { createOwnWrites } from '../../kube/own-writes.ts'
+import { createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
+import { createOwnWrites } from '../../kube/cache/own-writes.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 
 export interface Cache<T extends KubeObject> {
   readonly type: ResourceType<T>

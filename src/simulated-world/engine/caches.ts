@@ -1,6 +1,6 @@
 /** The caches of the simulated world; only those that a running controller needs are started. */
 import type { KubeObject } from '../../api/resource.ts'
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import * as kinds from '../kinds.ts'

@@ -1,7 +1,7 @@
 /** Dependencies shared by all simulated controllers, built once by `world.ts`. */
-import type { KubeClient } from '../../kube/client.ts'
+import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import type { EventRecorder } from '../../kube/event-recorder.ts'
+import type { EventRecorder } from '../../kube/events/event-recorder.ts'
 import type { Log } from '../../kube/log.ts'
 import type { Caches } from './caches.ts'
 import type { Timings } from './timings.ts'

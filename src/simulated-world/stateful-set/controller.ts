@@ -1,5 +1,5 @@
 /** The StatefulSet controller. */
-import { ownerKeys } from '../../controllers/engine/sources.ts'
+import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'

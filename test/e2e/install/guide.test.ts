@@ -7,7 +7,7 @@ import { tagsOf } from '../../../scripts/assets/k3s-standin.ts'
 import { LEASES, PODS, type Pod, SECRETS } from '../../../src/api/core-resources.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { isReady } from '../../../src/backends/host/causes.ts'
-import { createInformer } from '../../../src/kube/informer.ts'
+import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { CHART, helm } from '../../support/helm.ts'
 import {

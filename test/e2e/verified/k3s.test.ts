@@ -5,8 +5,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
 import type { CleanupResult } from '../../../src/client/wait-for-receipt.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/kube-client.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import {
   API_ONLY,

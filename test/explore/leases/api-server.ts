@@ -3,7 +3,7 @@
 import type { DraftObject, KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
-import type { DeleteOptions, ListOptions, Patch, WriteOptions } from '../../../src/kube/client.ts'
+import type { DeleteOptions, ListOptions, Patch, WriteOptions } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { pruned } from '../pools/pruning.ts'
 import { judgeWrite } from './invariants.ts'

@@ -5,7 +5,7 @@
  *   lose  the write is applied and its answer is lost
  */
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import * as api from './api-server.ts'
 import type { World } from './world.ts'

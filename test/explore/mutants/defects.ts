@@ -292,7 +292,7 @@ const POOL_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'drift is not seen',
     breaks: 'ESR',
-    file: 'src/core/fleet/drift.ts',
+    file: 'src/core/pool/drift.ts',
     find: "return stamp.hash === present.hash ? 'current' : 'drifted'",
     replace: "return 'current'",
     worlds: ['small-roll-one'],

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { customResourceDefinitions } from '../../../src/api/v1alpha1/crds.ts'
 import { API_VERSION, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { readHostFeatures } from '../../../src/operator/host-features.ts'

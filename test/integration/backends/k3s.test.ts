@@ -14,7 +14,7 @@ import {
 } from '../../../src/backends/host/kinds.ts'
 import { secretValue } from '../../../src/backends/k3s/credentials.ts'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'

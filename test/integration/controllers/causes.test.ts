@@ -7,7 +7,7 @@ import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
 import type { MemberProblem } from '../../../src/backends/backend.ts'
 import { poolExplanation } from '../../../src/http/pools/pool-explanation-view.ts'
 import { poolView } from '../../../src/http/pools/pool-view.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import {
   createOperatorWorld,

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CONFIG_MAPS, NAMESPACES, NODES } from '../../../src/api/core-resources.ts'
+import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { fencedPatch, fencedStatusPatch } from '../../../src/kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../../src/kube/finalizers.ts'
-import type { ClosableKubeClient } from '../../../src/kube/kube-client.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 
 describe.each(HOST_KINDS)('the client against $name', ({ isMissing, start }) => {

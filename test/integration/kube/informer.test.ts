@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../../../src/api/core-resources.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import { type Change, createInformer, type Informer, type InformerOptions } from '../../../src/kube/cache/informer.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
-import { type Change, createInformer, type Informer, type InformerOptions } from '../../../src/kube/informer.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 import { seededRandom } from '../../support/seeded-random.ts'
 

@@ -1,8 +1,8 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
 import { LEASES, NAMESPACES } from '../../../src/api/core-resources.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
-import { runLeaderElection } from '../../../src/kube/leader-election.ts'
+import { runLeaderElection } from '../../../src/kube/election/leader-election.ts'
 import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
 
 /** Short enough to wait for an expiry. */

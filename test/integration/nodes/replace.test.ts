@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { CONFIG_MAPS } from '../../../src/api/core-resources.ts'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
-import { refOf } from '../../../src/kube/request-path.ts'
+import { refOf } from '../../../src/kube/client/request-path.ts'
 import { listTriggers } from '../../../src/kube/triggers.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'

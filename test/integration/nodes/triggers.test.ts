@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { startRotationWorld } from '../../support/rotation-world.ts'
 

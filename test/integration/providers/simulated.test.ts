@@ -1,8 +1,8 @@
 /** The simulated provider, its cloud, and the simulated kubelets, over HTTP on an embedded control plane. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { CONFIG_MAPS, NAMESPACES, NODES } from '../../../src/api/core-resources.ts'
+import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
-import type { ClosableKubeClient } from '../../../src/kube/kube-client.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'
 import { type SimulatedCloud, startSimulatedCloud } from '../../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'

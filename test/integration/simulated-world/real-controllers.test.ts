@@ -1,6 +1,6 @@
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { createKubeClient } from '../../../src/kube/kube-client.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { missingControllers } from '../../../src/simulated-world/missing-controllers.ts'
 import { NODES_ONLY } from '../../../src/simulated-world/world.ts'
 import { hasControllerManager, type RealPair, startRealPair } from '../../support/real-pair.ts'

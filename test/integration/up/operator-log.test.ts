@@ -2,7 +2,7 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
-import { createOperatorLog } from '../../../src/up/operator-log.ts'
+import { createOperatorLog } from '../../../src/operator/start/operator-log.ts'
 
 test('the log keeps its newest lines in five files that only their owner can read', () => {
   const dir = mkdtempSync(join(tmpdir(), 'kobe-log-'))

@@ -5,13 +5,13 @@
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
+import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
-import { createKubeClient } from '../../../src/kube/kube-client.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { startOperator } from '../../../src/operator/operator.ts'
-import { createOperatorLog } from '../../../src/up/operator-log.ts'
-import { ensureServingCertificate } from '../../../src/up/serving-certificate.ts'
+import { createOperatorLog } from '../../../src/operator/start/operator-log.ts'
+import { ensureServingCertificate } from '../../../src/operator/tls/serving-certificate.ts'
 import { createFakeBackend, type FakeMember } from '../fake-backend.ts'
 import { NAMESPACE, type OperatorFigures } from './figures.ts'
 

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { NODES, PODS } from '../../../src/api/core-resources.ts'
-import type { KubeClient } from '../../../src/kube/client.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { renderRebootJob } from '../../../src/providers/reboot/reboot-job.ts'
 import type { RealCluster } from '../real-cluster.ts'

@@ -2,7 +2,7 @@
 import { get } from 'node:http'
 import { type Node, PODS } from '../../../src/api/core-resources.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
-import { createInformer } from '../../../src/kube/informer.ts'
+import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { eventually } from '../run.ts'
 import { repeat } from './machines.ts'
 import type { RealNodes } from './world.ts'

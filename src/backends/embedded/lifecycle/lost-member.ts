@@ -1,7 +1,7 @@
 /** A member that has run before and whose files are gone. Recreating it would put an empty cluster behind a dead kubeconfig. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
+import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
-import { createKubeClient } from '../../../kube/kube-client.ts'
 import type { MemberProblem } from '../../backend.ts'
 
 export async function lostMember(kubeconfig: string | undefined): Promise<MemberProblem> {

@@ -1,6 +1,6 @@
 /** Orphans: members in the state folder whose ClusterInstance was deleted while no operator was watching. */
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { EmbeddedBackend } from '../embedded-backend.ts'

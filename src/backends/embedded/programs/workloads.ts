@@ -4,11 +4,11 @@
  */
 import { once } from 'node:events'
 import type { ResourceType } from '../../../api/resource.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import { createInformer } from '../../../kube/cache/informer.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
-import { createEventRecorder } from '../../../kube/event-recorder.ts'
-import { createInformer } from '../../../kube/informer.ts'
-import { createKubeClient } from '../../../kube/kube-client.ts'
+import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
 import {
   CRON_JOBS,

@@ -1,5 +1,5 @@
 /** The members inside a shared process. Requests about one folder run one after another. */
-import { createKeyedQueue } from '../../../kube/keyed-queue.ts'
+import { createKeyedQueue } from '../../../kube/controller/keyed-queue.ts'
 import type { ProcessIdentity } from '../processes/process-identity.ts'
 import { type MemberServer, startMemberServer } from '../programs/member-server.ts'
 import type { HostedMembers, MemberRequest } from './shared-protocol.ts'

@@ -1,6 +1,6 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
-import { canonicalJson } from '../../../core/fleet/canonical-json.ts'
+import { canonicalJson } from '../../../base/canonical-json.ts'
 import { FINGERPRINT_NAME, type Manifest } from '../../render/manifest.ts'
 import { vkobeRenderer } from '../vkobe-renderer.ts'
 import { imageTag, type VkobeInput } from './input.ts'

@@ -3,7 +3,7 @@ import { createMemoryKube } from '../../../../test/support/memory-kube.ts'
 import { aNodeOperation, heldNodes } from '../../../../test/support/objects/node-builders.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { createBeforeRuns } from './before-run.ts'
 
 test('earlier problems are recorded although the operation changes in between', async () => {

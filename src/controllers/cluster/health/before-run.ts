@@ -4,7 +4,7 @@
  */
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import type { CheckInput } from './check.ts'
 
 /** An annotation must stay small; what is left out counts as new. */

@@ -3,7 +3,7 @@ import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/mana
 import type { ClusterFacts, Member } from '../../../core/nodes/model.ts'
 import { isInLedger } from '../../../core/nodes/replace/ledger.ts'
 import { isOrphan } from '../../../core/nodes/run/run-facts.ts'
-import type { ObjectRef } from '../../../kube/client.ts'
+import type { ObjectRef } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { ClusterSession } from '../sessions.ts'
 

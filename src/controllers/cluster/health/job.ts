@@ -5,7 +5,7 @@
 import type { Draft, KubeObject, ResourceType } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import type { AsyncCheck, Attempt, CheckFailure } from './check.ts'
 

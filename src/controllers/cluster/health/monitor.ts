@@ -12,7 +12,7 @@
 import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { HealthFacts } from '../../../core/nodes/model.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { readClusterSecret } from '../../../kube/cluster-secret.ts'
 import type { Log } from '../../../kube/log.ts'

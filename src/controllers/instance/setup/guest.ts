@@ -1,8 +1,8 @@
 /** One member as the setup sees it: its client, and what was done in it already during the life of this process. */
 
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../../kube/client/kube-client.ts'
 import { KubeError } from '../../../kube/errors.ts'
-import { type ClosableKubeClient, createKubeClient } from '../../../kube/kube-client.ts'
 import { createGuestKinds, type GuestKinds } from './manifest/guest-kinds.ts'
 
 /** For one request to a member, milliseconds. */

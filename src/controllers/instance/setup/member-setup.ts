@@ -7,8 +7,8 @@
 
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { GateEvidence } from '../../../core/instance/observed.ts'
+import { KubeconfigError } from '../../../kube/client/connection.ts'
 import type { Clock } from '../../../kube/clock.ts'
-import { KubeconfigError } from '../../../kube/connection.ts'
 import type { Log } from '../../../kube/log.ts'
 import { applyAddons } from './addons.ts'
 import { applyLeadingFiles, runBootstraps, unsupportedJob } from './bootstraps/bootstraps.ts'

@@ -3,7 +3,7 @@ import { type ContainerStatus, EVENTS, PODS, type Pod } from '../../../api/core-
 import type { KubeObject } from '../../../api/resource.ts'
 import { isRecord } from '../../../base/is-record.ts'
 import { lastLogLine } from '../../../core/instance/last-log-line.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 
 interface Workload extends KubeObject {
   readonly spec?: Readonly<Record<string, unknown>>

@@ -3,7 +3,7 @@
  * stops early only when the cluster is unreachable.
  */
 import type { KubeObject } from '../../../api/resource.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 import { redact } from './redact.ts'
 

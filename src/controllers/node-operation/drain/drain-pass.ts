@@ -12,7 +12,7 @@ import type {
 import { planDrain } from '../../../core/drain/plan-drain.ts'
 import { recordEvictions } from '../../../core/drain/returning-pods.ts'
 import type { PlacementPod } from '../../../core/placement/model.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { endPod } from './evict.ts'
 import { DRAIN_PODS } from './kinds.ts'

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest'
 import type { DrainAction } from '../../../core/drain/model.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
+import { errorOfAnswer, unreachable } from '../../../kube/client/response-error.ts'
 import { KubeError } from '../../../kube/errors.ts'
-import { errorOfAnswer, unreachable } from '../../../kube/response-error.ts'
 import { endPod } from './evict.ts'
 
 const POD = { namespace: 'default', name: 'db-0', uid: 'ours' }

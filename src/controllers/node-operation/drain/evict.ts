@@ -6,7 +6,7 @@
 import { assertNever } from '../../../base/assert-never.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
 import { DRAIN_PODS } from './kinds.ts'
 

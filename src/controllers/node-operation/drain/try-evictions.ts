@@ -1,7 +1,7 @@
 /** Dry-run evictions: a few at a time, one per pod, and no more once the server stops answering. */
 import type { EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
 import type { TrialAnswers } from '../../../core/drain/trial.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { tryEviction } from './evict.ts'
 

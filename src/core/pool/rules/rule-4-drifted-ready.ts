@@ -7,7 +7,7 @@
  *   forever", not "go dark"; size 1 with surge 1 and floor 0 gets its replacement first).
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { spend } from '../../fleet/budget.ts'
+import { spend } from '../budget.ts'
 import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, recycle, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
 

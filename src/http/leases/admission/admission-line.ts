@@ -11,7 +11,7 @@
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
-import { compareResourceVersions } from '../../../kube/resource-version.ts'
+import { compareResourceVersions } from '../../../kube/cache/resource-version.ts'
 import { type AdmissionRecord, ENTRY_TTL_MS } from './admission-record.ts'
 
 /** How the creation of an admitted lease ended. */

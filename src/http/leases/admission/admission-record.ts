@@ -18,7 +18,7 @@ import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'
 import type { PolicyFinder } from '../../../core/access/lease-grant.ts'
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
 import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../../../core/lease/admission/record.ts'
-import type { KubeClient } from '../../../kube/client.ts'
+import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'
 
 /** `object` absent: there is no record yet. */

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { createHttpWorld } from '../../../../test/support/http-world.ts'
 import { CLUSTER_INSTANCES } from '../../../api/v1alpha1/resources.ts'
-import { refOf } from '../../../kube/request-path.ts'
+import { refOf } from '../../../kube/client/request-path.ts'
 
 test('each verb is granted on its own, and only for the pools of the rule', async () => {
   await using world = await createHttpWorld()

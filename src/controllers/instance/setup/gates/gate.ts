@@ -1,6 +1,6 @@
 /** The input of a readiness gate. Each gate type is a small function in its own file. */
 import type { ReadinessGate } from '../../../../api/v1alpha1/pool-policy.ts'
-import type { KubeClient } from '../../../../kube/client.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
 import type { PublicFetch } from '../fetch/fetch-public.ts'
 import type { StepResult } from '../step-result.ts'
 

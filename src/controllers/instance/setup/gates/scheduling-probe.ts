@@ -1,5 +1,5 @@
 import { PODS, type Pod } from '../../../../api/core-resources.ts'
-import type { KubeClient, ObjectRef } from '../../../../kube/client.ts'
+import type { KubeClient, ObjectRef } from '../../../../kube/client/client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'
 import { because, podTrouble } from '../workload-trouble.ts'

@@ -1,8 +1,8 @@
 /** One object of a manifest into a member: server-side apply, or create and merge patch where the server knows no apply. */
 import type { DraftObject, ResourceType } from '../../../../api/resource.ts'
-import type { WriteOptions } from '../../../../kube/client.ts'
+import type { WriteOptions } from '../../../../kube/client/client.ts'
+import { refOf } from '../../../../kube/client/request-path.ts'
 import { isKubeError, type KubeError } from '../../../../kube/errors.ts'
-import { refOf } from '../../../../kube/request-path.ts'
 import type { Guest } from '../guest.ts'
 import { DONE, failed, type StepResult, waiting } from '../step-result.ts'
 import type { ManifestObject } from './parse-manifest.ts'

@@ -1,6 +1,6 @@
 /** Which kinds a member serves, by its discovery documents. */
 import type { ResourceType } from '../../../../api/resource.ts'
-import type { KubeClient } from '../../../../kube/client.ts'
+import type { KubeClient } from '../../../../kube/client/client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 
 export interface GuestKinds {

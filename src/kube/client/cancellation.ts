@@ -1,0 +1,91 @@
+/** Runs one request under a deadline and an abort signal. */
+import { systemClock } from '../clock.ts'
+import { KubeError } from '../errors.ts'
+import { unreachable } from './response-error.ts'
+
+/** A lightweight substitute for a per-request AbortSignal, which would be a large share of the request's cost. */
+export interface Cancellation {
+  /** Replaces any earlier callback. Runs immediately if already cancelled. */
+  onCancel(destroy: (reason: Error) => void): void
+  readonly isCancelled: boolean
+  cancel(reason: Error): void
+}
+
+function createCancellation(): Cancellation {
+  let destroyCurrent: ((reason: Error) => void) | undefined
+  let cancelled: Error | undefined
+  return {
+    onCancel(destroy) {
+      destroyCurrent = destroy
+      if (cancelled !== undefined) destroy(cancelled)
+    },
+    get isCancelled() {
+      return cancelled !== undefined
+    },
+    cancel(reason) {
+      cancelled = reason
+      destroyCurrent?.(reason)
+    },
+  }
+}
+
+/** The connection failed before a response. If it was reused, the server may just have closed it while idle. */
+export class ConnectionFailure extends Error {
+  readonly reusedSocket: boolean
+  constructor(cause: unknown, reusedSocket: boolean) {
+    super('connection failed', { cause })
+    this.reusedSocket = reusedSocket
+  }
+}
+
+interface Limits {
+  /** The request's name, for messages. */
+  readonly name: string
+  readonly timeoutMs: number
+  readonly signal?: AbortSignal | undefined
+}
+
+/** @throws KubeError `Timeout` or `Unreachable`, or the reason of the signal. */
+export async function underDeadline<R>(
+  { name, timeoutMs, signal }: Limits,
+  exchange: (cancellation: Cancellation) => Promise<R>,
+): Promise<R> {
+  signal?.throwIfAborted()
+  const cancellation = createCancellation()
+  let late = false
+  const cancelTimer = systemClock.setTimer(timeoutMs, () => {
+    late = true
+    cancellation.cancel(new Error('no answer in time'))
+  })
+  const abort = (): void => cancellation.cancel(new Error('aborted'))
+  signal?.addEventListener('abort', abort, { once: true })
+  try {
+    return await exchange(cancellation)
+  } catch (error) {
+    signal?.throwIfAborted()
+    const cause = error instanceof ConnectionFailure ? error.cause : error
+    if (late) throw new KubeError('Timeout', `${name}: no answer within ${timeoutMs} ms`, {}, cause)
+    throw unreachable(name, cause)
+  } finally {
+    cancelTimer()
+    signal?.removeEventListener('abort', abort)
+  }
+}
+
+/**
+ * Only reads are resent, because a write may have been applied. A cancelled request also looks like a broken connection, and
+ * resending it would loop forever.
+ */
+export async function sendAgain<R>(
+  send: () => Promise<R>,
+  { isRead, cancellation }: { readonly isRead: boolean; readonly cancellation: Cancellation },
+): Promise<R> {
+  for (;;) {
+    try {
+      return await send()
+    } catch (error) {
+      const wasIdle = error instanceof ConnectionFailure && error.reusedSocket
+      if (!isRead || !wasIdle || cancellation.isCancelled) throw error
+    }
+  }
+}

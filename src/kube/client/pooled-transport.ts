@@ -1,0 +1,154 @@
+/**
+ * Short requests over pooled undici connections. They are most of an operator's traffic, and node:https needs over twice the
+ * CPU for each. Watches and proxied requests use `own-connections.ts`.
+ */
+import { Client, type Dispatcher, Pool } from 'undici'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { type Cancellation, ConnectionFailure } from './cancellation.ts'
+import type { Connection, Credentials } from './connection.ts'
+import { answerOf, type HttpAnswer, type HttpRequest, headersOf, pathPrefix } from './http-request.ts'
+
+/** Shorter than the idle timeout of servers and load balancers, which close silently. */
+const IDLE_CONNECTION_MS = 30_000
+const KEEP_ALIVE_PROBE_MS = 30_000
+const MAX_CONNECTIONS = 32
+
+interface KeptConnections {
+  /** Returns the full response. @throws ConnectionFailure if there was none. */
+  send(request: HttpRequest, credentials: Credentials, cancellation: Cancellation): Promise<HttpAnswer>
+  /** Closes all connections, failing requests in flight; the next request reconnects. */
+  disconnect(): void
+}
+
+interface KeptConnectionsOptions {
+  readonly connection: Connection
+  readonly userAgent: string
+  /** For opening a connection. Milliseconds. */
+  readonly connectTimeoutMs: number
+}
+
+/** A single connection that tracks whether it has been reused. */
+class KeptClient extends Client {
+  hasAnswered = false
+
+  constructor(origin: URL, options: Client.Options) {
+    super(origin, options)
+    this.on('connect', () => {
+      this.hasAnswered = false
+    })
+  }
+
+  override dispatch(options: Dispatcher.DispatchOptions, handler: Dispatcher.DispatchHandler): boolean {
+    if (handler instanceof Exchange) handler.client = this
+    return super.dispatch(options, handler)
+  }
+}
+
+/** One request in flight. */
+class Exchange implements Dispatcher.DispatchHandler {
+  client: KeptClient | undefined
+  readonly #answered = Promise.withResolvers<HttpAnswer>()
+  readonly #chunks: Buffer[] = []
+  readonly #cancellation: Cancellation
+  #isReused = false
+  #head: { readonly status: number; readonly headers: Dispatcher.ResponseData['headers'] } | undefined
+
+  /** A request cancelled while waiting for a connection is never sent. */
+  constructor(cancellation: Cancellation) {
+    this.#cancellation = cancellation
+    cancellation.onCancel(this.#answered.reject)
+  }
+
+  get answer(): Promise<HttpAnswer> {
+    return this.#answered.promise
+  }
+
+  onRequestStart(controller: Dispatcher.DispatchController): void {
+    this.#isReused = this.client?.hasAnswered === true
+    this.#cancellation.onCancel((reason) => {
+      this.#answered.reject(reason)
+      controller.abort(reason)
+    })
+  }
+
+  onResponseStart(_: unknown, status: number, headers: Dispatcher.ResponseData['headers']): void {
+    // Ignore informational responses.
+    if (status >= 200) this.#head = { status, headers }
+  }
+
+  onResponseData(_: unknown, chunk: Buffer): void {
+    this.#chunks.push(chunk)
+  }
+
+  onResponseEnd(): void {
+    if (this.client !== undefined) this.client.hasAnswered = true
+    const { status = 0, headers = {} } = this.#head ?? {}
+    this.#answered.resolve(answerOf(status, headers, Buffer.concat(this.#chunks).toString('utf8')))
+  }
+
+  onResponseError(_: unknown, error: Error): void {
+    this.#answered.reject(this.#head === undefined ? new ConnectionFailure(error, this.#isReused) : error)
+  }
+}
+
+export function createKeptConnections(options: KeptConnectionsOptions): KeptConnections {
+  const { connection, userAgent } = options
+  const prefix = pathPrefix(connection.server)
+  let current: { readonly cert: string | undefined; readonly pool: Pool } | undefined
+  /** A rotated client certificate needs new connections; the old ones close once their requests finish. */
+  const poolFor = (credentials: Credentials): Pool => {
+    const { cert } = credentials
+    if (current !== undefined && current.cert === cert) return current.pool
+    if (current !== undefined) ended(current.pool.close())
+    current = { cert, pool: createPool(options, credentials) }
+    return current.pool
+  }
+  return {
+    send(request, credentials, cancellation) {
+      const exchange = new Exchange(cancellation)
+      if (cancellation.isCancelled) return exchange.answer
+      const { method, path, body } = request
+      const outgoing = {
+        method: method as Dispatcher.HttpMethod,
+        path: prefix + path,
+        headers: headersOf(request, userAgent, credentials),
+        // undici would close the connection after each DELETE with a body, and every fenced delete has one.
+        reset: false,
+        ...(body === undefined ? {} : { body }),
+      }
+      poolFor(credentials).dispatch(outgoing, exchange)
+      return exchange.answer
+    },
+    disconnect() {
+      if (current !== undefined) ended(current.pool.destroy(new Error('the client ended its connections')))
+      current = undefined
+    },
+  }
+}
+
+/** Errors from closing a pool have already reached its requests. */
+function ended(end: Promise<void>): void {
+  end.catch(() => undefined)
+}
+
+function createPool({ connection, connectTimeoutMs }: KeptConnectionsOptions, { cert, key }: Credentials): Pool {
+  return new Pool(new URL(connection.server).origin, {
+    connections: MAX_CONNECTIONS,
+    pipelining: 1,
+    allowH2: false,
+    keepAliveTimeout: IDLE_CONNECTION_MS,
+    keepAliveMaxTimeout: IDLE_CONNECTION_MS,
+    // The caller enforces the deadline.
+    headersTimeout: 0,
+    bodyTimeout: 0,
+    connectTimeout: connectTimeoutMs,
+    connect: omitUndefined({
+      minVersion: 'TLSv1.2',
+      ...connection.trust,
+      cert,
+      key,
+      keepAliveInitialDelay: KEEP_ALIVE_PROBE_MS,
+    }),
+    factory: (origin, clientOptions) => new KeptClient(origin, clientOptions),
+  })
+}

@@ -1,0 +1,78 @@
+/** HTTP transport to the API server. */
+import type { IncomingMessage } from 'node:http'
+import { type Cancellation, sendAgain, underDeadline } from './cancellation.ts'
+import type { Connection } from './connection.ts'
+import { type HttpAnswer, type HttpRequest, requestName } from './http-request.ts'
+import { createKeptConnections } from './pooled-transport.ts'
+import { unreachable } from './response-error.ts'
+import { createOwnConnections, readAnswer } from './stream-transport.ts'
+
+export interface Transport {
+  /** Returns the full response. @throws KubeError `Unreachable` or `Timeout`, or the signal's reason. */
+  send(request: HttpRequest): Promise<HttpAnswer>
+  /** Opens a streaming response on a dedicated connection. Aborting the signal closes it. */
+  open(request: HttpRequest): Promise<IncomingMessage>
+  /** Ends every connection; the next request opens a new one. */
+  disconnect(): void
+  close(): void
+}
+
+interface TransportOptions {
+  readonly connection: Connection
+  readonly userAgent: string
+  /** For a whole exchange, milliseconds. */
+  readonly requestTimeoutMs: number
+}
+
+export function createTransport({ connection, userAgent, requestTimeoutMs: timeoutMs }: TransportOptions): Transport {
+  const kept = createKeptConnections({ connection, userAgent, connectTimeoutMs: timeoutMs })
+  const own = createOwnConnections(connection, userAgent)
+  let isClosed = false
+  const disconnect = (): void => {
+    kept.disconnect()
+    own.disconnect()
+  }
+  const refuseWhenClosed = (request: HttpRequest): void => {
+    if (isClosed) throw unreachable(requestName(request), new Error('the client was closed'))
+  }
+  const limitsOf = (request: HttpRequest) => ({ name: requestName(request), timeoutMs, signal: request.signal })
+  const sendOnce = async (request: HttpRequest, cancellation: Cancellation): Promise<HttpAnswer> => {
+    const credentials = await connection.credentials()
+    // A retry or a slow credential lookup may get here after `close`.
+    refuseWhenClosed(request)
+    if (credentials.agent ?? connection.proxy)
+      return await readAnswer(await own.open(request, credentials, cancellation))
+    const answer = await kept.send(request, credentials, cancellation)
+    if (answer.status === 401) connection.rejected?.(credentials)
+    return answer
+  }
+  return {
+    async send(request) {
+      refuseWhenClosed(request)
+      const isRead = request.method === 'GET'
+      return underDeadline(limitsOf(request), (cancellation) =>
+        sendAgain(() => sendOnce(request, cancellation), { isRead, cancellation }),
+      )
+    },
+    async open(request) {
+      refuseWhenClosed(request)
+      const { signal } = request
+      // The deadline covers only the headers.
+      const response = await underDeadline(limitsOf(request), async (cancellation) =>
+        own.open(request, await connection.credentials(), cancellation),
+      )
+      const end = (): void => {
+        response.destroy()
+      }
+      signal?.addEventListener('abort', end, { once: true })
+      response.once('close', () => signal?.removeEventListener('abort', end))
+      if (signal?.aborted) end()
+      return response
+    },
+    disconnect,
+    close() {
+      isClosed = true
+      disconnect()
+    },
+  }
+}

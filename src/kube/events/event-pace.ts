@@ -1,0 +1,58 @@
+/**
+ * Paces Event writes so that they do not compete with real work: they wait briefly for a quiet moment, then go one at a
+ * time.
+ */
+import type { Clock } from '../clock.ts'
+import { createTokenBucket } from '../token-bucket.ts'
+
+/** This long without a new Event counts as quiet. */
+const CALM_MS = 100
+/** Maximum delay when the operator is never quiet. */
+const LONGEST_HOLD_MS = 3_000
+/** The kubelet's rate with a smaller burst, because a hundred writes in a row would slow down leases. */
+const PACE = { perSecond: 50, burst: 25 }
+
+export interface EventPace {
+  recorded(): void
+  /** Resolves at the next quiet moment, or after the maximum delay. */
+  calm(): Promise<void>
+  /** Resolves when the rate limit allows another write. */
+  turn(): Promise<void>
+  /** Skips all waits until the returned function is called. */
+  hurry(): () => void
+}
+
+export function createEventPace(clock: Clock): EventPace {
+  const pauseMs = createTokenBucket(PACE.perSecond, PACE.burst, () => clock.monotonic())
+  let recordedAt = 0
+  let hurrying = 0
+  let current: AbortController | undefined
+  const wait = async (ms: number): Promise<void> => {
+    current = new AbortController()
+    await clock.after(ms, current.signal)
+  }
+  return {
+    recorded() {
+      recordedAt = clock.monotonic()
+    },
+    async calm() {
+      const latest = clock.monotonic() + LONGEST_HOLD_MS
+      while (hurrying === 0) {
+        const left = Math.min(recordedAt + CALM_MS, latest) - clock.monotonic()
+        if (left <= 0) return
+        await wait(left)
+      }
+    },
+    async turn() {
+      const ms = pauseMs()
+      if (ms > 0 && hurrying === 0) await wait(ms)
+    },
+    hurry() {
+      hurrying += 1
+      current?.abort()
+      return () => {
+        hurrying -= 1
+      }
+    },
+  }
+}

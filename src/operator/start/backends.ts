@@ -1,0 +1,51 @@
+/** The backends of `kobe up` and `kobe operator`, with the housekeeping that members on this machine need. */
+import type { Backend } from '../../backends/backend.ts'
+import type { EmbeddedBackend } from '../../backends/embedded/embedded-backend.ts'
+import { destroyOrphans } from '../../backends/embedded/lifecycle/orphans.ts'
+import { processEnv } from '../../config.ts'
+import { IN_CLUSTER_SERVER, inClusterServer } from '../../kube/client/in-cluster.ts'
+import type { ClosableKubeClient } from '../../kube/client/kube-client.ts'
+import { systemClock } from '../../kube/clock.ts'
+import { type BackendContext, createBackends } from '../catalog.ts'
+import { readHostFeatures } from '../host-features.ts'
+import { compileCacheDir } from './compile-cache.ts'
+import { keepWorkloadsOff } from './workloads-migration.ts'
+
+export interface OpenBackends {
+  readonly all: readonly Backend[]
+  migrate(installCrds: () => Promise<void>): Promise<void>
+  /** Removes members on this machine whose ClusterInstance is gone. */
+  destroyOrphans(): Promise<void>
+  /** Ends the members on this machine and keeps their data. */
+  stopLocalMembers(): Promise<void>
+  close(): Promise<void>
+}
+
+interface OpenBackendsOptions
+  extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster' | 'simulateWorkloads'> {
+  readonly client: ClosableKubeClient
+  /** Default: on an embedded host, where a second operator has to agree with `kobe up`. */
+  readonly simulateWorkloads?: boolean
+}
+
+export async function openBackends(options: OpenBackendsOptions): Promise<OpenBackends> {
+  const inCluster = [IN_CLUSTER_SERVER, inClusterServer(processEnv())].includes(options.client.server)
+  const context = { ...options, inCluster, clock: systemClock, compileCacheDir: compileCacheDir(options.stateDir) }
+  const host = await readHostFeatures(options.client)
+  const { simulateWorkloads = !host.real } = options
+  const all = await createBackends(host, { ...context, simulateWorkloads })
+  const embedded = all.find((backend): backend is EmbeddedBackend => backend.type === 'embedded')
+  return {
+    all,
+    migrate: (installCrds) => (simulateWorkloads ? keepWorkloadsOff(options, installCrds) : installCrds()),
+    async destroyOrphans() {
+      if (embedded !== undefined) await destroyOrphans({ ...options, backend: embedded })
+    },
+    async stopLocalMembers() {
+      await embedded?.stopAll()
+    },
+    async close() {
+      await Promise.all(all.map((backend) => backend.close()))
+    },
+  }
+}

@@ -1,0 +1,22 @@
+/** The members' compile cache: in node_modules, where setup warms it, or else in the state directory. */
+import { accessSync, constants, existsSync } from 'node:fs'
+import { join } from 'node:path'
+
+const ROOT = join(import.meta.dirname, '..', '..', '..')
+
+export function compileCacheDir(stateDir: string): string {
+  const modules = join(ROOT, 'node_modules')
+  return existsSync(modules) && isWritable(modules)
+    ? join(modules, '.cache', 'kobe-members')
+    : join(stateDir, 'compile-cache')
+}
+
+function isWritable(path: string): boolean {
+  try {
+    accessSync(path, constants.W_OK)
+    return true
+  } catch {
+    // A read-only install, such as a system package.
+    return false
+  }
+}

@@ -1,0 +1,118 @@
+/** `kobe operator`: the operator on an existing host cluster, until SIGTERM. */
+import { hostname } from 'node:os'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { EXIT, UserError } from '../../cli/user-error.ts'
+import { type LogLevel, processEnv } from '../../config.ts'
+import { KubeconfigError } from '../../kube/client/connection.ts'
+import { type ClosableKubeClient, createKubeClient } from '../../kube/client/kube-client.ts'
+import { mergeKubeconfigFiles } from '../../kube/client/kubeconfig-files.ts'
+import { systemClock } from '../../kube/clock.ts'
+import type { Log } from '../../kube/log.ts'
+import { KOBE_VERSION } from '../../version.ts'
+import { type RunningOperator, startOperator } from '../operator.ts'
+import { replicaIdentity } from '../replica-identity.ts'
+import type { TlsContext } from '../tls/authority/ensure-authority.ts'
+import { type ListenerOptions, openFileTls } from '../tls/listener-tls.ts'
+import type { StatelessFlags } from '../tls/stateless/exposure.ts'
+import { openStatelessTls } from '../tls/stateless/stateless-tls.ts'
+import { createTlsContext, refreshTls, type TlsSource } from '../tls/tls-refresh.ts'
+import { type OpenBackends, openBackends } from './backends.ts'
+import { listenError } from './listen-error.ts'
+import { createOperatorLog } from './operator-log.ts'
+import { readServing } from './serving-config.ts'
+import { openStateDir } from './state-dir.ts'
+
+interface OperatorCommandOptions extends ListenerOptions {
+  readonly kubeconfig?: readonly string[]
+  readonly inCluster: boolean
+  readonly namespace: string
+  readonly stateDir: string
+  /** Present: nothing is kept in `stateDir`. */
+  readonly stateless?: StatelessFlags
+  readonly httpsPort: number
+  readonly httpPort: number
+  readonly installCrds: boolean
+  readonly logLevel: LogLevel
+  readonly syncImage?: string
+  /** `KOBE_NODE_NAME`. */
+  readonly nodeName?: string
+}
+
+export async function runOperatorCommand(options: OperatorCommandOptions, signal: AbortSignal): Promise<void> {
+  const { log, flush } = createOperatorLog(options.logLevel)
+  const { namespace, stateDir, stateless } = options
+  const clock = systemClock
+  const client = connect(options)
+  const context = createTlsContext(clock, (message) => log.warn({}, message))
+  let backends: OpenBackends | undefined
+  try {
+    const tls = await (stateless === undefined
+      ? openFileTls(options, openStateDir(stateDir).tls, context)
+      : openStatelessTls({ ...options, ...stateless, ...context, client }, log, signal))
+    backends = await openBackends({ client, namespace, stateDir, stateless: stateless !== undefined, log })
+    const operator = await startOperator(
+      omitUndefined({
+        client,
+        tls: tls.initial,
+        signal,
+        log,
+        clock,
+        backends: backends.all,
+        namespace,
+        identity: replicaIdentity(hostname(), process.pid, clock.now()),
+        podName: stateless && hostname(),
+        listen: { host: options.listen, httpsPort: options.httpsPort, httpPort: options.httpPort },
+        installCrds: options.installCrds,
+        ...readServing(processEnv(), stateless ? undefined : stateDir),
+        migrate: backends.migrate,
+        onLeading: backends.destroyOrphans,
+        publicUrl: options.publicUrl,
+        metricsAuth: options.metricsAuth,
+        syncImage: options.syncImage,
+        ownNode: options.nodeName,
+      }),
+    )
+    await serve(operator, tls, { ...context, log }, signal)
+  } catch (error) {
+    throw listenError(error, options)
+  } finally {
+    await backends?.close()
+    client.close()
+    flush()
+  }
+}
+
+async function serve(
+  operator: RunningOperator,
+  tls: TlsSource,
+  context: TlsContext & { readonly log: Log },
+  signal: AbortSignal,
+): Promise<void> {
+  const { caFile, publicUrl } = tls.initial
+  context.log.info({ http: operator.httpUrl, https: operator.httpsUrl, publicUrl, caFile }, 'serving')
+  const interrupted = Promise.withResolvers<void>()
+  if (signal.aborted) interrupted.resolve()
+  signal.addEventListener('abort', () => interrupted.resolve(), { once: true })
+  const stopped = new AbortController()
+  const refreshing = refreshTls(tls, operator, { ...context, signal: stopped.signal })
+  try {
+    await Promise.race([interrupted.promise, operator.done, refreshing])
+  } finally {
+    stopped.abort()
+    await operator.stop()
+  }
+}
+
+function connect({ kubeconfig, inCluster }: OperatorCommandOptions): ClosableKubeClient {
+  try {
+    const source = kubeconfig === undefined ? { inCluster } : { kubeconfig: mergeKubeconfigFiles(kubeconfig) }
+    return createKubeClient({ ...source, env: processEnv(), userAgent: `kobe/${KOBE_VERSION}` })
+  } catch (error) {
+    if (!(error instanceof KubeconfigError)) throw error
+    throw new UserError(error.message, {
+      fix: 'set --kubeconfig or KUBECONFIG, or run in a pod with a service account',
+      exitCode: EXIT.usage,
+      cause: error,
+    })
+  }
+}

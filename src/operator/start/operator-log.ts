@@ -1,0 +1,116 @@
+/** JSON lines: to a file for `kobe up` (the screen belongs to the user), to stdout for `kobe operator`. */
+import { chmodSync, existsSync, renameSync, statSync } from 'node:fs'
+import { resolve } from 'node:path'
+import { type DestinationStream, pino } from 'pino'
+import { ConfigError, type LogLevel, processEnv } from '../../config.ts'
+import type { Log } from '../../kube/log.ts'
+
+/** Names of fields that must never reach a log, whatever object is passed by mistake. */
+const SECRET_FIELDS = [
+  'token',
+  'kubeconfig',
+  'authorization',
+  'clientKey',
+  '*.token',
+  '*.kubeconfig',
+  '*.authorization',
+  '*.clientKey',
+]
+
+/** Characters to buffer while the disk is full; further lines are dropped. */
+const LONGEST_BACKLOG = 1 << 20
+
+/** The log shares its disk with the host's database, so it is rotated at this size. */
+const LARGEST_FILE = 20 << 20
+const OLDER_FILES = 4
+/** Audit lines name people and addresses. */
+const OWNER_ONLY = 0o600
+
+type Destination = ReturnType<typeof pino.destination>
+
+export interface OperatorLog {
+  readonly log: Log
+  /** Writes what is buffered. */
+  flush(): void
+}
+
+/** `auditTo`: a file for the audit lines, or `off`. By default they are part of the log, at every level. */
+export function createOperatorLog(
+  level: LogLevel,
+  file?: string,
+  auditTo = processEnv()['KOBE_AUDIT_LOG'],
+): OperatorLog {
+  const main = openLog(level, file, file === undefined ? undefined : (destination) => rotating(destination, file))
+  const separate = auditTo && auditTo !== 'off' ? openAuditFile(auditTo) : undefined
+  const auditLog = separate?.log ?? main.log.child({}, { level: auditTo === 'off' ? 'silent' : 'info' })
+  return {
+    // Child loggers inherit the property.
+    log: Object.assign(main.log, { audit: (fields: object, message: string) => auditLog.info(fields, message) }),
+    flush() {
+      main.flush()
+      separate?.flush()
+    },
+  }
+}
+
+function openAuditFile(file: string): OperatorLog {
+  try {
+    return openLog('info', resolve(file))
+  } catch (error) {
+    const why = error instanceof Error ? error.message : String(error)
+    throw new ConfigError(`cannot write to KOBE_AUDIT_LOG=${file} (${why}); name a writable file, or unset it`)
+  }
+}
+
+function openLog(level: LogLevel, file: string | undefined, wrap?: (destination: Destination) => DestinationStream) {
+  const destination = pino.destination({
+    ...(file === undefined ? { dest: 1 } : { dest: file, mkdir: true, mode: OWNER_ONLY }),
+    sync: true,
+    maxLength: LONGEST_BACKLOG,
+  })
+  // A full disk must not crash the operator. The failed write is retried with the next line.
+  destination.on('error', () => undefined)
+  const log = pino(
+    {
+      level,
+      base: null,
+      timestamp: pino.stdTimeFunctions.isoTime,
+      formatters: { level: (label) => ({ level: label }) },
+      redact: { paths: SECRET_FIELDS, censor: '[redacted]' },
+    },
+    wrap?.(destination) ?? destination,
+  )
+  // An empty write retries the backlog once. flushSync would retry forever on a full disk, blocking the process.
+  return { log, flush: () => destination.write('') }
+}
+
+function rotating(destination: Destination, file: string): DestinationStream {
+  const found = statSync(file)
+  // A link to a device, such as /dev/stdout, is not ours to change.
+  if (!found.isFile()) return destination
+  if (found.uid === process.getuid?.()) chmodSync(file, OWNER_ONLY)
+  let { size } = found
+  return {
+    write(line) {
+      if (size >= LARGEST_FILE) {
+        size = 0
+        rotate(destination, file)
+      }
+      size += Buffer.byteLength(line)
+      destination.write(line)
+    },
+  }
+}
+
+function rotate(destination: Destination, file: string): void {
+  try {
+    for (let age = OLDER_FILES; age > 0; age -= 1) {
+      const newer = age === 1 ? file : `${file}.${age - 1}`
+      if (existsSync(newer)) renameSync(newer, `${file}.${age}`)
+    }
+    destination.reopen()
+  } catch (error) {
+    const line = { level: 'error', time: new Date().toISOString(), err: String(error), msg: 'cannot rotate the log' }
+    destination.write(`${JSON.stringify(line)}\n`)
+  }
+}

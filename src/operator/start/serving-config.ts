@@ -1,0 +1,46 @@
+/** Server settings from the environment. */
+import { join, resolve } from 'node:path'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { ConfigError, type Variables } from '../../config.ts'
+import type { OperatorOptions } from '../operator.ts'
+
+/**
+ * - `KOBE_DIAGNOSTICS_DIR`: where diagnostics of leases are kept; default `diagnostics` in the state folder.
+ * - `KOBE_DIAGNOSTICS_S3_URL`, `KOBE_DIAGNOSTICS_S3_ENDPOINT`, `KOBE_DIAGNOSTICS_S3_REGION`: a bucket instead.
+ * - `KOBE_REQUESTS_PER_SECOND`, `KOBE_REQUEST_BURST`: what one principal may ask of the HTTP API; 100 and 1000 by default.
+ */
+export function readServing(
+  env: Variables,
+  stateDir: string | undefined,
+): Pick<OperatorOptions, 'diagnosticsDir' | 'diagnosticsS3' | 'limits'> {
+  const requestsPerSecond = positive(env, 'KOBE_REQUESTS_PER_SECOND')
+  const requestBurst = positive(env, 'KOBE_REQUEST_BURST')
+  const dir = env['KOBE_DIAGNOSTICS_DIR'] || (stateDir && join(stateDir, 'diagnostics'))
+  return omitUndefined({
+    diagnosticsDir: dir && resolve(dir),
+    diagnosticsS3: readS3(env),
+    limits: omitUndefined({ requestsPerSecond, requestBurst }),
+  })
+}
+
+function readS3(env: Variables): OperatorOptions['diagnosticsS3'] {
+  const url = env['KOBE_DIAGNOSTICS_S3_URL']
+  if (!url) return undefined
+  const [, bucket, path] = /^s3:\/\/([a-z0-9.-]+)(?:\/+(.*?)\/*)?$/.exec(url) ?? []
+  // The value is not repeated, because it may contain a key.
+  if (bucket === undefined) throw new ConfigError('KOBE_DIAGNOSTICS_S3_URL must have the form s3://bucket/prefix')
+  const endpoint = env['KOBE_DIAGNOSTICS_S3_ENDPOINT'] || undefined
+  if (endpoint !== undefined && !/^https?:\/\/./.test(endpoint)) {
+    throw new ConfigError('KOBE_DIAGNOSTICS_S3_ENDPOINT must be an http or https URL')
+  }
+  const region = env['KOBE_DIAGNOSTICS_S3_REGION'] || env['AWS_REGION'] || 'us-east-1'
+  return omitUndefined({ bucket, prefix: path ? `${path}/` : '', region, endpoint })
+}
+
+function positive(env: Variables, name: string): number | undefined {
+  const text = env[name] ?? ''
+  if (text === '') return undefined
+  const value = Number(text)
+  if (Number.isFinite(value) && value > 0) return value
+  throw new ConfigError(`${name}=${text} is not a number above zero`)
+}

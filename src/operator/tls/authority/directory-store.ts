@@ -1,0 +1,60 @@
+/** The CA in the state directory, which several replicas may share. */
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs'
+import { join } from 'node:path'
+import { isDeepStrictEqual } from 'node:util'
+import { systemErrorCode } from '../../../backends/embedded/records/atomic-file.ts'
+import { makeFolder } from '../../../client/make-folder.ts'
+import { writePrivate } from '../../../client/save-file.ts'
+import { type AuthorityStore, ENTRY_NAMES, type Entries } from './authority.ts'
+
+/** A write takes milliseconds, so an older lock was left by a crash. */
+const STALE_LOCK_MS = 5000
+
+export function directoryStore(dir: string): AuthorityStore {
+  return {
+    place: dir,
+    async read() {
+      const entries = readEntries(dir)
+      return { entries, replace: async (next) => whileLocked(dir, () => replace(dir, entries, next)) }
+    },
+  }
+}
+
+/** Undefined if the file is missing or empty. */
+export const readEntry = (dir: string, name: string): string | undefined =>
+  (existsSync(join(dir, name)) && readFileSync(join(dir, name), 'utf8')) || undefined
+
+const readEntries = (dir: string): Entries =>
+  Object.fromEntries(ENTRY_NAMES.map((name) => [name, readEntry(dir, name)]).filter(([, text]) => text !== undefined))
+
+/** IMPORTANT: a new key is stored as the successor's before `ca.crt` lists it, so a crash leaves no CA without its key. */
+function replace(dir: string, expected: Entries, next: Entries): boolean {
+  if (!isDeepStrictEqual(readEntries(dir), expected)) return false
+  const newKey = next['ca.key'] === expected['ca.key'] ? undefined : next['ca.key']
+  const written = { ...next, 'next-ca.key': next['next-ca.key'] ?? newKey }
+  for (const name of ENTRY_NAMES) {
+    const text = written[name]
+    if (text !== undefined && text !== expected[name]) writePrivate(join(dir, name), text)
+  }
+  for (const name of ENTRY_NAMES) if (next[name] === undefined) rmSync(join(dir, name), { force: true })
+  return true
+}
+
+function whileLocked(dir: string, write: () => boolean): boolean {
+  const lock = join(dir, 'lock')
+  const unlock = (): void => rmSync(lock, { recursive: true, force: true })
+  makeFolder(dir)
+  try {
+    mkdirSync(lock)
+  } catch (error) {
+    if (systemErrorCode(error) !== 'EEXIST') throw error
+    const lockedAt = statSync(lock, { throwIfNoEntry: false })?.mtimeMs ?? Date.now()
+    if (Math.abs(Date.now() - lockedAt) > STALE_LOCK_MS) unlock()
+    return false
+  }
+  try {
+    return write()
+  } finally {
+    unlock()
+  }
+}

@@ -1,0 +1,55 @@
+/** When the certificates in use end: the metric, and warnings about those that Kobe cannot renew while it runs. */
+import { Gauge, type Registry } from 'prom-client'
+import { formatTimestamp } from '../../api/timestamp.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isEndingSoon } from '../../core/certificates/plan-certificates.ts'
+import type { ServingTls } from '../../http/serving-tls.ts'
+import { certificatesIn, endOf } from './authority/authority.ts'
+import type { TlsContext } from './authority/ensure-authority.ts'
+import type { SelfIssued } from './serving-certificate.ts'
+
+/** Epoch milliseconds, by the value of the metric's label. */
+export type CertificateEnds = { readonly [name in 'serving' | 'ca' | 'provided' | 'provided_ca' | 'host']?: number }
+
+export function certificateEnds(
+  own: SelfIssued | undefined,
+  provided: Partial<Pick<ServingTls, 'cert' | 'ca'>> = {},
+): CertificateEnds {
+  const { current, successor, retireAt = Infinity } = own?.authority ?? {}
+  // A bundle may hold an old CA beside its successor, which is no reason to warn.
+  const providedCas = provided.ca === provided.cert ? [] : certificatesIn(provided.ca ?? '').map(endOf)
+  return omitUndefined({
+    serving: own && endOf(own.cert),
+    ca: current && Math.min(endOf(current.cert), successor ? retireAt : Infinity),
+    provided: provided.cert === undefined ? undefined : endOf(provided.cert),
+    provided_ca: providedCas.length === 0 ? undefined : Math.max(...providedCas),
+  })
+}
+
+const WARNINGS = [
+  ['provided', 'The certificate of --tls-cert or --tls-secret', 'Renew it; Kobe loads the new one without a restart.'],
+  ['provided_ca', 'The CA of --tls-ca or --tls-secret', 'Add its successor, and give both to clients.'],
+  ['host', 'The certificate of the host API', 'Restart `kobe up` to renew it.'],
+] as const
+
+export function warnOfEnds(ends: CertificateEnds, { clock, warn }: TlsContext): void {
+  for (const [name, what, fix] of WARNINGS) {
+    const endsAt = ends[name] ?? Infinity
+    if (isEndingSoon(endsAt, clock.now())) warn(`${what} is valid only until ${formatTimestamp(endsAt)}. ${fix}`)
+  }
+}
+
+export function createCertificateMetric(registry: Registry, read: () => CertificateEnds = () => ({})): Gauge {
+  return new Gauge({
+    name: 'kobe_certificate_remaining_seconds',
+    help: 'Time until a certificate in use expires or is retired; negative afterwards. Every replica reports its own.',
+    labelNames: ['certificate'],
+    registers: [registry],
+    collect() {
+      this.reset()
+      for (const [certificate, endsAt] of Object.entries(read())) {
+        this.set({ certificate }, Math.floor((endsAt - Date.now()) / 1000))
+      }
+    },
+  })
+}

@@ -1,0 +1,54 @@
+/** The TLS source of `kobe operator --stateless`. */
+import { SECRETS } from '../../../api/core-resources.ts'
+import { getIfPresent } from '../../../kube/get-if-present.ts'
+import type { Log } from '../../../kube/log.ts'
+import type { TlsSource } from '../tls-refresh.ts'
+import { type Exposure, readExposure, type StatelessContext } from './exposure.ts'
+import { publishAdmin, publishClientConfig, publishIngressCertificate } from './publish.ts'
+
+const SECRET_POLL_MS = 2000
+const ADDRESS_POLL_MS = 1000
+/** A load balancer's new address is published only when the other replicas have had time to issue a certificate for it. */
+const ADDRESS_SETTLE_MS = 3000
+
+/** Publishes before the replica is Ready, so that clients can connect when `helm install --wait` returns. */
+export async function openStatelessTls(context: StatelessContext, log: Log, signal: AbortSignal): Promise<TlsSource> {
+  await waitForCertificate(context, log, signal)
+  let exposure = await readExposure(context)
+  await publish(context, exposure, log)
+  let wasPending = false
+  return {
+    initial: exposure.tls,
+    async reload() {
+      wasPending = exposure.addressPending
+      exposure = await readExposure(context, exposure)
+      return exposure.tls
+    },
+    nextReloadMs() {
+      if (exposure.addressPending) return ADDRESS_POLL_MS
+      return wasPending ? ADDRESS_SETTLE_MS : undefined
+    },
+    publish: () => publish(context, wasPending ? { ...exposure, addressPending: true } : exposure, log),
+  }
+}
+
+/** cert-manager may still be issuing it. */
+async function waitForCertificate(context: StatelessContext, log: Log, signal: AbortSignal): Promise<void> {
+  const { client, namespace, tlsSecret: name, clock } = context
+  while (name !== undefined && (await getIfPresent(client, SECRETS, { namespace, name })) === undefined) {
+    log.warn({ secret: name }, 'waiting for the Secret of --tls-secret; create it, or check its Certificate')
+    await clock.after(SECRET_POLL_MS, signal)
+    signal.throwIfAborted()
+  }
+}
+
+async function publish(context: StatelessContext, exposure: Exposure, log: Log): Promise<void> {
+  await publishIngressCertificate(context, exposure)
+  for (const namespace of new Set([context.namespace, ...context.clientNamespaces])) {
+    // A client's namespace may be deleted at any time, which must not keep the operator from starting.
+    await publishClientConfig(context.client, namespace, exposure).catch((error: unknown) =>
+      log.warn({ namespace, err: error }, 'cannot publish the address and CA'),
+    )
+  }
+  await publishAdmin(context, exposure)
+}
