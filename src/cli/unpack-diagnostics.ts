@@ -2,8 +2,10 @@
  * Unpacks a diagnostics bundle. Its content is untrusted: pod and container names are sanitized, and nothing is written
  * outside the directory, through a symlink or over an existing file.
  */
+
 import { closeSync, lstatSync, openSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
 import { makeFolder } from '../client/make-folder.ts'
 import { writePrivate } from '../client/save-file.ts'
@@ -81,7 +83,7 @@ function makeOwnFolder(folder: string): void {
   try {
     makeFolder(folder)
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = errorMessage(cause)
     throw new UserError(`cannot create ${folder}`, { why, fix: 'choose another --output-dir', cause })
   }
 }
@@ -93,7 +95,7 @@ function writeNew(path: string, content: string): void {
     handle = openSync(path, 'wx', 0o600)
   } catch (cause) {
     if (lstatOf(path) !== undefined) throw alreadyThere(path)
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = errorMessage(cause)
     throw new UserError(`cannot write ${path}`, { why, fix: 'choose another --output-dir', cause })
   }
   try {

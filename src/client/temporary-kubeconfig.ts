@@ -1,7 +1,9 @@
 /** The kubeconfig of a scoped lease, in a private temporary directory. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { errorMessage } from '../base/error-message.ts'
 import { KobeError } from './errors.ts'
 import type { LeaseKubeconfig } from './kubeconfig-file.ts'
 import { contentOf, saveFile } from './save-file.ts'
@@ -34,7 +36,7 @@ function makeTemporaryFolder(): string {
   try {
     return mkdtempSync(join(tmpdir(), 'kobe-'))
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = errorMessage(cause)
     const fix = 'set TMPDIR to a writable directory'
     throw new KobeError('file', `cannot write to ${tmpdir()}`, { why, fix, cause })
   }

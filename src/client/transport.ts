@@ -1,6 +1,7 @@
 /** One HTTP request over `node:http(s)`. Loading `fetch` would make each command a third slower, and it takes no custom CA. */
 
 import type { IncomingMessage } from 'node:http'
+import { errorMessage } from '../base/error-message.ts'
 import { ProxyError } from '../net/proxy.ts'
 import { KobeError } from './errors.ts'
 import { openRequest } from './open-request.ts'
@@ -180,6 +181,6 @@ export function codeOf(error: unknown): string {
 
 function textOf(error: unknown, code: string): string {
   if (error instanceof AggregateError && error.errors.length > 0) return textOf(error.errors[0], code)
-  const text = error instanceof Error ? error.message : String(error)
+  const text = errorMessage(error)
   return text === '' ? code : text
 }

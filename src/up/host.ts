@@ -1,6 +1,7 @@
 /** The host control plane of `kobe up`. */
 
 import { type HostHandle, HostStartError, startHost } from '../backends/embedded/host-process.ts'
+import { errorMessage } from '../base/error-message.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { EXIT, UserError } from '../cli/user-error.ts'
 import { processEnv } from '../config.ts'
@@ -45,7 +46,7 @@ function givenHost(path: string): HostHandle {
       close: leaveIt,
     }
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = errorMessage(cause)
     throw new UserError(`--host-kubeconfig ${path} cannot be used`, { why, exitCode: EXIT.usage, cause })
   }
 }

@@ -1,8 +1,10 @@
 /** A PostgreSQL database and login role for each member of a pool with `backend.datastore`. */
+
 import { createHash } from 'node:crypto'
 import type { Sql } from 'postgres'
 import { SECRETS } from '../../api/core-resources.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import type { MemberTarget } from '../backend.ts'
 import { held } from '../host/causes.ts'
 import { newPassword, secretValue } from './credentials.ts'
@@ -67,7 +69,7 @@ async function asAdmin<T>({ host, target }: K3sMember, work: (sql: Sql, admin: U
     const sql = await connect(admin)
     return await work(sql, admin).finally(() => sql.end({ timeout: 1 }))
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     const fix = `Key ${datastore.secretKey} of Secret ${datastore.secretRef} must hold the URL of a PostgreSQL role with CREATEDB and CREATEROLE`
     throw new MemberProblemError(held(Reason.DatastoreUnavailable, `cannot use the datastore: ${why}. ${fix}`))
   }

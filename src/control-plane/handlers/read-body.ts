@@ -1,6 +1,7 @@
 /** Reads and decodes request bodies: JSON, YAML, protobuf. */
 
 import type { IncomingMessage } from 'node:http'
+import { errorMessage } from '../../base/error-message.ts'
 import { ApiError, badRequest, tooLarge, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
@@ -142,5 +143,5 @@ function protobufProblem(body: Buffer, error: unknown): string {
 }
 
 function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return errorMessage(error)
 }

@@ -1,4 +1,5 @@
 /** Patterns are RE2 (as in Go): linear time, no backreferences or look-around. The engine is loaded on first use. */
+import { errorMessage } from '../../base/error-message.ts'
 import { compileRe2, remembering } from '../re2.ts'
 
 const MAX_COMPILED = 2000
@@ -17,6 +18,6 @@ function compile(pattern: string): CompiledPattern {
     const regex = compileRe2(pattern)
     return { matches: (text) => regex.test(text) }
   } catch (error) {
-    return { matches: () => false, problem: error instanceof Error ? error.message : String(error) }
+    return { matches: () => false, problem: errorMessage(error) }
   }
 }

@@ -3,6 +3,7 @@
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
 import { promisify } from 'node:util'
+import { errorMessage } from '../../base/error-message.ts'
 import { ApiError, conflict, internalError, MODIFIED, NoSuchPage, storageFailed } from '../errors.ts'
 import type { Answer } from '../handlers/api-request.ts'
 import { StaleEntryError } from '../store/store.ts'
@@ -84,7 +85,7 @@ export function toApiError(error: unknown): { error: ApiError; unforeseen: boole
   }
   if (error instanceof StoreError)
     return { error: storageFailed(error.message, error), unforeseen: error.code !== 'Full' }
-  return { error: internalError(error instanceof Error ? error.message : String(error), error), unforeseen: true }
+  return { error: internalError(errorMessage(error), error), unforeseen: true }
 }
 
 export function failureAnswer(error: ApiError): Answer {

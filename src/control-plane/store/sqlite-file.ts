@@ -9,8 +9,10 @@
  *
  * Format 1 had neither checksums nor `set_aside`.
  */
+
 import { closeSync, openSync, readSync, statSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
+import { errorMessage } from '../../base/error-message.ts'
 import type { DamagedObject, PersistedRow } from './persistence.ts'
 import { counterChecksum, rowChecksum } from './row-check.ts'
 import { StoreError } from './store-error.ts'
@@ -187,5 +189,5 @@ function unreadable(path: string, cause: unknown): StoreError {
 }
 
 export function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return errorMessage(error)
 }

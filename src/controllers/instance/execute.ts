@@ -9,6 +9,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import type { Backend, MemberState, MemberTarget } from '../../backends/backend.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { requestsOf } from '../../core/cleanup/quarantine.ts'
 import { withReceipt } from '../../core/cleanup/receipt.ts'
 import type { InstanceAction } from '../../core/instance/action.ts'
@@ -145,7 +146,7 @@ async function tryEnsure(
     return await backend.ensure({ ...target, provisioned })
   } catch (error) {
     deps.log.error({ instance: target.name, err: error }, 'the backend failed; retrying')
-    const message = `backend ${backend.type} failed: ${error instanceof Error ? error.message : String(error)}`
+    const message = `backend ${backend.type} failed: ${errorMessage(error)}`
     return { state: 'Provisioning', reason: Reason.BackendError, message }
   }
 }
@@ -194,7 +195,7 @@ async function tryDestroy(backend: Backend, target: MemberTarget): Promise<Omit<
   try {
     return await backend.destroy(target)
   } catch (error) {
-    const message = error instanceof Error ? error.message : String(error)
+    const message = errorMessage(error)
     return { gone: false, remaining: ['the cluster'], error: message }
   }
 }

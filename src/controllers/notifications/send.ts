@@ -1,6 +1,8 @@
 /** One delivery attempt. Errors name Secrets and status codes, never a URL or a response body: both can hold credentials. */
+
 import { PAGERDUTY_URL, type Receiver } from '../../api/v1alpha1/notifications.ts'
 import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { type ClusterRef, payloadFor } from '../../core/notifications/payloads.ts'
 import type { Send, SendResult } from '../../core/notifications/plan-outbox.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
@@ -52,7 +54,7 @@ export async function sendNotification(
   } catch (error) {
     if (timeout.aborted) return { state: 'failed', error: `no answer within ${TIMEOUT_SECONDS} s` }
     if (error instanceof RequestError) return { state: 'failed', error: `no answer (${error.message})` }
-    return { state: 'failed', error: error instanceof Error ? error.message : String(error) }
+    return { state: 'failed', error: errorMessage(error) }
   }
 }
 

@@ -1,5 +1,7 @@
 /** An inspection is a live look at everything that a member consists of. It yields the manifest, and later the proof. */
+
 import { MAX_MANIFEST_ENTRIES, type ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
+import { errorMessage } from '../../base/error-message.ts'
 
 export interface SubjectState {
   /** The role of the thing, such as `serverStatefulSet` or `process`. */
@@ -31,5 +33,5 @@ export const lookupFailed = (subject: string, error: unknown, entry?: ManifestEn
   subject,
   entry,
   state: 'unknown',
-  how: error instanceof Error ? error.message : String(error),
+  how: errorMessage(error),
 })

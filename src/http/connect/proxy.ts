@@ -5,6 +5,7 @@
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
+import { errorMessage } from '../../base/error-message.ts'
 import { audit } from '../../kube/audit.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
@@ -210,7 +211,7 @@ function observe({ metrics, clock }: ConnectProxyDeps, { kind, startedAt }: Prox
 
 function causeOf(error: unknown): string {
   const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error
-  return cause instanceof Error ? cause.message : String(cause)
+  return errorMessage(cause)
 }
 
 function auditFields({ clock }: ConnectProxyDeps, visit: ProxiedRequest, result: object) {

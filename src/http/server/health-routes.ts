@@ -1,7 +1,9 @@
 /** Probes, which need no credential, and metrics, which need one only with `--metrics-auth`. */
+
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { METRICS_SECRET } from '../../api/v1alpha1/reserved-secrets.ts'
+import { errorMessage } from '../../base/error-message.ts'
 import { bearerOf } from '../auth/bearer.ts'
 import { credentialText, matchesSecret } from '../auth/static-token.ts'
 import { ApiError } from '../errors.ts'
@@ -94,7 +96,7 @@ async function reachKubernetes({ client, clock }: RouteDeps['deps']): Promise<st
   const late = clock.after(READY_TIMEOUT_MS, stop.signal).then(() => `no answer within ${READY_TIMEOUT_MS / 1000} s`)
   const reached = client.raw('GET', '/version').then(
     () => undefined,
-    (error: unknown) => (error instanceof Error ? error.message : String(error)),
+    (error: unknown) => errorMessage(error),
   )
   const problem = await Promise.race([reached, late])
   stop.abort()

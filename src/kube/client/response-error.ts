@@ -1,5 +1,6 @@
 /** Converts error responses and connection failures to `KubeError`. Messages never include what we sent. */
 
+import { errorMessage } from '../../base/error-message.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { KubeError, type KubeErrorCode, type KubeErrorDetails } from '../errors.ts'
@@ -112,6 +113,6 @@ export function errorOfWatchEvent(request: string, object: unknown): WatchEventE
 }
 
 export function unreachable(request: string, cause: unknown): KubeError {
-  const why = cause instanceof Error ? cause.message : String(cause)
+  const why = errorMessage(cause)
   return new KubeError('Unreachable', `${request}: no answer: ${why}`, {}, cause)
 }

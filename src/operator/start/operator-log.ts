@@ -1,7 +1,9 @@
 /** JSON lines: to a file for `kobe up` (the screen belongs to the user), to stdout for `kobe operator`. */
+
 import { chmodSync, existsSync, renameSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
 import { type DestinationStream, pino } from 'pino'
+import { errorMessage } from '../../base/error-message.ts'
 import { ConfigError, type LogLevel, processEnv } from '../../config.ts'
 import type { Log } from '../../kube/log.ts'
 
@@ -57,7 +59,7 @@ function openAuditFile(file: string): OperatorLog {
   try {
     return openLog('info', resolve(file))
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     throw new ConfigError(`cannot write to KOBE_AUDIT_LOG=${file} (${why}); name a writable file, or unset it`)
   }
 }

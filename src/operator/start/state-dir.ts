@@ -1,6 +1,8 @@
 /** The layout of the state directory. */
+
 import { existsSync, readFileSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { errorMessage } from '../../base/error-message.ts'
 import { makeFolder } from '../../client/make-folder.ts'
 import { CLIENT_FILE } from '../../client/target.ts'
 import { ConfigError } from '../../config.ts'
@@ -50,7 +52,7 @@ export function openStateDir(path: string): StateDir {
     // It holds keys and tokens, and by default lies inside the user's project.
     if (isNew) writeFileSync(join(root, '.gitignore'), IGNORE_ALL)
   } catch (error) {
-    const why = error instanceof Error ? error.message : String(error)
+    const why = errorMessage(error)
     throw new ConfigError(`cannot create the state directory ${root} (${why}); choose another with --state-dir`)
   }
   return {

@@ -1,6 +1,8 @@
 /** Runs a shell script on a VM, after verifying its host key. */
+
 import { isIP } from 'node:net'
 import type { Client, ConnectConfig, ServerHostKeyAlgorithm } from 'ssh2'
+import { errorMessage } from '../../base/error-message.ts'
 import { ProviderError } from '../provider.ts'
 import { oneLine } from '../response-parser.ts'
 import type { CloudStackClient } from './client.ts'
@@ -82,7 +84,7 @@ async function run(title: string, config: ConnectConfig, keys: readonly HostKey[
     return await promise
   } catch (cause) {
     if (isImpostor) throw new ProviderError('Refused', `${title}: the host key does not match known_hosts`)
-    throw new ProviderError('Transient', `${title}: ${oneLine(cause instanceof Error ? cause.message : String(cause))}`)
+    throw new ProviderError('Transient', `${title}: ${oneLine(errorMessage(cause))}`)
   } finally {
     clearTimeout(timer)
     client.destroy()

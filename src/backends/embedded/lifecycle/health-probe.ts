@@ -1,5 +1,7 @@
 /** One health check of a control plane: GET /readyz over verified TLS. */
+
 import { Agent, type RequestOptions, request } from 'node:https'
+import { errorMessage } from '../../../base/error-message.ts'
 import type { ProbeResult } from '../../backend.ts'
 import type { Credentials } from '../launcher.ts'
 import { systemErrorCode } from '../records/atomic-file.ts'
@@ -23,7 +25,7 @@ export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
         return status === 200 ? { healthy: true } : { healthy: false, message: `/readyz answers ${status}` }
       } catch (error) {
         if (signal.aborted) return { healthy: false, message: `/readyz did not answer within ${timeoutMs / 1000} s` }
-        return { healthy: false, message: `/readyz: ${error instanceof Error ? error.message : String(error)}` }
+        return { healthy: false, message: `/readyz: ${errorMessage(error)}` }
       }
     },
     close: () => agent.destroy(),

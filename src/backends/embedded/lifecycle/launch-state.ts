@@ -1,4 +1,5 @@
 /** Member states reported by a launcher, and the mapping from system errors to them. */
+import { errorMessage } from '../../../base/error-message.ts'
 import { systemErrorCode } from '../records/atomic-file.ts'
 import type { MemberRecord, Storage } from '../records/member-record.ts'
 
@@ -51,7 +52,7 @@ const fullHost: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'EN
 
 export function describeLaunchError(error: unknown, path: string, nodePath: string): LaunchState {
   const code = systemErrorCode(error) ?? 'StartFailed'
-  const text = error instanceof Error ? error.message : String(error)
+  const text = errorMessage(error)
   if (code !== 'ENOENT') {
     const state = fullHost.has(code) ? 'Unschedulable' : 'Failed'
     return { state, code, message: adviceOf[code]?.(path) ?? text }

@@ -1,4 +1,5 @@
 /** Why a control plane could not start, by error code, in words that say what to do. Loaded by members: nothing heavy. */
+import { errorMessage } from '../../../base/error-message.ts'
 import type { FailureCode, MemberRecord } from '../records/member-record.ts'
 import { memberFile } from '../records/member-record.ts'
 
@@ -80,5 +81,5 @@ function portTaken({ host, port, everReady }: MemberRecord): string {
 }
 
 function textOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error)
+  return errorMessage(error)
 }

@@ -1,6 +1,8 @@
 /** Answers the launcher inside a shared process; see `shared-protocol.ts`. */
+
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'
+import { errorMessage } from '../../../base/error-message.ts'
 import type { HostedMemberSet } from './hosted-members.ts'
 import { parseMemberRequest } from './shared-protocol.ts'
 
@@ -22,7 +24,7 @@ export function createControlServer(options: ControlServerOptions): Server {
     if (options.isEnding()) return send(response, { status: 503, body: { message: 'this process ends' } })
     const refuse = (error: unknown): Answer => {
       options.onError(error, `${request.method} ${request.url}`)
-      return { status: 422, body: { message: error instanceof Error ? error.message : String(error) } }
+      return { status: 422, body: { message: errorMessage(error) } }
     }
     answer(request, options.members)
       .catch(refuse)

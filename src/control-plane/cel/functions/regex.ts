@@ -1,5 +1,7 @@
 /** Patterns of rules are RE2: time linear in the text, whatever the pattern. */
+
 import type { RE2JS } from 're2js'
+import { errorMessage } from '../../../base/error-message.ts'
 import { compileRe2, remembering } from '../../re2.ts'
 import { CelError } from '../cel-error.ts'
 
@@ -12,6 +14,6 @@ function compile(pattern: string): RE2JS {
   try {
     return compileRe2(pattern)
   } catch (error) {
-    throw new CelError(error instanceof Error ? error.message : String(error))
+    throw new CelError(errorMessage(error))
   }
 }

@@ -1,4 +1,5 @@
 /** Runs an asynchronous check with a timeout. */
+import { errorMessage } from '../../../base/error-message.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import { UnusableSecret } from '../../../kube/cluster-secret.ts'
 import { isKubeError } from '../../../kube/errors.ts'
@@ -33,7 +34,7 @@ export function inTime(
   })
   const found = run(AbortSignal.any([signal, time.signal])).catch((error: unknown) => {
     if (!isExpected(error) && !signal.aborted) log.error({ err: error }, 'a health check failed')
-    return error instanceof Error ? error.message : String(error)
+    return errorMessage(error)
   })
   return {
     result: Promise.race([found, over.promise]).finally(cancelTimer),

@@ -9,8 +9,10 @@
  * | `retire-at` | when the replacement in progress ends |
  * | `rotate` | written by an administrator to ask for a replacement: how long both CAs are trusted |
  */
+
 import { createPrivateKey, X509Certificate } from 'node:crypto'
 import { formatTimestamp, parseTimestamp } from '../../../api/timestamp.ts'
+import { errorMessage } from '../../../base/error-message.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ConfigError } from '../../../config.ts'
 
@@ -62,7 +64,7 @@ export function parseAuthority(entries: Entries, place: string): Authority {
     const others = rest.filter((cert) => cert !== current?.cert)
     return omitUndefined({ current, successor, others, retireAt: parseTimestamp(entries['retire-at']?.trim()) })
   } catch (cause) {
-    const why = cause instanceof Error ? cause.message : String(cause)
+    const why = errorMessage(cause)
     const fix = 'restore ca.crt and ca.key, or delete both to get a new CA'
     throw new ConfigError(`cannot use the CA in ${place}: ${why}; ${fix}`, { cause })
   }

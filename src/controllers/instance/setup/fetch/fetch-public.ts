@@ -3,9 +3,11 @@
  * connection goes to an address of that very answer, so that a name which changes between check and use gains nothing.
  * A proxy looks the name up again, so its own rules must keep it from private addresses.
  */
+
 import type { LookupAddress } from 'node:dns'
 import { lookup as dnsLookup } from 'node:dns/promises'
 import { isIP, type LookupFunction } from 'node:net'
+import { errorMessage } from '../../../../base/error-message.ts'
 import type { Clock } from '../../../../kube/clock.ts'
 import { hostOf } from '../../../../net/proxy.ts'
 import { environmentProxy, type OutsideResponse, RequestError, request } from '../../../../net/request.ts'
@@ -94,7 +96,7 @@ function explained(error: unknown, signal: AbortSignal): FetchResult {
   if (error instanceof RequestError && error.tooLarge)
     return { state: 'refused', reason: `the answer is larger than ${MAX_BODY_BYTES / 1024 / 1024} MiB` }
   const late = `no whole answer within ${FETCH_TIMEOUT_MS / 1000} s`
-  const reason = error instanceof Error ? error.message : String(error)
+  const reason = errorMessage(error)
   return { state: 'unreachable', reason: signal.aborted ? late : reason }
 }
 
