@@ -111,7 +111,7 @@ module.exports = {
         '^src/api/duration\\.ts$',
         '^src/client/',
         '^src/up/',
-        '^src/operator/(operator\\.ts$|start/)',
+        '^src/operator/(operator\\.ts$|start/|tls/)',
         '^src/config\\.ts$',
         '^src/main\\.ts$',
         '^src/version\\.ts$',
