@@ -6,12 +6,11 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { ApiError } from '../errors.ts'
+import { updateWithRetry } from '../server/update-with-retry.ts'
 import type { ClusterServices } from './cluster-services.ts'
 import { acceptedGroups, requireStorable } from './refusals.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
-
-const ATTEMPTS = 8
 
 /** Stores the settings without changing any node. @throws ApiError */
 export async function keepSettings(
@@ -29,38 +28,21 @@ export async function writeSettings(
   asked: SettingsCheck,
   allow: (current: ManagedCluster) => Promise<void> | void,
 ): Promise<ManagedCluster> {
-  const { name, uid } = cluster.metadata
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    const current = await services.clusters.read(name)
-    // A different UID means the cluster was recreated.
-    if (current === undefined || current.metadata.uid !== uid) throw new ApiError('cluster_not_found')
+  const { deps, clusters } = services
+  const latest = await clusters.read(cluster.metadata.name)
+  if (latest?.metadata.uid !== cluster.metadata.uid) throw new ApiError('cluster_not_found')
+  const tooFast = 'The cluster is changing too fast'
+  return updateWithRetry({ read: clusters.read, notFound: 'cluster_not_found', tooFast }, latest, async (current) => {
     await allow(current)
-    const written = await tryWrite(services, current, await acceptedGroups(services, current, asked))
-    if (written !== undefined) return written
-  }
-  throw new ApiError('conflict_retryable', {
-    error: 'The cluster is changing too fast',
-    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
-  })
-}
-
-/** Undefined on a write conflict. */
-async function tryWrite(
-  { deps, clusters }: Stores,
-  current: ManagedCluster,
-  nodeGroups: ManagedCluster['spec']['nodeGroups'],
-): Promise<ManagedCluster | undefined> {
-  const patch = fencedPatch(current, { spec: { ...current.spec, nodeGroups } })
-  if (patch === undefined) return current
-  try {
-    const written = await deps.client.patch(MANAGED_CLUSTERS, refOf(current), patch)
+    const nodeGroups = await acceptedGroups(services, current, asked)
+    const patch = fencedPatch(current, { spec: { ...current.spec, nodeGroups } })
+    if (patch === undefined) return current
+    const written = await deps.client.patch(MANAGED_CLUSTERS, refOf(current), patch).catch((error: unknown) => {
+      throw isKubeError(error, 'Invalid', 'BadRequest') ? invalid(error.details.causes) : error
+    })
     clusters.wrote(written)
     return written
-  } catch (error) {
-    if (isKubeError(error, 'Conflict')) return undefined
-    if (isKubeError(error, 'Invalid', 'BadRequest')) throw invalid(error.details.causes)
-    throw error
-  }
+  })
 }
 
 function invalid(causes: readonly { message?: string; field?: string }[] = []): ApiError {

@@ -7,14 +7,13 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { refOf } from '../../kube/client/request-path.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import { fenceOf } from '../../kube/fenced-patch.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { ApiError } from '../errors.ts'
+import { updateWithRetry } from '../server/update-with-retry.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'operations'>
 
-const ATTEMPTS = 8
 const MAX_REASON = 1_000
 
 /** `why` is recorded on the operation. @throws ApiError `operation_not_found`, `operation_ended`, `conflict_retryable` */
@@ -33,26 +32,24 @@ interface Change {
   readonly annotations?: Readonly<Record<string, string>>
 }
 
-async function setTrue(
-  services: Stores,
-  operation: NodeOperation,
-  { field: what, annotations }: Change,
-): Promise<NodeOperation> {
-  const { name, uid } = operation.metadata
-  let current: NodeOperation | undefined = operation
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    // A different UID means a different operation.
-    if (current === undefined || current.metadata.uid !== uid) throw new ApiError('operation_not_found')
-    if (hasEnded(current)) throw endedAlready(current)
-    if (current.spec[what]) return current
-    const written = await tryWrite(services, current, omitUndefined({ spec: { [what]: true }, annotations }))
-    if (written !== undefined) return written
-    current = await services.operations.read(name)
-  }
-  throw new ApiError('conflict_retryable', {
-    error: 'The operation is changing too fast',
-    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
-  })
+function setTrue({ deps, operations }: Stores, operation: NodeOperation, change: Change): Promise<NodeOperation> {
+  const { field, annotations } = change
+  const tooFast = 'The operation is changing too fast'
+  return updateWithRetry(
+    { read: operations.read, notFound: 'operation_not_found', tooFast },
+    operation,
+    async (current) => {
+      if (hasEnded(current)) throw endedAlready(current)
+      if (current.spec[field]) return current
+      const body = {
+        metadata: omitUndefined<ObjectMeta>({ ...fenceOf(current), annotations }),
+        spec: { [field]: true },
+      }
+      const written = await deps.client.patch(NODE_OPERATIONS, refOf(current), { type: 'merge', body })
+      operations.wrote(written)
+      return written
+    },
+  )
 }
 
 export function endedAlready({ metadata, status }: NodeOperation): ApiError {
@@ -61,22 +58,4 @@ export function endedAlready({ metadata, status }: NodeOperation): ApiError {
     detail: `Operation ${metadata.name} is ${status?.phase}${why}`,
     field: 'name',
   })
-}
-
-/** Undefined on a write conflict. */
-async function tryWrite(
-  { deps, operations }: Stores,
-  current: NodeOperation,
-  { spec, annotations }: { readonly spec: object; readonly annotations?: Record<string, string> },
-): Promise<NodeOperation | undefined> {
-  try {
-    const body = { metadata: omitUndefined<ObjectMeta>({ ...fenceOf(current), annotations }), spec }
-    const written = await deps.client.patch(NODE_OPERATIONS, refOf(current), { type: 'merge', body })
-    operations.wrote(written)
-    return written
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) throw new ApiError('operation_not_found')
-    if (isKubeError(error, 'Conflict')) return undefined
-    throw error
-  }
 }
