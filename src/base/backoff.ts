@@ -1,19 +1,41 @@
-/** Growing delay after failures in a row: `min(base * multiplier^(n-1), max)`. */
+/** Exponential backoff: `min(base * multiplier^(failures - 1), max)`, with optional jitter. */
+
+/** Returns a number in [0, 1), like `Math.random`. */
+export type Random = () => number
 
 export interface BackoffOptions {
-  /** Delay after the first failure, milliseconds. Default 5 s. */
+  /** The delay after the first failure. */
   readonly baseMs: number
-  /** Factor per further failure, at least 1. Default 2. */
-  readonly multiplier: number
-  /** Longest delay, milliseconds. Default 2 min. */
+  /** The factor for each further failure, at least 1. Defaults to 2. */
+  readonly multiplier?: number
   readonly maxMs: number
+  /** Takes up to half off each delay, so that clients do not all retry at once. Without it there is no jitter. */
+  readonly random?: Random
 }
 
-export const DEFAULT_BACKOFF: BackoffOptions = { baseMs: 5_000, multiplier: 2, maxMs: 120_000 }
+export const DEFAULT_BACKOFF = { baseMs: 5_000, multiplier: 2, maxMs: 120_000 }
 
-/** How long to wait after the `failures`-th failure in a row: 5, 10, 20, 40, 80, 120, 120 ... s by default; 0 for none. */
-export function backoffDelayMs(failures: number, options: BackoffOptions = DEFAULT_BACKOFF): number {
-  if (failures <= 0) return 0
-  // Infinity is fine: it is cut by the maximum, so a huge multiplier never gives a negative or a missing delay.
-  return Math.min(options.baseMs * options.multiplier ** (failures - 1), options.maxMs)
+/** Returns the delay after `failures` failures in a row, or 0 if there was none. */
+export function backoffMs(failures: number, options: BackoffOptions = DEFAULT_BACKOFF): number {
+  const { baseMs, multiplier = 2, maxMs, random } = options
+  // The power can overflow to Infinity, which the maximum cuts. Only 0 * Infinity would not be a number.
+  if (failures <= 0 || baseMs === 0) return 0
+  const full = Math.min(baseMs * multiplier ** (failures - 1), maxMs)
+  return random === undefined ? full : full * (0.5 + random() / 2)
+}
+
+export interface Backoff {
+  /** Counts a failure and returns the delay in milliseconds. */
+  next(): number
+  reset(): void
+}
+
+export function createBackoff(options: BackoffOptions): Backoff {
+  let failures = 0
+  return {
+    next: () => backoffMs(++failures, options),
+    reset: () => {
+      failures = 0
+    },
+  }
 }

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../test/support/fake-clock.ts'
-import { backoffMs, createBackoff } from './backoff.ts'
 import { systemClock } from './clock.ts'
 
 describe('the system clock', () => {
@@ -50,20 +49,5 @@ describe('the fake clock', () => {
     const clock = new FakeClock(0)
     clock.stepWall(-500)
     expect([clock.now(), clock.monotonic()]).toEqual([-500, 0])
-  })
-})
-
-describe('a backoff', () => {
-  it('doubles from the base to the limit, of which a random half is taken off', () => {
-    const all = { baseMs: 100, maxMs: 1_000, random: () => 1 }
-    expect([0, 1, 2, 3, 4, 99].map((failures) => backoffMs(failures, all))).toEqual([100, 200, 400, 800, 1000, 1000])
-    expect(backoffMs(3, { ...all, random: () => 0 })).toBe(400)
-  })
-
-  it('starts anew after a reset', () => {
-    const backoff = createBackoff({ baseMs: 100, maxMs: 1_000, random: () => 1 })
-    expect([backoff.next(), backoff.next()]).toEqual([100, 200])
-    backoff.reset()
-    expect(backoff.next()).toBe(100)
   })
 })

@@ -43,3 +43,14 @@ export class KubeError extends Error {
 export function isKubeError(error: unknown, ...codes: KubeErrorCode[]): error is KubeError {
   return error instanceof KubeError && (codes.length === 0 || codes.includes(error.code))
 }
+
+/** Awaits a conditional write. Returns false if the object was changed or deleted first; the next reconcile decides again. */
+export async function ignoreLostRace(write: () => Promise<unknown>): Promise<boolean> {
+  try {
+    await write()
+    return true
+  } catch (error) {
+    if (isKubeError(error, 'Conflict', 'NotFound')) return false
+    throw error
+  }
+}

@@ -1,6 +1,6 @@
 /** When a member is probed: once per interval, at an offset of its own, so that probes of many members never come in a burst. */
 
-import { fnv1a } from '../../base/fnv1a.ts'
+import { fnv1a32 } from '../../base/fnv.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ProbeEvidence } from './observed.ts'
 
@@ -15,7 +15,7 @@ export const DEFAULT_PROBE_POLICY: ProbePolicy = { intervalMs: 30_000, failureTh
 
 /** The first slot of the member after `after`. Slots lie one interval apart, at an offset drawn from the UID. */
 export function nextProbeAt(uid: string, intervalMs: number, after: number): number {
-  const offset = fnv1a(uid) % intervalMs
+  const offset = fnv1a32(uid) % intervalMs
   return Math.floor((after - offset) / intervalMs) * intervalMs + offset + intervalMs
 }
 

@@ -3,7 +3,7 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import type { Receiver } from '../../api/v1alpha1/notifications.ts'
-import { backoffDelayMs } from '../../base/backoff.ts'
+import { backoffMs } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { note } from '../nodes/run/step.ts'
 import type { Note, Plan } from '../plan.ts'
@@ -120,7 +120,7 @@ function settle(delivery: Delivery, result: SendResult | undefined, now: number)
   if (now - delivery.queuedAt >= RETRY_HOURS * HOUR_MS)
     return { warning: dropped(delivery, `still failing after ${RETRY_HOURS} hours: ${result.error}`) }
   const failures = delivery.failures + 1
-  const delayMs = Math.max(backoffDelayMs(failures), Math.min(result.retryAfterMs ?? 0, HOUR_MS))
+  const delayMs = Math.max(backoffMs(failures), Math.min(result.retryAfterMs ?? 0, HOUR_MS))
   return { kept: { ...delivery, failures, dueAt: now + delayMs, lastError: result.error } }
 }
 

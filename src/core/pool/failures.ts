@@ -8,7 +8,7 @@
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterPool, CreationFailure } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { backoffDelayMs } from '../../base/backoff.ts'
+import { backoffMs } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Member } from './member.ts'
 import type { SpecHashState } from './observed.ts'
@@ -46,7 +46,7 @@ export function accountFailures(input: FailureInput): FailureAccount {
   if (consecutive === 0) return { consecutive, records, fresh }
   const recorded = status?.nextAttemptAt === undefined ? undefined : parseTimestamp(status.nextAttemptAt)
   // Rounded up: times on the wire have whole seconds, a pause must not end early, and every pass tells the same moment.
-  const pausedUntil = Math.ceil((now + backoffDelayMs(consecutive, options.backoff)) / 1000) * 1000
+  const pausedUntil = Math.ceil((now + backoffMs(consecutive, options.backoff)) / 1000) * 1000
   const nextAttemptAt = fresh.length > 0 ? pausedUntil : (recorded ?? now)
   const lastReason = reasonText(fresh.at(-1)) ?? status?.lastFailureReason
   return omitUndefined({ consecutive, records, fresh, nextAttemptAt, lastReason })

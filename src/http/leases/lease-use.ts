@@ -7,9 +7,9 @@
  */
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { backoffMs, type Random } from '../../base/backoff.ts'
 import { type ActivityWriter, recordPauseMs, usedStatus } from '../../core/lease/idle.ts'
 import { isOver } from '../../core/lease/lease-state.ts'
-import { backoffMs, type Random } from '../../kube/backoff.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { ApiError } from '../errors.ts'
@@ -203,7 +203,7 @@ class UsedLease {
     if (this.#failures === 0)
       log.warn({ lease: this.#name, err: error }, 'use of a lease cannot be stored, trying again')
     const maxMs = Math.min(LONGEST_RETRY_MS, this.#patienceMs())
-    this.#storeAfter(backoffMs(this.#failures, { baseMs: RETRY_MS, maxMs, random }))
+    this.#storeAfter(backoffMs(this.#failures + 1, { baseMs: RETRY_MS, maxMs, random }))
     this.#failures += 1
   }
 }

@@ -1,6 +1,6 @@
 /** A cache of one kind, kept in sync with the API server, with change notifications. */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { Random } from '../backoff.ts'
+import type { Random } from '../../base/backoff.ts'
 import type { KubeClient } from '../client/client.ts'
 import { type Clock, systemClock } from '../clock.ts'
 import { isKubeError } from '../errors.ts'

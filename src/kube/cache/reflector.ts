@@ -9,8 +9,8 @@
  *   failed  -> wait (100 ms growing to 30 s, jittered), then as above
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { type Backoff, createBackoff, type Random } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type Backoff, createBackoff, type Random } from '../backoff.ts'
 import type { KubeClient, ListResult, WatchEvent } from '../client/client.ts'
 import { WatchEventError } from '../client/response-error.ts'
 import type { Clock } from '../clock.ts'

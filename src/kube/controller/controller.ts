@@ -8,7 +8,7 @@
  *
  * This loop is the only place that reports a failed pass, with one line.
  */
-import { backoffMs, type Random } from '../backoff.ts'
+import { backoffMs, type Random } from '../../base/backoff.ts'
 import type { Clock } from '../clock.ts'
 import { isKubeError, type KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
@@ -152,7 +152,7 @@ class QueueController {
     const before = this.#conflicts.get(key) ?? 0
     this.#conflicts.set(key, before + 1)
     const random = this.#options.random ?? Math.random
-    this.#queue.addAfter(key, backoffMs(before, { ...CONFLICT_WAIT, random }))
+    this.#queue.addAfter(key, backoffMs(before + 1, { ...CONFLICT_WAIT, random }))
     this.#log.debug({ key, code: error.code, conflicts: before + 1 }, 'write conflict; retrying')
     return 'conflict'
   }

@@ -9,9 +9,9 @@
  * - get, done: a worker takes and finishes a key
  * - forget: resets a key's backoff
  */
-import { backoffMs, type Random } from '../backoff.ts'
+import { backoffMs, type Random } from '../../base/backoff.ts'
+import { createTokenBucket } from '../../base/token-bucket.ts'
 import { type Clock, systemClock } from '../clock.ts'
-import { createTokenBucket } from '../token-bucket.ts'
 
 export interface WorkQueue {
   add(key: string): void
@@ -86,7 +86,7 @@ class KeyedQueue implements WorkQueue {
       maxMs: options.maxDelayMs ?? 60_000,
       random: options.random ?? Math.random,
     }
-    this.#delayOf = (failures) => backoffMs(failures, backoff)
+    this.#delayOf = (failures) => backoffMs(failures + 1, backoff)
     const now = (): number => this.#clock.monotonic()
     this.#globalDelay = createTokenBucket(options.retriesPerSecond ?? 20, options.retryBurst ?? 200, now)
   }

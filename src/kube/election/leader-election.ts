@@ -7,7 +7,7 @@
  *   shutdown  -> the same signal aborts, the Lease is renewed until the work has ended, then released, so that the next
  *                leader starts at once and never beside work that is still ending
  */
-import type { Random } from '../backoff.ts'
+import type { Random } from '../../base/backoff.ts'
 import type { KubeClient } from '../client/client.ts'
 import type { Clock } from '../clock.ts'
 import { isKubeError } from '../errors.ts'

@@ -2,8 +2,9 @@
  * Paces Event writes so that they do not compete with real work: they wait briefly for a quiet moment, then go one at a
  * time.
  */
+
+import { createTokenBucket } from '../../base/token-bucket.ts'
 import type { Clock } from '../clock.ts'
-import { createTokenBucket } from '../token-bucket.ts'
 
 /** This long without a new Event counts as quiet. */
 const CALM_MS = 100

@@ -7,13 +7,13 @@
  */
 import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
+import { createBackoff, type Random } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { createBackoff, type Random } from '../backoff.ts'
+import { createKeyedLimit } from '../../base/token-bucket.ts'
 import type { KubeClient } from '../client/client.ts'
 import type { Clock } from '../clock.ts'
 import { isKubeError } from '../errors.ts'
 import { type Log, silentLog } from '../log.ts'
-import { createEventBudget } from './event-budget.ts'
 import { createEventPace, type EventPace } from './event-pace.ts'
 
 interface EventContent {
@@ -107,7 +107,10 @@ class Recorder implements EventRecorder {
     this.#log = options.log ?? silentLog
     this.#names = Math.floor((options.random ?? Math.random)() * 1_000_000)
     this.#pace = createEventPace(options.clock)
-    this.#allows = createEventBudget(options.clock, options.burst ?? 25)
+    // Each object has its own limit, so that one object in a loop cannot fill the store.
+    const rate = { perSecond: 1 / 300, burst: options.burst ?? 25, maxKeys: 4096 }
+    const waitMs = createKeyedLimit(rate, () => options.clock.monotonic())
+    this.#allows = (subject) => waitMs(subject) === 0
   }
 
   record(about: EventSubject, content: EventContent): void {

@@ -5,7 +5,7 @@ import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alph
 import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
-import { fnv1a } from '../../../base/fnv1a.ts'
+import { fnv1a32 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
@@ -140,7 +140,7 @@ function withReplacements(facts: RunFacts, members: readonly Member[]): Ledger {
 function replacementFor({ observed }: RunFacts, { name, group, zone, machine, node }: Member): Replacement {
   const { metadata } = observed.cluster
   const suffix = [name, node?.uid ?? machine?.id]
-    .map((seed) => fnv1a(`${seed} ${metadata.uid}`).toString(36).slice(-5))
+    .map((seed) => fnv1a32(`${seed} ${metadata.uid}`).toString(36).slice(-5))
     .join('')
   const { affinityGroups, ...settings } = (machine ?? aliveIn(observed, group)[0]?.machine)?.settings ?? {}
   return omitUndefined({

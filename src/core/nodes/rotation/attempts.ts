@@ -7,7 +7,7 @@ import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.t
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
-import { fnvHash } from '../../../base/fnv-hash.ts'
+import { fnv1a64 } from '../../../base/fnv.ts'
 import { missingData } from '../limits/problem.ts'
 import { hasEnded } from '../run/operation-status.ts'
 import { momentOf } from '../run/run-facts.ts'
@@ -28,7 +28,7 @@ export type Attempts = Pick<PolicyStatus, 'target' | 'targetSince' | 'attempt'>
 
 /** Deterministic, so that a crash between creating an operation and recording it creates no second one. */
 export const attemptName = ({ target, targetSince, attempt }: Attempts, ahead: 0 | 1): string =>
-  `auto-${fnvHash(targetSince + target).slice(0, 10)}-${(attempt?.number ?? 0) + ahead}`
+  `auto-${fnv1a64(targetSince + target).slice(0, 10)}-${(attempt?.number ?? 0) + ahead}`
 
 /** Records an operation that has appeared or ended. */
 export function trackAttempt(observed: RotationObserved, attempts: Attempts, now: number): Attempts['attempt'] {
@@ -65,7 +65,7 @@ function endOf(
 function readingOf({ cluster, members }: RotationObserved): string {
   const wanted = new Map(cluster.spec.nodeGroups.map(({ name, settings }) => [name, settings]))
   const differences = members.flatMap(({ group, machine }) => settingsDrift(machine?.settings, wanted.get(group) ?? {}))
-  return fnvHash([...new Set(differences)].sort().join('\n'))
+  return fnv1a64([...new Set(differences)].sort().join('\n'))
 }
 
 /** A provider that accepts a setting and reports another, perhaps in another spelling, would do so after every restart. */

@@ -7,7 +7,7 @@ import { type Draft, ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import { MANAGED_CLUSTERS } from '../../../api/v1alpha1/resources.ts'
-import { fnvHash } from '../../../base/fnv-hash.ts'
+import { fnv1a64 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Freeze } from '../model.ts'
 
@@ -60,7 +60,7 @@ export const requestedFreezeName = (
   identity: string,
 ): string => {
   const plain = freezeName(cluster, 'freeze')
-  const personal = `${plain}.${fnvHash(identity).slice(0, 10)}`
+  const personal = `${plain}.${fnv1a64(identity).slice(0, 10)}`
   const named = (name: string) => triggers.find(({ metadata }) => metadata.name === name)
   const first = named(plain)
   return named(personal) !== undefined || (first !== undefined && !isRequestedBy(first, identity)) ? personal : plain

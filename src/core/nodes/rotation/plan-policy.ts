@@ -9,7 +9,7 @@ import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
-import { fnvHash } from '../../../base/fnv-hash.ts'
+import { fnv1a64 } from '../../../base/fnv.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../cluster/held-cluster.ts'
 import { missingData, type Problem } from '../limits/problem.ts'
@@ -85,7 +85,7 @@ function attemptsOf(observed: RotationObserved, now: number): Attempts {
   const { mode, version, maxNodeAge } = spec.policy
   const settings = Object.fromEntries(spec.nodeGroups.map((group) => [group.name, group.settings]))
   const restarts = restartsAutomatically(observed.cluster) && { restarts: true }
-  const target = fnvHash(canonicalJson({ uid: metadata.uid, mode, version, maxNodeAge, settings, ...restarts }))
+  const target = fnv1a64(canonicalJson({ uid: metadata.uid, mode, version, maxNodeAge, settings, ...restarts }))
   const before = status?.policy
   if (before?.target !== target) return { target, targetSince: formatTimestamp(now) }
   return omitUndefined<Attempts>({

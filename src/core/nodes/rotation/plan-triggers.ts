@@ -7,7 +7,7 @@ import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { canonicalJson } from '../../../base/canonical-json.ts'
-import { fnvHash } from '../../../base/fnv-hash.ts'
+import { fnv1a64 } from '../../../base/fnv.ts'
 import type { Note } from '../../plan.ts'
 import { note } from '../run/step.ts'
 import { isTriggerFor, triggerCluster, triggerKind } from './freeze.ts'
@@ -15,7 +15,7 @@ import type { RotationAction, RotationObserved, RotationStep } from './model.ts'
 import { parseRotateTrigger } from './parse-trigger.ts'
 import { jsonAnnotation, renderRotation, requestedRotations } from './rotate-request.ts'
 
-const revisionOf = ({ metadata, data = {} }: ConfigMap): string => `${metadata.uid}/${fnvHash(canonicalJson(data))}`
+const revisionOf = ({ metadata, data = {} }: ConfigMap): string => `${metadata.uid}/${fnv1a64(canonicalJson(data))}`
 
 /** Last written first. */
 export const pendingTriggers = (cluster: ManagedCluster, triggers: readonly ConfigMap[]): ConfigMap[] =>
@@ -38,7 +38,7 @@ export function planTriggers(observed: RotationObserved, now: number): RotationS
   if (refusal !== undefined) return refuse(trigger, refusal.message)
   const { name, uid, resourceVersion } = trigger.metadata
   const metadata = {
-    name: `rotate-${fnvHash(`${resourceVersion}/${uid}`).slice(0, 12)}`,
+    name: `rotate-${fnv1a64(`${resourceVersion}/${uid}`).slice(0, 12)}`,
     annotations: { [Annotation.requestedBy]: `configmap/${name}` },
   }
   const operation = renderRotation(observed.cluster, metadata, parsed.request, {
