@@ -5,13 +5,15 @@
  *   churn       -> the same, each lease given back at once, so that 50 members a second are destroyed and made as well
  *   queue       -> leases wait, capacity comes, steadily and ten at once: from a Ready member to the lease that is bound to it
  *   expiry      -> many leases live, some end: from `expiresAt` to Expired
- * `--baseline <commit>`: the CPU time of a lease under load beside that of this commit, at most a tenth above.
- * Arguments: `--rate`, `--seconds`, `--leases` (living ones of the expiry part), `--only burst|load|churn|queue|expiry`, `--profile <folder>`.
+ * `--baseline <commit>` compares load and burst with that commit, and exits with 1 if a figure misses `BOUNDS`.
+ * Other arguments: `--rate`, `--seconds`, `--rounds`, `--leases` (live leases in the expiry part), `--only <part,part>`,
+ * `--profile <folder>`, `--root <checkout>` (whose operator and API server are measured).
  */
 import { loadavg } from 'node:os'
+import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { createFakeKobe, type FakeKobe, type FakeOperator } from '../test/support/fake-kobe/fake-kobe.ts'
-import { compareWithBaseline } from './support/beside-baseline.ts'
+import type { FakeKobe, FakeOperator } from '../test/support/fake-kobe/fake-kobe.ts'
+import { type Bound, compareWithBaseline } from './support/beside-baseline.ts'
 import { measureBurst } from './support/lease-burst.ts'
 import { measureExpiry } from './support/lease-expiry.ts'
 import { measureLoad } from './support/lease-load.ts'
@@ -20,7 +22,9 @@ import { measureQueue } from './support/lease-queue.ts'
 const { values } = parseArgs({
   options: {
     rate: { type: 'string', default: '50' },
-    seconds: { type: 'string', default: '30' },
+    seconds: { type: 'string' },
+    rounds: { type: 'string', default: '3' },
+    root: { type: 'string', default: join(import.meta.dirname, '..') },
     leases: { type: 'string', default: '10000' },
     only: { type: 'string' },
     profile: { type: 'string' },
@@ -28,7 +32,10 @@ const { values } = parseArgs({
   },
 })
 
-const asked = { rate: Number(values.rate), seconds: Number(values.seconds) }
+const asked = {
+  rate: Number(values.rate),
+  seconds: Number(values.seconds ?? (values.baseline === undefined ? 30 : 10)),
+}
 
 type Part = (kobe: FakeKobe, operator: FakeOperator) => Promise<object>
 const PARTS: Readonly<Record<string, Part>> = {
@@ -40,9 +47,15 @@ const PARTS: Readonly<Record<string, Part>> = {
 }
 
 async function measureAll(): Promise<void> {
+  const only = values.only?.split(',') ?? Object.keys(PARTS)
+  const unknown = only.find((name) => !(name in PARTS))
+  if (unknown !== undefined) throw new Error(`--only ${unknown}: the parts are ${Object.keys(PARTS).join(', ')}`)
+  const { createFakeKobe }: typeof import('../test/support/fake-kobe/fake-kobe.ts') = await import(
+    join(values.root, 'test/support/fake-kobe/fake-kobe.ts')
+  )
   const figures: Record<string, object> = {}
   for (const [name, measure] of Object.entries(PARTS)) {
-    if (values.only !== undefined && values.only !== name) continue
+    if (!only.includes(name)) continue
     console.error(`${name} ...`)
     const execArgv = values.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${values.profile}`]
     await using kobe = await createFakeKobe({ execArgv })
@@ -54,17 +67,48 @@ async function measureAll(): Promise<void> {
 }
 
 interface Printed {
-  readonly load: { readonly operatorCpuMsPerLease: number; readonly hostCpuMsPerLease: number }
+  readonly load: Awaited<ReturnType<typeof measureLoad>>
+  readonly burst: Awaited<ReturnType<typeof measureBurst>>
 }
 
-function compare(baseline: string): number {
-  const args = ['--only', 'load', '--rate', values.rate, '--seconds', '10']
-  const figures = (printed: unknown) => {
-    const { operatorCpuMsPerLease, hostCpuMsPerLease } = (printed as Printed).load
-    return { operatorCpuMsPerLease, hostCpuMsPerLease }
+/** The bounds are those that Kobe keeps against release 3a7d871. */
+const BOUNDS: Readonly<Record<string, Bound>> = {
+  cpuMsPerLease: { ratio: 0.6 },
+  operatorCpuMsPerLease: {},
+  hostCpuMsPerLease: {},
+  cpuMsPerRelease: {},
+  writesPerLease: { value: 6 },
+  refused: { value: 0 },
+  p50Ms: {},
+  p99Ms: { ratio: 0.5 },
+  burstMs: { ratio: 0.5 },
+}
+
+function figuresOf(printed: unknown): Record<string, number> {
+  const { load, burst } = printed as Printed
+  const { operatorCpuMsPerLease, hostCpuMsPerLease, cpuMsPerRelease, refused, postToKubeconfigMs } = load
+  return {
+    cpuMsPerLease: Math.round((operatorCpuMsPerLease + hostCpuMsPerLease) * 10) / 10,
+    operatorCpuMsPerLease,
+    hostCpuMsPerLease,
+    cpuMsPerRelease,
+    writesPerLease: load.writesPerLease.lease,
+    refused,
+    p50Ms: postToKubeconfigMs.p50,
+    p99Ms: postToKubeconfigMs.p99,
+    burstMs: burst.tookMs,
   }
-  return compareWithBaseline({ name: 'leases', args, baseline, rounds: 3, figures })
 }
 
 if (values.baseline === undefined) await measureAll()
-else process.exitCode = compare(values.baseline)
+else {
+  process.exitCode = compareWithBaseline({
+    name: 'leases',
+    args: ['--only', 'load,burst', '--rate', values.rate, '--seconds', String(asked.seconds)],
+    baseline: values.baseline,
+    rounds: Number(values.rounds),
+    sharesScript: true,
+    figures: figuresOf,
+    bounds: BOUNDS,
+  })
+}

@@ -8,12 +8,12 @@ import { summarize } from './statistics.ts'
 
 const BURST = 300
 
-export async function measureBurst(kobe: FakeKobe, operator: FakeOperator): Promise<object> {
+export async function measureBurst(kobe: FakeKobe, operator: FakeOperator) {
   const first = await measure(kobe, operator, 'burst-first')
   return { ...(await measure(kobe, operator, 'burst')), first }
 }
 
-async function measure(kobe: FakeKobe, operator: FakeOperator, pool: string): Promise<object> {
+async function measure(kobe: FakeKobe, operator: FakeOperator, pool: string) {
   await kobe.makePool(pool, { scaling: { minReady: BURST, maxClusters: BURST + 20 } })
   await kobe.untilReady(pool, BURST, 150_000)
   const operatorCpu = async () => (await operator.figures()).cpuMs

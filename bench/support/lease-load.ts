@@ -24,7 +24,7 @@ export interface Load {
   readonly churn: boolean
 }
 
-export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: Load): Promise<object> {
+export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: Load) {
   const { rate, seconds, churn } = load
   const count = rate * seconds
   const warm = churn ? CHURN_WARM : count + SPARE
@@ -51,7 +51,9 @@ export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: 
   const cpu = { operator: figures.cpuMs - cpuBefore, host: (await kobe.hostCpuMs()) - hostBefore }
   if (!churn) await Promise.all(asked.map(({ id }) => release(operator, id)))
   await untilNoneIsLeft(kobe)
-  const whole = merge(figures, await operator.figures())
+  const last = await operator.figures()
+  const releaseCpu = last.cpuMs - figures.cpuMs + (await kobe.hostCpuMs()) - hostBefore - cpu.host
+  const whole = merge(figures, last)
   const postMs = asked.flatMap(({ ms }) => ms ?? [])
   const { perLease, byKind } = writesPer(whole, count)
   return {
@@ -59,13 +61,15 @@ export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: 
     perSecond: Math.round((count / took) * 1e4) / 10,
     refused: count - postMs.length,
     postToKubeconfigMs: { ...summarize(postMs), ...(churn ? {} : { bounds: { p50: 30, p99: 150 } }) },
-    writesPerLease: { ...perLease, bound: { lease: 8 } },
+    writesPerLease: { ...perLease, bound: { lease: 6 } },
     writesByKind: byKind,
     readsByKind: whole.read,
     eventLoopDelayMs: { ...rounded(figures.loopDelayMs), bound: { p99: 50 } },
     processorShare: Math.round(share * 100) / 100,
     hostCpuMsPerLease: Math.round((cpu.host / count) * 10) / 10,
     operatorCpuMsPerLease: Math.round((cpu.operator / count) * 10) / 10,
+    // Operator and host together, with the members that are destroyed and created until the last lease is gone.
+    cpuMsPerRelease: Math.round((releaseCpu / count) * 10) / 10,
   }
 }
 
