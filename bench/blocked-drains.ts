@@ -1,5 +1,5 @@
 /** Reads per minute while a PodDisruptionBudget blocks five drains, on the embedded API server. Argument: minutes (default 10). */
-import { DISRUPTION_BUDGETS } from '../src/controllers/node-operation/drain/kinds.ts'
+import { DISRUPTION_BUDGETS } from '../src/api/builtin/policy.ts'
 import { systemClock } from '../src/kube/clock.ts'
 import { createSimulatedProvider } from '../src/providers/simulated/simulated-provider.ts'
 import { startNodesWorld } from '../test/support/nodes-world.ts'

@@ -2,7 +2,9 @@
 
 import { once } from 'node:events'
 import { createServer } from 'node:https'
-import { PODS, SECRETS, SERVICES } from '../../src/api/core-resources.ts'
+import { SECRETS, SERVICES } from '../../src/api/builtin/core.ts'
+import { ENDPOINT_SLICES } from '../../src/api/builtin/networking.ts'
+import { PODS } from '../../src/api/builtin/pod.ts'
 import { type KubeObject, ownerReference, type ResourceType } from '../../src/api/resource.ts'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { secretValue } from '../../src/backends/k3s/credentials.ts'
@@ -11,7 +13,6 @@ import { issueServingCertificate } from '../../src/control-plane/index.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { refOf } from '../../src/kube/client/request-path.ts'
-import { ENDPOINT_SLICES } from '../../src/simulated-world/kinds.ts'
 
 /** Listens on `ip`, an address of this machine. Returns the function that stops it. */
 export async function playMembers(client: KubeClient, namespace: string, ip: string): Promise<() => void> {

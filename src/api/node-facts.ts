@@ -1,5 +1,5 @@
 /** What Kubernetes' own labels and conditions say about a Node. */
-import type { Node } from './core-resources.ts'
+import type { Node } from './builtin/node.ts'
 import { quantityOf } from './quantity.ts'
 
 export const nodeCapacity = ({ status }: Node) => ({

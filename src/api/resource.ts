@@ -58,6 +58,17 @@ export interface ResourceType<T extends KubeObject = KubeObject> {
   readonly object?: T
 }
 
+/** Returns a function that declares the kinds of one API group. */
+export const kindsOf =
+  (group: string, version = 'v1') =>
+  <T extends KubeObject>(kind: string, plural: string, namespaced = true): ResourceType<T> => ({
+    group,
+    version,
+    plural,
+    kind,
+    namespaced,
+  })
+
 /** `v1` or `group/version`, as it stands in an object's `apiVersion`. */
 export function apiVersionOf(type: ResourceType): string {
   return type.group === '' ? type.version : `${type.group}/${type.version}`

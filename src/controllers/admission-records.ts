@@ -2,7 +2,7 @@
  * Deletes the admission records of principals that have stopped leasing. A policy takes its records with it, but it can outlive
  * any number of identities, and the records of earlier releases have no owner.
  */
-import { CONFIG_MAPS } from '../api/core-resources.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../core/lease/admission/record.ts'
 import { refOf } from '../kube/client/request-path.ts'

@@ -1,6 +1,6 @@
 /** Dependencies shared by all controllers, built once by the composition root. */
 
-import type { Secret } from '../api/core-resources.ts'
+import type { Secret } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { BootstrapConfig } from '../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'

@@ -1,6 +1,6 @@
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
 import { createHttpWorld, type HttpWorld, TOKEN } from '../../test/support/http-world.ts'
-import { SECRETS } from '../api/core-resources.ts'
+import { SECRETS } from '../api/builtin/core.ts'
 import { KubeError } from '../kube/errors.ts'
 
 let world: HttpWorld

@@ -2,7 +2,7 @@
 
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
-import type { Secret } from '../api/core-resources.ts'
+import type { Secret } from '../api/builtin/core.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'

@@ -1,6 +1,6 @@
 import { beforeAll, expect, test } from 'vitest'
 import { createMemoryKube } from '../../test/support/memory-kube.ts'
-import { SECRETS } from '../api/core-resources.ts'
+import { SECRETS } from '../api/builtin/core.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
 import { readClusterSecret } from './cluster-secret.ts'
 import { encodeSecretData } from './secret-data.ts'

@@ -1,5 +1,5 @@
 /** The only way to read a Secret that a ManagedCluster names. Messages name the Secret, never what it holds. */
-import { SECRETS } from '../api/core-resources.ts'
+import { SECRETS } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import { isUploadOf, reservedFor } from '../api/v1alpha1/reserved-secrets.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'

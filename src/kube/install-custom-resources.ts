@@ -1,7 +1,6 @@
 /** Installs CustomResourceDefinitions and waits until the server serves them. */
 
-import type { CustomResourceDefinition } from '../api/core-resources.ts'
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../api/core-resources.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS, type CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'
 import type { Clock } from './clock.ts'

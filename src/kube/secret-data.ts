@@ -1,5 +1,5 @@
 /** The base64 encoding of a Secret's values. */
-import type { Secret } from '../api/core-resources.ts'
+import type { Secret } from '../api/builtin/core.ts'
 
 /** Undefined if the Secret or the key is missing, or the value is empty. */
 export function secretText(secret: Pick<Secret, 'data'> | undefined, key: string): string | undefined {

@@ -1,5 +1,5 @@
 /** Uncached reads and writes of trigger ConfigMaps, shared by the controllers and the HTTP API. */
-import { CONFIG_MAPS, type ConfigMap } from '../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../api/resource.ts'
 import { Label } from '../api/v1alpha1/labels.ts'
 import type { KubeClient } from './client/client.ts'

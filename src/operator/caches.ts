@@ -1,5 +1,5 @@
 /** The informers of the operator: one per kind, shared by controllers and HTTP. */
-import { SECRETS } from '../api/core-resources.ts'
+import { SECRETS } from '../api/builtin/core.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'

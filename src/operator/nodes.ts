@@ -1,7 +1,7 @@
 /** Wiring of the ManagedCluster and NodeOperation controllers. */
 
 import { Registry } from 'prom-client'
-import { CONFIG_MAPS } from '../api/core-resources.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'

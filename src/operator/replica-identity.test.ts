@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { createMemoryKube } from '../../test/support/memory-kube.ts'
-import { type ContainerStatus, PODS } from '../api/core-resources.ts'
+import { type ContainerStatus, PODS } from '../api/builtin/pod.ts'
 import { hasReplicaExited, replicaIdentity } from './replica-identity.ts'
 
 const IDENTITY = replicaIdentity('kobe-6484-12345', 1, Date.parse('2026-01-01T12:00:00.500Z'))
@@ -18,7 +18,7 @@ test.each<[string, Partial<ContainerStatus>, boolean]>([
 ])('whether a replica has exited when %s', async (_case, status, expected) => {
   const kube = createMemoryKube()
   const metadata = { namespace: 'kobe-system', name: 'kobe-6484-12345' }
-  await kube.create(PODS, { metadata })
+  await kube.create(PODS, { metadata, spec: { containers: [] } })
   const body = { status: { containerStatuses: [{ name: 'operator', ...status }] } }
   await kube.patch(PODS, metadata, { type: 'merge', body }, { subresource: 'status' })
   expect(await hasReplicaExited(kube, 'kobe-system', IDENTITY)).toBe(expected)

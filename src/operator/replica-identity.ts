@@ -1,5 +1,5 @@
 /** A replica's identity in the leader election, and what the kubelet knows about the process behind it. */
-import { type ContainerState, PODS } from '../api/core-resources.ts'
+import { type ContainerState, PODS } from '../api/builtin/pod.ts'
 import { createInformer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { parseReplicaIdentity } from '../kube/election/replica-pod.ts'

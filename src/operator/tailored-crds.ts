@@ -1,5 +1,5 @@
 /** The CRDs as the operator installs them: the published ones, narrowed to the backends and providers it can run. */
-import type { CustomResourceDefinition } from '../api/core-resources.ts'
+import type { CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
 import { type AdapterKind, unavailableMessage } from '../api/v1alpha1/availability.ts'
 import { customResourceDefinitions } from '../api/v1alpha1/crds.ts'

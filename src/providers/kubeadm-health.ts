@@ -5,7 +5,7 @@
  * asked directly, through the pod proxy. With stacked etcd it talks only to the member on its own node, which makes its `/readyz`
  * a live check of that member. Members of etcd that have no Node are not seen.
  */
-import type { Node } from '../api/core-resources.ts'
+import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../api/node-facts.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { ClusterApi, ClusterPod, ClusterTarget, EtcdHealth, EtcdMember } from './provider.ts'

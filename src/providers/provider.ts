@@ -7,7 +7,9 @@
  * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
  */
 
-import type { ContainerStatus, CoreCondition, Node } from '../api/core-resources.ts'
+import type { CoreCondition } from '../api/builtin/common.ts'
+import type { Node } from '../api/builtin/node.ts'
+import type { ContainerStatus } from '../api/builtin/pod.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 

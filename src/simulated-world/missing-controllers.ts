@@ -2,9 +2,10 @@
  * Which controllers an API server lacks: real ones that hold their leader election Lease do their part themselves, and
  * two that do the same would fight.
  */
+
+import { LEASES } from '../api/builtin/coordination.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
-import { LEASES } from './kinds.ts'
 import { NODES_ONLY, WORLD_CONTROLLERS, type WorldControllerName } from './world.ts'
 
 /** A leader renews every few seconds; one that has not for so long is gone. */

@@ -1,9 +1,9 @@
 /** The nodes that a simulated world begins with. */
 
+import type { Node, Taint } from '../api/builtin/node.ts'
 import type { Draft } from '../api/resource.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { NODE_ANNOTATIONS } from './annotations.ts'
-import type { Node, Taint } from './kinds.ts'
 
 export interface NodeSpec {
   readonly name: string

@@ -5,6 +5,7 @@
  */
 
 import { randomUUID } from 'node:crypto'
+import { NODES } from '../api/builtin/node.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { type Clock, systemClock } from '../kube/clock.ts'
@@ -23,7 +24,6 @@ import type { Random } from './engine/deps.ts'
 import type { WorldController } from './engine/planned-controller.ts'
 import { resolveTimings, type Timings } from './engine/timings.ts'
 import { createJobController } from './job/controller.ts'
-import { NODES } from './kinds.ts'
 import { createKubelet, createMachineController, type KubeletDeps } from './kubelet/controllers.ts'
 import { createLoadBalancerController } from './load-balancer/controller.ts'
 import { createNodeLifecycleController, createPodCollector } from './node-lifecycle/controller.ts'

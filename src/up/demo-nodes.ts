@@ -1,5 +1,5 @@
 /** The demo ManagedCluster: 3 control nodes and 5 workers, all simulated, with machines, workloads and disruption budgets. */
-import { CONFIG_MAPS } from '../api/core-resources.ts'
+import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import type { DraftObject, ResourceType } from '../api/resource.ts'
 import { withManagedClusterDefaults } from '../api/v1alpha1/defaults.ts'
 import type { ManagedClusterInput } from '../api/v1alpha1/managed-cluster.ts'

@@ -1,7 +1,7 @@
 /** What `kobe up` puts into a fresh host: the namespace, a local admin token with its policy, and a first pool. */
 
 import { randomBytes } from 'node:crypto'
-import { NAMESPACES, SECRETS } from '../api/core-resources.ts'
+import { NAMESPACES, SECRETS } from '../api/builtin/core.ts'
 import type { Draft, KubeObject, ResourceType } from '../api/resource.ts'
 import { type AccessRule, CLUSTER_VERBS, LEASE_VERBS, QUARANTINE_VERBS } from '../api/v1alpha1/access-policy.ts'
 import { withClusterPoolDefaults } from '../api/v1alpha1/defaults.ts'

@@ -1,8 +1,8 @@
 /** Evictions through a real kube-apiserver that calls a real admission webhook. Runs when named: `npm run e2e -- drain-webhook`. */
 import { expect, onTestFinished, test } from 'vitest'
+import { PODS } from '../../src/api/builtin/pod.ts'
 import { createPki } from '../../src/control-plane/index.ts'
 import { endPod, tryEviction } from '../../src/controllers/node-operation/drain/evict.ts'
-import { DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { refOfPod } from '../../src/core/drain/pod.ts'
 import { HOST_KINDS } from '../support/host-under-test.ts'
 import { eventually } from '../support/run.ts'
@@ -45,7 +45,7 @@ test.skipIf(isSkipped)(
       metadata: { name: 'db' },
       spec: { serviceAccountName: 'db', containers: [{ name: 'db', image: 'db' }] },
     })
-    const pod = refOfPod(await client.get(DRAIN_PODS, { namespace: 'default', name: 'db' }))
+    const pod = refOfPod(await client.get(PODS, { namespace: 'default', name: 'db' }))
 
     await eventually(
       'the webhook is in effect',

@@ -3,10 +3,10 @@
  * resourceVersion of the host. `npm run e2e -- nodes-cli` runs it.
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../src/api/builtin/core.ts'
+import { DISRUPTION_BUDGETS } from '../../src/api/builtin/policy.ts'
 import { MANAGED_CLUSTERS } from '../../src/api/v1alpha1/resources.ts'
 import type { Answer } from '../../src/client/api.ts'
-import { DISRUPTION_BUDGETS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'

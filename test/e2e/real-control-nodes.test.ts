@@ -1,7 +1,7 @@
 /** Three control nodes with real stacked etcd, from kubeadm's own static pods. */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
-import { PODS, type Pod } from '../../src/api/core-resources.ts'
+import { PODS, type Pod } from '../../src/api/builtin/pod.ts'
 import { createInformer, type Informer } from '../../src/kube/cache/informer.ts'
 import { systemClock } from '../../src/kube/clock.ts'
 import { KubeError } from '../../src/kube/errors.ts'

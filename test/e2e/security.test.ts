@@ -8,7 +8,7 @@ import { request as httpsRequest } from 'node:https'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
-import { EVENTS, SECRETS } from '../../src/api/core-resources.ts'
+import { EVENTS, SECRETS } from '../../src/api/builtin/core.ts'
 import { type AccessRule, CLUSTER_VERBS } from '../../src/api/v1alpha1/access-policy.ts'
 import { withAccessPolicyDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import {

@@ -3,7 +3,7 @@
  * daylight saving on 14 March 2027 and Berlin on 28 March, each inside its window.
  */
 import { describe, expect, test } from 'vitest'
-import { CONFIG_MAPS, SECRETS } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS, SECRETS } from '../../src/api/builtin/core.ts'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../src/api/v1alpha1/managed-cluster.ts'

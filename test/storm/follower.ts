@@ -3,7 +3,7 @@
  * was told, so that it can be judged.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { ConfigMap } from '../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../src/api/builtin/core.ts'
 import { judgeStream, type SeenEvent } from '../support/watch-law.ts'
 import type { StormClient } from './client.ts'
 import type { Ledger } from './ledger.ts'

@@ -1,7 +1,7 @@
 /** `kill -9` under load, again and again on one file: what was acknowledged is there, and watches go on without a gap. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
-import type { ConfigMap } from '../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../src/api/builtin/core.ts'
 import type { Pki } from '../../src/control-plane/index.ts'
 import { eventually } from '../support/run.ts'
 import { seededRandom } from '../support/seeded-random.ts'

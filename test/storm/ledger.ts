@@ -5,7 +5,7 @@
  * state, or one that writes without an answer could have made of it; and each of those is there whole or not at all.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { ConfigMap } from '../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../src/api/builtin/core.ts'
 
 /** The content of an object: what the last whole write and the last patch after it left. Marks name writes. */
 export interface Content {

@@ -1,5 +1,5 @@
 /** Writes without a pause over one kept connection, as several users do to the same objects. */
-import type { ConfigMap } from '../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../src/api/builtin/core.ts'
 import type { Method, Reply, Sent, StormClient } from './client.ts'
 import { type Attempt, dataOf, type Ledger } from './ledger.ts'
 

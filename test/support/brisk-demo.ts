@@ -1,7 +1,8 @@
 /** `kobe up --demo nodes` with a fast cloud, the real CLI, and every version of its Nodes. */
-import { CONFIG_MAPS, NODES, type Node } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../src/api/builtin/core.ts'
+import { NODES, type Node } from '../../src/api/builtin/node.ts'
+import { DISRUPTION_BUDGETS } from '../../src/api/builtin/policy.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../src/api/v1alpha1/resources.ts'
-import { DISRUPTION_BUDGETS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
 import { createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { refOf } from '../../src/kube/client/request-path.ts'

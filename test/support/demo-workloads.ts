@@ -1,5 +1,5 @@
 /** Workloads and damage that tests add to the demo of nodes. */
-import { PODS } from '../../src/api/core-resources.ts'
+import { PODS } from '../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../src/api/node-facts.ts'
 import { NODE_ANNOTATIONS } from '../../src/simulated-world/annotations.ts'
 import { type BriskDemo, until } from './brisk-demo.ts'

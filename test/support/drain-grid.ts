@@ -2,14 +2,15 @@
  * The drain grid: every kind of pod, under every kind of budget, with every first answer of the eviction API, with time and
  * without. A cell is played against a model of the API on a virtual clock, and its end compared with what the rules say.
  */
+
+import type { TrimmedPod } from '../../src/api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../src/api/builtin/policy.ts'
 import { recordAnswer } from '../../src/core/drain/memory.ts'
 import {
   DEFAULT_DRAIN_POLICY,
-  type DisruptionBudget,
   type DrainAction,
   type DrainMemory,
   type DrainPlan,
-  type DrainPod,
   type EvictionAnswer,
 } from '../../src/core/drain/model.ts'
 import { planDrain } from '../../src/core/drain/plan-drain.ts'
@@ -80,7 +81,7 @@ export interface Played {
 interface Model {
   now: number
   /** Undefined: gone. */
-  pod: DrainPod | undefined
+  pod: TrimmedPod | undefined
   endsAt: number
   namesake: boolean
 }
@@ -255,14 +256,14 @@ function afterwards({ kind, budget, first }: Cell): Expected {
   return { outcome: 'Failed', cause: budget === 'zero' ? 'BudgetExhausted' : 'SeveralBudgets' }
 }
 
-export function podOf(kind: Cell['kind'], name = 'app-0', uid = UID): DrainPod {
+export function podOf(kind: Cell['kind'], name = 'app-0', uid = UID): TrimmedPod {
   const owner = (ownerKind: string, ownerName: string) => ({
     ownerReferences: [{ apiVersion: 'apps/v1', kind: ownerKind, name: ownerName, uid: 'o', controller: true }],
   })
   const managed = owner('StatefulSet', 'app')
   const metadata = { namespace: 'default', name, uid, labels: { app: 'app' } }
   const running = { phase: 'Running' }
-  const of = (meta: object, spec: object = {}, status: object = running): DrainPod => ({
+  const of = (meta: object, spec: object = {}, status: object = running): TrimmedPod => ({
     metadata: { ...metadata, ...meta },
     spec: { nodeName: 'n1', ...spec },
     status,

@@ -2,10 +2,14 @@
  * Cells of the drain grid that `kubectl drain` has a word on, played twice on simulated nodes: by the real kubectl on one node and
  * by our drain on its twin. Both must leave the same pods, and agree on whether the node is drained.
  */
-import { CONFIG_MAPS, NODES } from '../../src/api/core-resources.ts'
-import type { DraftObject, ResourceType } from '../../src/api/resource.ts'
+
+import { DAEMON_SETS, type DaemonSet } from '../../src/api/builtin/apps.ts'
+import { CONFIG_MAPS } from '../../src/api/builtin/core.ts'
+import { NODES } from '../../src/api/builtin/node.ts'
+import { PODS } from '../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../src/api/builtin/policy.ts'
+import type { Draft, DraftObject, ResourceType } from '../../src/api/resource.ts'
 import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from '../../src/controllers/node-operation/drain/drain-pass.ts'
-import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import { DEFAULT_DRAIN_POLICY, type DrainMemory } from '../../src/core/drain/model.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
@@ -119,7 +123,7 @@ async function kobeDrain(client: KubeClient, cell: SampleCell) {
 }
 
 async function podsLeft(client: KubeClient, cell: SampleCell, side: Side): Promise<number> {
-  const { items } = await client.list(DRAIN_PODS, { fieldSelector: `spec.nodeName=${nodeOf(cell, side)}` })
+  const { items } = await client.list(PODS, { fieldSelector: `spec.nodeName=${nodeOf(cell, side)}` })
   return items.filter(({ metadata }) => metadata.deletionTimestamp === undefined).length
 }
 
@@ -129,7 +133,7 @@ async function prepare(client: KubeClient, cell: SampleCell, side: Side): Promis
   const owner = await client.get(CONFIG_MAPS, { name: 'owner', namespace: 'default' })
   if (cell.kind === 'daemon') await client.create(DAEMON_SETS, daemonSet(name))
   // The kubelet makes the mirror pods of its own node.
-  else if (cell.kind !== 'mirror') await client.create(DRAIN_PODS, podFor(cell, name, owner) as never)
+  else if (cell.kind !== 'mirror') await client.create(PODS, podFor(cell, name, owner) as never)
   for (const [budget, minAvailable] of budgetsFor(cell)) {
     await client.create(DISRUPTION_BUDGETS, {
       metadata: { name: `${name}-${budget}`, namespace: 'default' },
@@ -137,7 +141,7 @@ async function prepare(client: KubeClient, cell: SampleCell, side: Side): Promis
     })
   }
   await eventually(`the pod of ${name} is there`, 90_000, async () => {
-    const { items } = await client.list(DRAIN_PODS, { fieldSelector: `spec.nodeName=${name}` })
+    const { items } = await client.list(PODS, { fieldSelector: `spec.nodeName=${name}` })
     const [pod] = items
     return pod !== undefined && (cell.kind === 'finished' ? pod.status?.phase === 'Succeeded' : isReady(pod))
   })
@@ -147,8 +151,7 @@ async function prepare(client: KubeClient, cell: SampleCell, side: Side): Promis
     const counted = cell.kind === 'finished' || cell.kind === 'mirror' ? 0 : 1
     return own.every(({ status }) => status?.observedGeneration === 1 && (status.currentHealthy ?? 0) >= counted)
   })
-  if (cell.kind === 'terminating')
-    await client.delete(DRAIN_PODS, { name, namespace: 'default' }, { gracePeriodSeconds: 1 })
+  if (cell.kind === 'terminating') await client.delete(PODS, { name, namespace: 'default' }, { gracePeriodSeconds: 1 })
 }
 
 const isReady = ({ status }: { status?: { conditions?: readonly { type: string; status: string }[] } }): boolean =>
@@ -200,7 +203,7 @@ function podFor({ kind }: SampleCell, name: string, owner: DraftObject): DraftOb
   }
 }
 
-function daemonSet(name: string): DraftObject & { spec: object } {
+function daemonSet(name: string): Draft<DaemonSet> {
   const labels = { app: name }
   const nodeSelector = { 'kubernetes.io/hostname': name }
   const spec = { nodeSelector, containers: [{ name: 'main', image: 'main:1' }] }

@@ -1,5 +1,5 @@
 /** A cluster for health checks: what a pass has gathered, a monitor, and a clock that stands still. */
-import { SECRETS } from '../../src/api/core-resources.ts'
+import { SECRETS } from '../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import type { ManagedCluster, NodeHealthCheck, OperationHolder } from '../../src/api/v1alpha1/managed-cluster.ts'

@@ -2,7 +2,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { FastifyInstance } from 'fastify'
 import { Registry } from 'prom-client'
-import { SECRETS } from '../../src/api/core-resources.ts'
+import { SECRETS } from '../../src/api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
 import { type AccessPolicy, type AccessRule, CLUSTER_VERBS } from '../../src/api/v1alpha1/access-policy.ts'

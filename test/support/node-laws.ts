@@ -6,11 +6,11 @@
  *   never fewer ready pods of a workload than its budget asks for
  *   never more than a minority of the machines with etcd down
  */
-import { CONFIG_MAPS, NODES, type Node } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../src/api/builtin/core.ts'
+import { NODES, type Node } from '../../src/api/builtin/node.ts'
+import { PODS, type TrimmedPod } from '../../src/api/builtin/pod.ts'
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import { Annotation } from '../../src/api/v1alpha1/labels.ts'
-import { DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
-import type { PlacementPod } from '../../src/core/placement/model.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { recordsOf } from '../../src/providers/simulated/machine-map.ts'
 import { NODE_ANNOTATIONS } from '../../src/simulated-world/annotations.ts'
@@ -53,7 +53,7 @@ export async function startNodeLaws(client: KubeClient, allowed: Allowed, namesp
   const { signal } = stopping
   const running = [
     await follow({ client, type: NODES, signal, seen }, (nodes) => judgeNodes(seen, allowed, nodes)),
-    await follow({ client, type: DRAIN_PODS, signal, seen }, (pods) => judgePods(seen, allowed, pods)),
+    await follow({ client, type: PODS, signal, seen }, (pods) => judgePods(seen, allowed, pods)),
     await follow({ client, type: CONFIG_MAPS, namespace, signal, seen }, (maps) => {
       for (const map of maps) if (map.metadata.name === 'machines') judgeMachines(seen, [...recordsOf(map).values()])
     }),
@@ -115,7 +115,7 @@ function judgeNodes(seen: Seen, allowed: Allowed, nodes: readonly Node[]): void 
   if (control.length > allowed.control) note(seen, `control nodes unavailable: ${control.join(', ')}`)
 }
 
-function judgePods(seen: Seen, allowed: Allowed, pods: readonly PlacementPod[]): void {
+function judgePods(seen: Seen, allowed: Allowed, pods: readonly TrimmedPod[]): void {
   for (const [app, least] of Object.entries(allowed.pods)) {
     const ready = pods.filter((pod) => pod.metadata.labels?.['app'] === app && isHealthy(pod)).length
     seen.fewest.set(app, Math.min(seen.fewest.get(app) ?? ready, ready))
@@ -137,7 +137,7 @@ const nameOf = ({ metadata }: KubeObject): string => metadata.name ?? ''
 const isReady = (conditions: readonly { readonly type: string; readonly status: string }[] | undefined): boolean =>
   conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') ?? false
 
-const isHealthy = ({ metadata, status }: PlacementPod): boolean =>
+const isHealthy = ({ metadata, status }: TrimmedPod): boolean =>
   metadata.deletionTimestamp === undefined && isReady(status?.conditions)
 
 /** By its machine, which tells at once what its conditions tell after a while. */

@@ -1,12 +1,14 @@
 /** A managed cluster of simulated nodes with its machines, workloads and operator, on one API server. Fast. */
-import { CONFIG_MAPS, NAMESPACES, NODES, type Node } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS, NAMESPACES } from '../../src/api/builtin/core.ts'
+import { NODES, type Node } from '../../src/api/builtin/node.ts'
+import { PODS } from '../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../src/api/builtin/policy.ts'
 import { customResourceDefinitions } from '../../src/api/v1alpha1/crds.ts'
 import { withNodeOperationDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import type { ManagedCluster, NodeSettings } from '../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationInput } from '../../src/api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../src/api/v1alpha1/resources.ts'
 import { createClusterInsight } from '../../src/controllers/cluster/insight.ts'
-import { DISRUPTION_BUDGETS, DRAIN_PODS } from '../../src/controllers/node-operation/drain/kinds.ts'
 import type { ClusterInsight } from '../../src/core/nodes/preview/cluster-insight.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { type Clock, systemClock } from '../../src/kube/clock.ts'
@@ -139,7 +141,7 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
     nodes: async () => (await client.list(NODES)).items,
     async settled() {
       await eventually('the cluster is Running and its workloads are ready', 60_000, async () => {
-        const { items } = await client.list(DRAIN_PODS, { namespace: 'default' })
+        const { items } = await client.list(PODS, { namespace: 'default' })
         const ready = items.filter(({ status }) =>
           status?.conditions?.some(({ type, status: is }) => type === 'Ready' && is === 'True'),
         )

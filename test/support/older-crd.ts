@@ -1,5 +1,5 @@
 /** Makes a CRD look like that of an older release. */
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../../src/api/core-resources.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../../src/api/builtin/extensions.ts'
 import type { ResourceType } from '../../src/api/resource.ts'
 import { customResourceDefinitions } from '../../src/api/v1alpha1/crds.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'

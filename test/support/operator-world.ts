@@ -5,7 +5,7 @@
  */
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
-import { NAMESPACES, SECRETS } from '../../src/api/core-resources.ts'
+import { NAMESPACES, SECRETS } from '../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, ClusterLeaseInput } from '../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, ClusterPoolInput } from '../../src/api/v1alpha1/cluster-pool.ts'

@@ -1,13 +1,10 @@
 /** Small objects for tests of placement. */
-import type {
-  PersistentVolume,
-  PlacementNode,
-  PlacementPod,
-  PlacementSpec,
-  Quantities,
-  SchedulingFacts,
-  Taint,
-} from '../../src/core/placement/model.ts'
+
+import type { Quantities } from '../../src/api/builtin/common.ts'
+import type { Taint } from '../../src/api/builtin/node.ts'
+import type { TrimmedPod, TrimmedPodSpec } from '../../src/api/builtin/pod.ts'
+import type { PersistentVolume } from '../../src/api/builtin/storage.ts'
+import type { PlacementNode, SchedulingFacts } from '../../src/core/placement/model.ts'
 
 export const schedulingFacts = (facts: Partial<SchedulingFacts> = {}): SchedulingFacts => ({
   nodes: [],
@@ -40,7 +37,7 @@ export function placementNode(name: string, input: NodeInput = {}): PlacementNod
   }
 }
 
-export interface PodInput extends PlacementSpec {
+export interface PodInput extends TrimmedPodSpec {
   readonly cpu?: string
   /** Name and UID of its controller, and its label `app`. Default: the pod's name. */
   readonly owner?: string
@@ -52,7 +49,7 @@ export interface PodInput extends PlacementSpec {
 }
 
 /** Running and Ready on `node`; unschedulable without one. */
-export function placementPod(name: string, node: string | undefined, input: PodInput = {}): PlacementPod {
+export function placementPod(name: string, node: string | undefined, input: PodInput = {}): TrimmedPod {
   const { cpu = '100m', owner = name, ownerKind = 'ReplicaSet', namespace = 'default', ...rest } = input
   const { labels, annotations = {}, claim, ...spec } = rest
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: ownerKind, name: owner, uid: owner, controller: true }]

@@ -1,5 +1,7 @@
 /** The API of a kubeadm cluster as a provider sees it. Nothing runs: the test plays the kubelets. */
-import type { ContainerState, Node } from '../../src/api/core-resources.ts'
+
+import type { Node } from '../../src/api/builtin/node.ts'
+import type { ContainerState } from '../../src/api/builtin/pod.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 import type { ClusterApi, ClusterPod } from '../../src/providers/provider.ts'

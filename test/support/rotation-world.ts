@@ -1,5 +1,5 @@
 /** Triggers and observations of rotations, on top of `nodes-world.ts`. */
-import { CONFIG_MAPS, EVENTS } from '../../src/api/core-resources.ts'
+import { CONFIG_MAPS, EVENTS } from '../../src/api/builtin/core.ts'
 import { ConditionType, findCondition } from '../../src/api/v1alpha1/conditions.ts'
 import { Annotation, Label } from '../../src/api/v1alpha1/labels.ts'
 import { applyTrigger } from '../../src/kube/triggers.ts'

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { NODES } from '../../src/api/core-resources.ts'
+import { NODES } from '../../src/api/builtin/node.ts'
 import { startSimulatedWorld } from '../../src/simulated-world/world.ts'
 import { FAST } from '../integration/simulated-world/sim.ts'
 import { HOST_KINDS } from './host-under-test.ts'

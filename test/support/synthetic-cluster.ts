@@ -4,7 +4,7 @@
  */
 
 import { EventEmitter, on } from 'node:events'
-import { NODES } from '../../src/api/core-resources.ts'
+import { NODES } from '../../src/api/builtin/node.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../src/api/v1alpha1/resources.ts'

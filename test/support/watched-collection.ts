@@ -3,7 +3,7 @@
  * history, repeated events. What it holds is the truth that an informer must arrive at.
  */
 import type { ServerResponse } from 'node:http'
-import type { ConfigMap } from '../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../src/api/builtin/core.ts'
 import {
   type ScriptedRequest,
   type ScriptedServer,

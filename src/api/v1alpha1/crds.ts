@@ -1,6 +1,6 @@
 /** The CustomResourceDefinitions of this group: installed by the operator at start, and written to `deploy/crds`. */
 
-import type { CustomResourceDefinition } from '../core-resources.ts'
+import type { CustomResourceDefinition } from '../builtin/extensions.ts'
 import type { Draft } from '../resource.ts'
 import { ConditionType } from './conditions.ts'
 import { KIND_NAMES, KINDS, type Kind } from './kinds.ts'

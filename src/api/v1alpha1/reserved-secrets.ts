@@ -1,5 +1,5 @@
 /** The Secrets that hold Kobe's own credentials. No ManagedCluster may use one, whoever wrote it. */
-import type { Secret } from '../core-resources.ts'
+import type { Secret } from '../builtin/core.ts'
 import type { AccessPolicy } from './access-policy.ts'
 import { Label, OPERATOR_NAME } from './labels.ts'
 

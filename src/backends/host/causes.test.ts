@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
+import type { KubeEvent } from '../../api/builtin/core.ts'
+import type { ContainerStatus, Pod } from '../../api/builtin/pod.ts'
 import { admissionCause, claimCause, podCause, removalCause, sandboxCause } from './causes.ts'
 
 const metadata = { name: 'm-0', uid: 'u' }
@@ -81,7 +82,7 @@ describe('the cause in Events', () => {
 describe('an unready pod whose containers are ready', () => {
   const unready = (details = {}) => ({
     metadata: { name: 'p', uid: 'u' },
-    spec: { nodeName: 'node7' },
+    spec: { nodeName: 'node7', containers: [] },
     status: {
       conditions: [
         { type: 'ContainersReady', status: 'True' as const },
@@ -97,7 +98,11 @@ describe('an unready pod whose containers are ready', () => {
 })
 
 describe('why the host removed a pod', () => {
-  const having = (status: NonNullable<Pod['status']>): Pod => ({ metadata, spec: { nodeName: 'n1' }, status })
+  const having = (status: NonNullable<Pod['status']>): Pod => ({
+    metadata,
+    spec: { nodeName: 'n1', containers: [] },
+    status,
+  })
   const disruption = { type: 'DisruptionTarget', status: 'True', message: 'Eviction API: evicting' }
   const nodeDown = [
     { type: 'Ready', status: 'False' },

@@ -1,12 +1,13 @@
 /** Turns what the host reports about pods, claims and StatefulSets into a cause that a person can act on. Pure. */
 
-import type { ContainerStatus, KubeEvent, Pod } from '../../api/core-resources.ts'
+import type { KubeEvent } from '../../api/builtin/core.ts'
+import type { Container, ContainerStatus, Pod } from '../../api/builtin/pod.ts'
+import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { findCondition } from '../../api/v1alpha1/conditions.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { lastLogLine } from '../../core/instance/last-log-line.ts'
 import type { MemberProblem } from '../backend.ts'
-import type { VolumeClaim } from './kinds.ts'
 
 /** A replacement would meet the same obstacle, so the member waits instead of timing out. */
 export const held = (reason: Reason, message: string): MemberProblem => ({ state: 'Unschedulable', reason, message })
@@ -100,14 +101,8 @@ function exitCause(pod: Pod, container: ContainerStatus): MemberProblem | undefi
   return retrying(Reason.CrashLooping, `${subject} keeps crashing with exit code ${code}; ${log}`)
 }
 
-interface ContainerSpec {
-  readonly name: string
-  readonly image: string
-  readonly resources?: { readonly limits?: { readonly memory?: string } }
-}
-
-const specOf = ({ spec }: Pod, { name }: ContainerStatus): ContainerSpec | undefined =>
-  (spec?.['containers'] as ContainerSpec[] | undefined)?.find((container) => container.name === name)
+const specOf = ({ spec }: Pod, { name }: ContainerStatus): Container | undefined =>
+  spec.containers.find((container) => container.name === name)
 
 /** What only Events tell about a pod whose containers have not been created. `events`: newest first. */
 export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]): MemberProblem | undefined {
@@ -119,7 +114,7 @@ export function sandboxCause({ metadata }: Pod, [latest]: readonly KubeEvent[]):
 
 /** Undefined while the claim merely waits for its pod to be scheduled: then the pod has the cause. */
 export function claimCause(
-  { metadata }: VolumeClaim,
+  { metadata }: PersistentVolumeClaim,
   events: readonly KubeEvent[],
   now: number,
 ): MemberProblem | undefined {

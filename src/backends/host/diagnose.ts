@@ -1,11 +1,13 @@
 /** Finds out why the pods of a member are not ready. Events are read only for objects that are stuck. */
-import { PODS, type Pod } from '../../api/core-resources.ts'
+
+import { STATEFUL_SETS, type StatefulSet } from '../../api/builtin/apps.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
+import { VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import type { MemberProblem } from '../backend.ts'
 import { admissionCause, claimCause, isReady, podCause, sandboxCause } from './causes.ts'
 import type { HostNamespace } from './host-namespace.ts'
-import { STATEFUL_SETS, type StatefulSet, VOLUME_CLAIMS } from './kinds.ts'
 
 const ADMISSION_RETRY_MS = 15_000
 
@@ -14,7 +16,7 @@ export async function diagnosePods(host: HostNamespace, uid: string, now: number
   const pods = host.cached(PODS, uid)
   // Reversed, servers come before agents, whose trouble usually follows from theirs.
   const unready = pods.filter((pod) => !isReady(pod)).reverse()
-  const short = host.cached(STATEFUL_SETS, uid).filter((set) => podsOf(set, pods).length < set.spec.replicas)
+  const short = host.cached(STATEFUL_SETS, uid).filter((set) => podsOf(set, pods).length < (set.spec.replicas ?? 1))
   const unbound = host.cached(VOLUME_CLAIMS, uid).filter(({ status }) => status?.phase !== 'Bound')
   const causes = await Promise.all([
     ...short.reverse().map((set) => diagnoseAdmission(host, set, now)),

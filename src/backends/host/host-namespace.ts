@@ -1,5 +1,5 @@
 /** Cached reads of member objects in one namespace of the host. The cache is disposable: all state is on the host. */
-import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
+import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { createInformer, type Informer } from '../../kube/cache/informer.ts'

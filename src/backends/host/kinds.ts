@@ -1,38 +1,11 @@
 /** The kinds that make up a member on its host cluster. */
-import { CONFIG_MAPS, PODS, SECRETS, SERVICES } from '../../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
-
-export interface StatefulSet extends KubeObject {
-  readonly spec: { readonly replicas: number }
-}
-
-export interface VolumeClaim extends KubeObject {
-  readonly spec: { readonly storageClassName?: string; readonly volumeName?: string }
-  readonly status?: { readonly phase?: string }
-}
-
-export interface Volume extends KubeObject {
-  readonly spec: { readonly persistentVolumeReclaimPolicy?: string }
-  readonly status?: { readonly message?: string }
-}
-
-export interface DisruptionBudget extends KubeObject {
-  readonly spec: { readonly minAvailable?: number }
-}
-
-const v1 = <T extends KubeObject>(group: string, kind: string, plural: string): ResourceType<T> => ({
-  group,
-  version: 'v1',
-  kind,
-  plural,
-  namespaced: true,
-})
-
-export const STATEFUL_SETS = v1<StatefulSet>('apps', 'StatefulSet', 'statefulsets')
-export const VOLUME_CLAIMS = v1<VolumeClaim>('', 'PersistentVolumeClaim', 'persistentvolumeclaims')
-export const VOLUMES = { ...v1<Volume>('', 'PersistentVolume', 'persistentvolumes'), namespaced: false }
-export const DISRUPTION_BUDGETS = v1<DisruptionBudget>('policy', 'PodDisruptionBudget', 'poddisruptionbudgets')
-const NETWORK_POLICIES = v1('networking.k8s.io', 'NetworkPolicy', 'networkpolicies')
+import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import { CONFIG_MAPS, SECRETS, SERVICES } from '../../api/builtin/core.ts'
+import { NETWORK_POLICIES } from '../../api/builtin/networking.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
+import { VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
+import type { ResourceType } from '../../api/resource.ts'
 
 export const MEMBER_KINDS: readonly ResourceType[] = [
   STATEFUL_SETS,

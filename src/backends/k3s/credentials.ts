@@ -1,7 +1,7 @@
 /** The operator creates a member's certificate authorities, so nothing in the pod has to hand out a kubeconfig. */
 
 import { randomBytes } from 'node:crypto'
-import type { Secret } from '../../api/core-resources.ts'
+import type { Secret } from '../../api/builtin/core.ts'
 import { secretText } from '../../kube/secret-data.ts'
 import { createPki, renderKubeconfig } from '../../pki/index.ts'
 

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import type { Sql } from 'postgres'
-import { SECRETS } from '../../api/core-resources.ts'
+import { SECRETS } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { errorMessage } from '../../base/error-message.ts'
 import type { MemberTarget } from '../backend.ts'

@@ -1,6 +1,7 @@
 /** How the operator reaches the API server of a member. */
 import { isIPv6 } from 'node:net'
-import { NAMESPACES, PODS, SECRETS, SERVICES, type Service } from '../../api/core-resources.ts'
+import { NAMESPACES, SECRETS, SERVICES, type Service } from '../../api/builtin/core.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import { createKubeClient } from '../../kube/client/kube-client.ts'
 import { BackendError } from '../backend.ts'
 import { adminKubeconfig } from './credentials.ts'

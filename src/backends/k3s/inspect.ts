@@ -1,11 +1,13 @@
 /** Finds what is left of a k3s member on the host: recorded objects by UID, others by their label or through a claim. */
+
+import { PERSISTENT_VOLUMES, type PersistentVolumeClaim, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { type Inspection, isRecorded, lookupFailed, type SubjectState } from '../../core/cleanup/inspection.ts'
 import { entryOf, objectState } from '../../core/cleanup/object-state.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { typeOf, VOLUME_CLAIMS, VOLUMES, type VolumeClaim } from '../host/kinds.ts'
+import { typeOf } from '../host/kinds.ts'
 import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
 
 export async function inspect(member: K3sMember): Promise<Inspection> {
@@ -32,9 +34,9 @@ async function lookUp({ host, target }: K3sMember, entry: ManifestEntry): Promis
   const { name } = entry
   const subject = subjectOf(entry, target.name)
   try {
-    if (entry.kind !== VOLUMES.kind)
+    if (entry.kind !== PERSISTENT_VOLUMES.kind)
       return objectState(subject, entry, await getIfPresent(host.client, typeOf(entry), { namespace: host.name, name }))
-    const volume = await getIfPresent(host.client, VOLUMES, { name })
+    const volume = await getIfPresent(host.client, PERSISTENT_VOLUMES, { name })
     const policy = volume?.spec.persistentVolumeReclaimPolicy
     if (volume?.metadata.uid !== entry.uid || policy === 'Delete') return objectState(subject, entry, volume)
     return { subject, entry, state: 'retained', how: `its reclaim policy is ${policy}, not Delete` }
@@ -44,9 +46,9 @@ async function lookUp({ host, target }: K3sMember, entry: ManifestEntry): Promis
 }
 
 async function volumesOf(member: K3sMember, objects: readonly KubeObject[]): Promise<KubeObject[]> {
-  const claims = objects.filter((object): object is VolumeClaim => object.kind === VOLUME_CLAIMS.kind)
+  const claims = objects.filter((object): object is PersistentVolumeClaim => object.kind === VOLUME_CLAIMS.kind)
   const names = claims.flatMap(({ spec }) => spec.volumeName || [])
-  const volumes = await Promise.all(names.map((name) => getIfPresent(member.host.client, VOLUMES, { name })))
+  const volumes = await Promise.all(names.map((name) => getIfPresent(member.host.client, PERSISTENT_VOLUMES, { name })))
   return volumes.filter((volume) => volume !== undefined)
 }
 

@@ -1,5 +1,6 @@
 /** The state of a member whose objects exist: its pods first, then its API server, then whether it is still the same cluster. */
-import { PODS } from '../../api/core-resources.ts'
+import { PODS } from '../../api/builtin/pod.ts'
+import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { Label } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -8,7 +9,7 @@ import { isKubeError, type KubeError } from '../../kube/errors.ts'
 import { isBackendError, type MemberProblem, type MemberState } from '../backend.ts'
 import { failed, isReady, removalCause, retrying } from '../host/causes.ts'
 import { diagnosePods } from '../host/diagnose.ts'
-import { typeOf, VOLUME_CLAIMS, VOLUMES } from '../host/kinds.ts'
+import { typeOf } from '../host/kinds.ts'
 import { databaseName } from './datastore.ts'
 import { guestAccess, guestIdentity } from './guest.ts'
 import { GUEST_KIND, type K3sMember, recorded } from './member.ts'
@@ -100,7 +101,7 @@ function notAnswering({ host, target, clock, inCluster }: K3sMember, server: str
 
 async function inventory({ host, target }: K3sMember): Promise<ManifestEntry[]> {
   const names = host.cached(VOLUME_CLAIMS, target.uid).flatMap(({ spec }) => spec.volumeName ?? [])
-  const volumes = await Promise.all(names.map((name) => host.client.get(VOLUMES, { name })))
+  const volumes = await Promise.all(names.map((name) => host.client.get(PERSISTENT_VOLUMES, { name })))
   const name = databaseName(target)
   const databases = usesDatastore(target) ? [{ kind: 'Database', name, uid: name }] : []
   return [...(await host.listAll(target.uid)), ...volumes].map(entryOf).concat(databases)

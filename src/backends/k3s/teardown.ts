@@ -2,13 +2,16 @@
  * Deletes a member in stages, each object by its UID: StatefulSets, stray pods, the database, everything else. The network
  * policy therefore outlives the pods, and the datastore Secret outlives the database that it stands for.
  */
-import { PODS, type Pod } from '../../api/core-resources.ts'
+
+import { STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
+import { PERSISTENT_VOLUMES } from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { DestroyState } from '../backend.ts'
-import { MEMBER_KINDS, STATEFUL_SETS, typeOf, VOLUMES } from '../host/kinds.ts'
+import { MEMBER_KINDS, typeOf } from '../host/kinds.ts'
 import { dropDatabase } from './datastore.ts'
 import { type K3sMember, recorded } from './member.ts'
 import { usesDatastore } from './render/input.ts'
@@ -50,10 +53,12 @@ async function removeDatabase(member: K3sMember, objects: readonly KubeObject[])
 /** A volume with reclaim policy Retain is meant to stay. */
 async function remainingVolumes(member: K3sMember): Promise<string[]> {
   const remaining: string[] = []
-  for (const { name, uid } of recorded(member, VOLUMES.kind)) {
-    const volume = await getIfPresent(member.host.client, VOLUMES, { name })
+  for (const { name, uid } of recorded(member, PERSISTENT_VOLUMES.kind)) {
+    const volume = await getIfPresent(member.host.client, PERSISTENT_VOLUMES, { name })
     if (volume?.metadata.uid !== uid || volume.spec.persistentVolumeReclaimPolicy !== 'Delete') continue
-    remaining.push(`${VOLUMES.kind} ${name} (${volume.status?.message ?? 'its provisioner has not deleted it yet'})`)
+    remaining.push(
+      `${PERSISTENT_VOLUMES.kind} ${name} (${volume.status?.message ?? 'its provisioner has not deleted it yet'})`,
+    )
   }
   return remaining
 }

@@ -1,4 +1,4 @@
-import type { ConfigMap } from '../../api/core-resources.ts'
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { Informer } from '../../kube/cache/informer.ts'

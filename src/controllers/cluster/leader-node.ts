@@ -1,5 +1,6 @@
 /** The node of the operator that carries out an operation goes last, whichever replica makes the preview. */
-import { LEASES, PODS } from '../../api/core-resources.ts'
+import { LEASES } from '../../api/builtin/coordination.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import { OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest'
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedClusterInput } from '../../api/v1alpha1/managed-cluster.ts'

@@ -1,5 +1,5 @@
 /** Pairs machines with their Nodes and assigns each pair to its node group. */
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../../api/node-facts.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'

@@ -1,5 +1,5 @@
 /** The mark that an operation puts on a Node before it cordons it, and the annotation that names the mark's owner. */
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'

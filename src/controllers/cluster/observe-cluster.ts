@@ -1,5 +1,5 @@
 /** Observes a managed cluster: machines, nodes, etcd and API servers. What does not answer is reported as unknown, with the cause. */
-import { NODES, type Node } from '../../api/core-resources.ts'
+import { NODES, type Node } from '../../api/builtin/node.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

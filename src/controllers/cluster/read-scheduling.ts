@@ -2,15 +2,16 @@
  * The objects beside pods and nodes that decide where pods can run. None of them is required for a session: a kind whose watch
  * is not open, for example under a role that may only list it, is listed on demand, and one that cannot be listed is named.
  */
-import { NAMESPACES, SERVICES } from '../../api/core-resources.ts'
+import { NAMESPACES, SERVICES } from '../../api/builtin/core.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { truncate } from '../../core/nodes/run/step-view.ts'
-import type { PlacementPod, SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
+import type { SchedulingFacts, Unreadable } from '../../core/placement/model.ts'
 import { selectsNamespaces } from '../../core/placement/pod-affinity.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { CSI_NODES, PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../node-operation/drain/kinds.ts'
 import { listIfServed } from './list-in-pages.ts'
 import { trimClaim, trimCsiNode, trimNamespace, trimService, trimVolume } from './trim.ts'
 
@@ -40,7 +41,7 @@ interface Need {
 /** With `fresh`, the volumes and their claims are read from the API server. */
 export function createSchedulingReader(
   sources: Sources,
-): (pods: readonly PlacementPod[], fresh: boolean) => Promise<ListedFacts> {
+): (pods: readonly TrimmedPod[], fresh: boolean) => Promise<ListedFacts> {
   const read = {
     volumes: createReader(sources, PERSISTENT_VOLUMES, trimVolume),
     claims: createReader(sources, VOLUME_CLAIMS, trimClaim),

@@ -1,10 +1,20 @@
 /** The watch caches of one managed cluster, and which of their events are worth a reconcile. */
-import { NODES, type Node } from '../../api/core-resources.ts'
+
+import {
+  DAEMON_SETS,
+  type DaemonSet,
+  DEPLOYMENTS,
+  type Deployment,
+  STATEFUL_SETS,
+  type StatefulSet,
+} from '../../api/builtin/apps.ts'
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import { PODS, type TrimmedPod } from '../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
-import type { DisruptionBudget } from '../../core/drain/model.ts'
 import { controllerOf } from '../../core/drain/pod.ts'
-import type { DaemonSet, PlacementPod, SchedulingFacts } from '../../core/placement/model.ts'
+import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
 import type { OwnWrites } from '../../kube/cache/own-writes.ts'
@@ -12,17 +22,15 @@ import { createOwnWrites } from '../../kube/cache/own-writes.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
-import { DAEMON_SETS, DISRUPTION_BUDGETS, DRAIN_PODS } from '../node-operation/drain/kinds.ts'
 import type { FollowedClient } from './followed-client.ts'
 import { createSchedulingReader } from './read-scheduling.ts'
 import { createPodTrimmer, trimmingClient, trimNode } from './trim.ts'
-import { DEPLOYMENTS, STATEFUL_SETS, type StatefulSet, type Workload } from './workload-kinds.ts'
 
 /** Index of pods by the name of their node. */
 export const BY_NODE = 'node'
 
 interface WorkloadCaches {
-  readonly deployments: Informer<Workload>
+  readonly deployments: Informer<Deployment>
   readonly statefulSets: Informer<StatefulSet>
 }
 
@@ -38,7 +46,7 @@ export interface SessionCaches {
   /** Our writes to nodes, which the watch may not have delivered yet. */
   readonly ownNodes: OwnWrites<Node>
   /** Indexed by `BY_NODE`. */
-  readonly pods: Informer<PlacementPod>
+  readonly pods: Informer<TrimmedPod>
   readonly budgets: Informer<DisruptionBudget>
   readonly daemonSets: Informer<DaemonSet>
   /** What decides where pods can run, except for the nodes. What cannot be read is named in the result. */
@@ -93,7 +101,7 @@ export function startSessionCaches({
   const inSync = (informer: Informer<KubeObject>): boolean => isInSync(followed, informer)
   const watched = {
     nodes: cache(NODES, trimNode),
-    pods: cache(DRAIN_PODS, createPodTrimmer(), { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) }),
+    pods: cache(PODS, createPodTrimmer(), { [BY_NODE]: ({ spec }) => (spec?.nodeName ? [spec.nodeName] : []) }),
     budgets: cache(DISRUPTION_BUDGETS),
     daemonSets: cache(DAEMON_SETS),
   }
@@ -161,7 +169,7 @@ function subscribe(
 }
 
 /** The next batch waits for pods to get a node, and for the daemons of a new node to become Ready. */
-function isAwaited({ object, old = object }: Change<PlacementPod>): boolean {
+function isAwaited({ object, old = object }: Change<TrimmedPod>): boolean {
   if (!old.spec?.nodeName) return true
   return controllerOf(object)?.kind === 'DaemonSet' && hasReadyCondition(object) !== hasReadyCondition(old)
 }

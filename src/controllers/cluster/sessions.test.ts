@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { createMemoryKube } from '../../../test/support/memory-kube.ts'
-import { NODES } from '../../api/core-resources.ts'
+import { NODES } from '../../api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../api/v1alpha1/defaults.ts'
 import { KubeError } from '../../kube/errors.ts'
 import { silentLog } from '../../kube/log.ts'

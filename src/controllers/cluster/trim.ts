@@ -1,5 +1,9 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
-import type { Node, Service } from '../../api/core-resources.ts'
+
+import type { Service } from '../../api/builtin/core.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
@@ -7,7 +11,7 @@ import { isRecord } from '../../base/is-record.ts'
 import { DISRUPTION_ANNOTATIONS } from '../../core/drain/do-not-disrupt.ts'
 import { controllerOf } from '../../core/drain/pod.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
-import { type CsiNode, INLINE_DISKS, type PersistentVolume, type PlacementPod } from '../../core/placement/model.ts'
+import { INLINE_DISKS } from '../../core/placement/model.ts'
 import { SELECTED_NODE } from '../../core/placement/only-copies.ts'
 import { hardSpreadOf } from '../../core/placement/topology-spread.ts'
 import { ZONE_LABELS } from '../../core/placement/volume-filters.ts'
@@ -150,7 +154,7 @@ function createSharing(): Share {
   }
 }
 
-export function createPodTrimmer(): (pod: PlacementPod) => PlacementPod {
+export function createPodTrimmer(): (pod: TrimmedPod) => TrimmedPod {
   const share = createSharing()
   return (pod) => {
     const { labels = {} } = pod.metadata
@@ -161,12 +165,12 @@ export function createPodTrimmer(): (pod: PlacementPod) => PlacementPod {
       metadata: select(pod.metadata, fields.metadata, share),
       spec: select(withoutRoutine(pod), fields.spec, share),
       status: share(select(pod.status, fields.status)),
-    } as PlacementPod
+    } as TrimmedPod
   }
 }
 
 /** The spec without what nearly every pod has and nothing reads. Strings, and values that differ in each pod, cannot be shared. */
-function withoutRoutine(pod: PlacementPod): object {
+function withoutRoutine(pod: TrimmedPod): object {
   const { volumes, schedulerName, preemptionPolicy, affinity, nodeName } = pod.spec ?? {}
   const isBoundDaemon = nodeName !== undefined && controllerOf(pod)?.kind === 'DaemonSet'
   const spread = hardSpreadOf(pod)

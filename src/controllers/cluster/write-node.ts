@@ -1,5 +1,5 @@
 /** Executes the actions that change a Node. */
-import { NODES } from '../../api/core-resources.ts'
+import { NODES } from '../../api/builtin/node.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { assertNever } from '../../base/assert-never.ts'

@@ -1,5 +1,7 @@
 /** Inspects a member: the backend's parts, and the objects that the operator created for it. All reads are live. */
-import { JOBS, PODS, SECRETS } from '../../api/core-resources.ts'
+import { JOBS } from '../../api/builtin/batch.ts'
+import { SECRETS } from '../../api/builtin/core.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import { connectTokenSecretName, kubeconfigSecretName, Label } from '../../api/v1alpha1/labels.ts'

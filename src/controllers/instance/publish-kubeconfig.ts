@@ -1,6 +1,6 @@
 /** The Secret with the admin kubeconfig of a member. It never leaves the host: leases get a token of their own. */
 
-import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'

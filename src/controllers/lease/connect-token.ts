@@ -1,6 +1,6 @@
 /** The Secret with the token of one lease: created once, deleted when the lease ends, collected with the lease at the latest. */
 import { hash } from 'node:crypto'
-import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Annotation, CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'

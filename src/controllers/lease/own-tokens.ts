@@ -1,5 +1,5 @@
 /** Connect tokens that this process made or deleted and its cache of Secrets may not show yet, by UID of the lease. */
-import type { Secret } from '../../api/core-resources.ts'
+import type { Secret } from '../../api/builtin/core.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import type { Informer } from '../../kube/cache/informer.ts'

@@ -3,7 +3,7 @@
  * again, and only actions that are in both plans are executed.
  */
 
-import { NODES } from '../../api/core-resources.ts'
+import { NODES } from '../../api/builtin/node.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'

@@ -1,5 +1,5 @@
 /** The outbox is a ConfigMap of its own, so that retries never conflict with a rollout's writes to the cluster's status. */
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { ownerReference } from '../../api/resource.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { ClusterRef } from '../../core/notifications/payloads.ts'

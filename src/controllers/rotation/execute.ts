@@ -1,5 +1,5 @@
 /** Executes the actions of `planRotation`. */
-import { CONFIG_MAPS } from '../../api/core-resources.ts'
+import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation, NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'

@@ -1,5 +1,5 @@
 /** Gathers the input of `planRotation`. */
-import type { ConfigMap } from '../../api/core-resources.ts'
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'

@@ -1,5 +1,5 @@
 /** Reads the triggers for a reconcile. Freezes that cannot be read never pass for none. */
-import type { ConfigMap } from '../../api/core-resources.ts'
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { freezeName, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
 import { isKubeError } from '../../kube/errors.ts'

@@ -1,15 +1,16 @@
 /** What blocks a drain, grouped by cause, for the status, Events and `lastError`. */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
-import type { Answer, BlockCause, Blocker, DrainObserved, DrainPod } from './model.ts'
+import type { Answer, BlockCause, Blocker, DrainObserved } from './model.ts'
 import { detaching } from './order.ts'
 import { podName } from './pod.ts'
 
 export interface ClassifiedPod {
-  readonly pod: DrainPod
+  readonly pod: TrimmedPod
   readonly verdict: PodVerdict
 }
 
@@ -28,7 +29,7 @@ const CAUSE_OF_ANSWER: Readonly<Record<Answer, BlockCause>> = {
 }
 
 export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedPod[]): readonly Blocker[] {
-  const groups = new Map<BlockCause, DrainPod[]>()
+  const groups = new Map<BlockCause, TrimmedPod[]>()
   for (const one of judged) {
     const cause = causeOf(observed, one)
     if (cause !== undefined) groups.set(cause, [...(groups.get(cause) ?? []), one.pod])
@@ -52,7 +53,7 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 
 const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets'])
 
-function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly DrainPod[]): Blocker {
+function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly TrimmedPod[]): Blocker {
   const memories = pods.flatMap(({ metadata }) => observed.memory.get(metadata.uid) ?? [])
   const covering = OF_BUDGETS.has(cause) ? pods.flatMap((pod) => budgetsOf(pod, observed.budgets)) : []
   const lastAnswer = memories.toSorted((a, b) => b.notBefore - a.notBefore)[0]?.last.message

@@ -1,9 +1,11 @@
 /** PodDisruptionBudgets, as far as a drain has to know them. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
-import type { DisruptionBudget, DrainPod } from './model.ts'
 
 /** Those that cover the pod. The eviction API serves a pod of at most one. */
-export function budgetsOf(pod: DrainPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
+export function budgetsOf(pod: TrimmedPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
   const { namespace, labels } = pod.metadata
   return budgets.filter(
     ({ metadata, spec }) => metadata.namespace === namespace && selectorMatches(spec?.selector, labels),

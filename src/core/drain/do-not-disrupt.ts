@@ -1,6 +1,7 @@
 /** Requests not to be disrupted, in the spellings of Kobe, Karpenter and the cluster autoscaler. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import type { DrainPod } from './model.ts'
 import { controllerOf, isFinished, isMirror, isTerminating, podName } from './pod.ts'
 
 const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
@@ -16,7 +17,7 @@ export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> =
 }
 
 /** A pod that a drain does not evict, or that has ended, protects nothing. */
-export function isProtected(pod: DrainPod): boolean {
+export function isProtected(pod: TrimmedPod): boolean {
   const { annotations, labels } = pod.metadata
   if (annotations === undefined || isFinished(pod) || isTerminating(pod)) return false
   if (isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet') return false
@@ -28,4 +29,4 @@ export function isProtected(pod: DrainPod): boolean {
 }
 
 /** `namespace/name`, sorted. */
-export const protectedPods = (pods: readonly DrainPod[]): string[] => pods.filter(isProtected).map(podName).toSorted()
+export const protectedPods = (pods: readonly TrimmedPod[]): string[] => pods.filter(isProtected).map(podName).toSorted()

@@ -16,10 +16,11 @@
  * Rules 1, 2, 5, 9 and 10 are those of `kubectl drain`.
  */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { labelsMatch } from '../../api/label-selector.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { isProtected } from './do-not-disrupt.ts'
-import type { DrainObserved, DrainPod, DrainPolicy } from './model.ts'
+import type { DrainObserved, DrainPolicy } from './model.ts'
 import { controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
 
@@ -38,7 +39,7 @@ export const DRAIN_LABELS = [`${GROUP}/drain`, 'cluster.x-k8s.io/drain'] as cons
 type FilterContext = Pick<DrainObserved, 'node' | 'daemonSets' | 'policy' | 'pods' | 'budgets' | 'history'> & {
   readonly now: number
 }
-type Filter = (pod: DrainPod, context: FilterContext) => PodVerdict | undefined
+type Filter = (pod: TrimmedPod, context: FilterContext) => PodVerdict | undefined
 
 const FILTERS: readonly Filter[] = [
   mirror,
@@ -53,7 +54,7 @@ const FILTERS: readonly Filter[] = [
   unmanaged,
 ]
 
-export function verdictOf(pod: DrainPod, context: FilterContext): PodVerdict {
+export function verdictOf(pod: TrimmedPod, context: FilterContext): PodVerdict {
   for (const filter of FILTERS) {
     const verdict = filter(pod, context)
     if (verdict !== undefined) return whenOff(verdict, context)
@@ -62,7 +63,7 @@ export function verdictOf(pod: DrainPod, context: FilterContext): PodVerdict {
 }
 
 /** Whether the pod's controller starts another pod for it when its node is drained. Long jobs are expected to finish. */
-export function needsNewPlace(pod: DrainPod): boolean {
+export function needsNewPlace(pod: TrimmedPod): boolean {
   const owner = controllerOf(pod)
   if (owner === undefined || owner.kind === 'DaemonSet' || isMirror(pod)) return false
   return !isFinished(pod) && !isTerminating(pod) && !labelled(pod, 'skip') && !isLongJob(pod)
@@ -75,11 +76,11 @@ function whenOff(verdict: PodVerdict, { node }: FilterContext): PodVerdict {
   return verdict.kind === 'wait' ? { kind: 'evict' } : verdict
 }
 
-function mirror(pod: DrainPod): PodVerdict | undefined {
+function mirror(pod: TrimmedPod): PodVerdict | undefined {
   return isMirror(pod) ? { kind: 'skip', why: 'Mirror' } : undefined
 }
 
-function daemon(pod: DrainPod, { daemonSets, policy }: FilterContext): PodVerdict | undefined {
+function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerdict | undefined {
   const owner = controllerOf(pod)
   if (owner?.kind !== 'DaemonSet' || isFinished(pod) || labelled(pod, 'skip')) return undefined
   // DaemonSets of other API groups, such as OpenKruise's, are not in `daemonSets`. The garbage collector removes their orphans.
@@ -90,50 +91,50 @@ function daemon(pod: DrainPod, { daemonSets, policy }: FilterContext): PodVerdic
   return policy.force || isTerminating(pod) ? undefined : { kind: 'block', cause: 'Unmanaged' }
 }
 
-function terminating(pod: DrainPod, { node, now }: FilterContext): PodVerdict | undefined {
+function terminating(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict | undefined {
   if (!isTerminating(pod)) return undefined
   // Its kubelet will not tell us any more: the pod object stays until the machine is back or gone.
   if (!node.reachable && !node.machineOff && isOverdue(pod, now)) return { kind: 'skip', why: 'Unreachable' }
   return { kind: 'wait', cause: 'Terminating' }
 }
 
-function labelled(pod: DrainPod, value: string): boolean {
+function labelled(pod: TrimmedPod, value: string): boolean {
   return DRAIN_LABELS.some((label) => pod.metadata.labels?.[label] === value)
 }
 
-function labelledSkip(pod: DrainPod): PodVerdict | undefined {
+function labelledSkip(pod: TrimmedPod): PodVerdict | undefined {
   return labelled(pod, 'skip') ? { kind: 'skip', why: 'Label' } : undefined
 }
 
-function finished(pod: DrainPod): PodVerdict | undefined {
+function finished(pod: TrimmedPod): PodVerdict | undefined {
   return isFinished(pod) ? { kind: 'evict' } : undefined
 }
 
-function returned(pod: DrainPod, context: FilterContext): PodVerdict | undefined {
+function returned(pod: TrimmedPod, context: FilterContext): PodVerdict | undefined {
   return hasReturned(pod, context.history) && budgetsAllowStaying(pod, context)
     ? { kind: 'skip', why: 'Returned' }
     : undefined
 }
 
-export function isLongJob(pod: DrainPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
+export function isLongJob(pod: TrimmedPod, labels: DrainPolicy['longJobLabels'] = {}): boolean {
   const isMatched =
     labelled(pod, 'wait-completed') || (Object.keys(labels).length > 0 && labelsMatch(labels, pod.metadata.labels))
   return isMatched && !isFinished(pod) && !isTerminating(pod) && !labelled(pod, 'skip')
 }
 
-function labelledWait(pod: DrainPod, { policy, now }: FilterContext): PodVerdict | undefined {
+function labelledWait(pod: TrimmedPod, { policy, now }: FilterContext): PodVerdict | undefined {
   if (policy.longJobsUntil !== undefined && now >= policy.longJobsUntil) return undefined
   return isLongJob(pod, policy.longJobLabels) ? { kind: 'wait', cause: 'LongJob' } : undefined
 }
 
-function doNotDisrupt(pod: DrainPod, { node }: FilterContext): PodVerdict | undefined {
+function doNotDisrupt(pod: TrimmedPod, { node }: FilterContext): PodVerdict | undefined {
   return node.reachable && isProtected(pod) ? { kind: 'wait', cause: 'DoNotDisrupt' } : undefined
 }
 
-function emptyDirData(pod: DrainPod, { policy }: FilterContext): PodVerdict | undefined {
+function emptyDirData(pod: TrimmedPod, { policy }: FilterContext): PodVerdict | undefined {
   return hasEmptyDir(pod) && !policy.deleteEmptyDirData ? { kind: 'block', cause: 'EmptyDir' } : undefined
 }
 
-function unmanaged(pod: DrainPod, { policy }: FilterContext): PodVerdict | undefined {
+function unmanaged(pod: TrimmedPod, { policy }: FilterContext): PodVerdict | undefined {
   return controllerOf(pod) === undefined && !policy.force ? { kind: 'block', cause: 'Unmanaged' } : undefined
 }

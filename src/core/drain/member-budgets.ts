@@ -1,8 +1,9 @@
 /** The PodDisruptionBudgets with which Kobe protects leased pool members. Relaxing them is not the way out. */
+
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { heldBy } from '../instance/holder.ts'
-import type { DisruptionBudget } from './model.ts'
 
 export const isMemberBudget = ({ metadata: { labels } }: DisruptionBudget): boolean =>
   labels?.[Label.managedBy] === OPERATOR_NAME && labels[Label.cluster] !== undefined

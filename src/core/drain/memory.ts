@@ -1,16 +1,10 @@
 /** What a drain remembers of its requests, and when it asks again. One counter per pod, whatever the answer was. */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { budgetsOf } from './budgets.ts'
-import type {
-  Answer,
-  DisruptionBudget,
-  DrainMemory,
-  DrainPod,
-  DrainPolicy,
-  EvictionAnswer,
-  PodMemory,
-} from './model.ts'
+import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from './model.ts'
 
 /** A conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
@@ -39,7 +33,7 @@ export function recordAnswer(
 }
 
 /** Forgets pods that are gone, so that the memory of a long drain stays as small as its node. */
-export function keepOnly(memory: DrainMemory, pods: readonly DrainPod[]): DrainMemory {
+export function keepOnly(memory: DrainMemory, pods: readonly TrimmedPod[]): DrainMemory {
   const present = new Set(pods.map(({ metadata }) => metadata.uid))
   return new Map([...memory].filter(([uid]) => present.has(uid)))
 }
@@ -76,7 +70,7 @@ function baseWaitMs(answer: Answer, attempts: number, policy: DrainPolicy): numb
 /** Asking again cannot help: a permission is missing, or the API serves no pod with more than one budget. */
 export function isPermanent(
   memory: PodMemory | undefined,
-  pod: DrainPod,
+  pod: TrimmedPod,
   budgets: readonly DisruptionBudget[],
 ): boolean {
   if (memory?.last.answer === 'Forbidden') return true

@@ -8,52 +8,8 @@
  *
  * The memory is a convenience: a drain whose memory was lost goes on from the pods, only its attempts count again.
  */
-import type { LabelSelector } from '../../api/label-selector.ts'
-import type { KubeObject } from '../../api/resource.ts'
-
-export interface DrainPod extends KubeObject {
-  readonly spec?: {
-    readonly nodeName?: string
-    readonly priorityClassName?: string
-    readonly terminationGracePeriodSeconds?: number
-    readonly volumes?: readonly DrainVolume[]
-    readonly tolerations?: readonly Toleration[]
-  }
-  readonly status?: {
-    readonly phase?: string
-    readonly conditions?: readonly { readonly type: string; readonly status: string }[]
-  }
-}
-
-export interface Toleration {
-  readonly key?: string
-  readonly operator?: string
-  readonly value?: string
-  readonly effect?: string
-}
-
-export interface DrainVolume {
-  readonly name?: string
-  readonly emptyDir?: object
-  readonly persistentVolumeClaim?: { readonly claimName: string }
-  readonly ephemeral?: object
-}
-
-export interface DisruptionBudget extends KubeObject {
-  readonly spec?: {
-    readonly selector?: LabelSelector
-    readonly minAvailable?: number | string
-    readonly maxUnavailable?: number | string
-    readonly unhealthyPodEvictionPolicy?: string
-  }
-  readonly status?: {
-    readonly disruptionsAllowed?: number
-    readonly currentHealthy?: number
-    readonly desiredHealthy?: number
-    readonly expectedPods?: number
-    readonly observedGeneration?: number
-  }
-}
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 
 const ON_TIMEOUT = {
   /** The drain fails; the caller uncordons the node. */
@@ -103,7 +59,7 @@ export interface DrainObserved {
     readonly machineOff: boolean
   }
   /** All pods bound to it, of all namespaces. */
-  readonly pods: readonly DrainPod[]
+  readonly pods: readonly TrimmedPod[]
   /** `namespace/name` of every DaemonSet; undefined when they could not be read. */
   readonly daemonSets: ReadonlySet<string> | undefined
   /** `namespace/claim` of claims whose volume is still attached to this node. */

@@ -7,18 +7,20 @@
  *
  * A pod that may not be asked yet holds up nobody but the critical ones.
  */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { isPermanent } from './memory.ts'
-import type { DrainObserved, DrainPod } from './model.ts'
+import type { DrainObserved } from './model.ts'
 import { claimsOf, isCritical, podName } from './pod.ts'
 
 export interface Pending {
   /** To be evicted. */
-  readonly evict: readonly DrainPod[]
+  readonly evict: readonly TrimmedPod[]
   /** Ending, or left to finish. */
-  readonly wait: readonly DrainPod[]
+  readonly wait: readonly TrimmedPod[]
 }
 
-export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly DrainPod[] {
+export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly TrimmedPod[] {
   const { evict, wait } = pending
   const due = evict.filter((pod) => mayAsk(observed, pod, now)).toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
   // Nothing runs there any more: order protects nobody.
@@ -30,7 +32,7 @@ export function dueNow(observed: DrainObserved, pending: Pending, now: number): 
   return [...plain, ...(volumeUnderWay(observed, pending) ? [] : withVolumes.slice(0, 1))]
 }
 
-function mayAsk({ memory, budgets }: DrainObserved, pod: DrainPod, now: number): boolean {
+function mayAsk({ memory, budgets }: DrainObserved, pod: TrimmedPod, now: number): boolean {
   const known = memory.get(pod.metadata.uid)
   return (known === undefined || known.notBefore <= now) && !isPermanent(known, pod, budgets)
 }

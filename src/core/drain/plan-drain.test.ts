@@ -1,15 +1,9 @@
 import { describe, expect, test } from 'vitest'
 import { podOf } from '../../../test/support/drain-grid.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { keepOnly, recordAnswer } from './memory.ts'
-import {
-  type Answer,
-  DEFAULT_DRAIN_POLICY,
-  type DrainMemory,
-  type DrainObserved,
-  type DrainPlan,
-  type DrainPod,
-} from './model.ts'
+import { type Answer, DEFAULT_DRAIN_POLICY, type DrainMemory, type DrainObserved, type DrainPlan } from './model.ts'
 import { planDrain } from './plan-drain.ts'
 import { recordEvictions } from './returning-pods.ts'
 
@@ -26,8 +20,8 @@ const observe = (changes: Partial<DrainObserved> = {}): DrainObserved => ({
   ...changes,
 })
 
-const pod = (name: string, kind: Parameters<typeof podOf>[0] = 'managed'): DrainPod => podOf(kind, name, name)
-const ending = (one: DrainPod, at = '1970-01-01T00:05:00Z'): DrainPod => ({
+const pod = (name: string, kind: Parameters<typeof podOf>[0] = 'managed'): TrimmedPod => podOf(kind, name, name)
+const ending = (one: TrimmedPod, at = '1970-01-01T00:05:00Z'): TrimmedPod => ({
   ...one,
   metadata: { ...one.metadata, deletionTimestamp: at },
 })
@@ -188,9 +182,9 @@ test('the memory forgets pods that are gone', () => {
 })
 
 describe('pods that come back to the cordoned node', () => {
-  const tolerant = (name: string): DrainPod => ({ ...pod(name), spec: { tolerations: [{ operator: 'Exists' }] } })
+  const tolerant = (name: string): TrimmedPod => ({ ...pod(name), spec: { tolerations: [{ operator: 'Exists' }] } })
   /** Each round's first pod is evicted; answers what is observed in the last round. */
-  const afterRounds = (...rounds: DrainPod[][]): DrainObserved =>
+  const afterRounds = (...rounds: TrimmedPod[][]): DrainObserved =>
     rounds.reduce((before, pods) => {
       const memory = answered([before.pods[0]?.metadata.uid ?? '', 'Accepted'])
       return observe({

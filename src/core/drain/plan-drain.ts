@@ -12,12 +12,13 @@
  * With Force, what blocks in 2 and 5 waits for the deadline like everything else.
  */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { requeueAt } from '../requeue.ts'
 import { blockersOf, type ClassifiedPod, describeBlockers } from './blockers.ts'
 import { verdictOf } from './filters.ts'
 import { isPermanent } from './memory.ts'
-import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan, DrainPod } from './model.ts'
+import type { DrainAction, DrainObserved, DrainOutcome, DrainPlan } from './model.ts'
 import { detaching, dueNow } from './order.ts'
 import { isCritical, isTerminating, podName, refOfPod } from './pod.ts'
 
@@ -29,7 +30,7 @@ interface DrainState {
   readonly now: number
   readonly judged: readonly ClassifiedPod[]
   /** All that must be gone and is not. */
-  readonly left: readonly DrainPod[]
+  readonly left: readonly TrimmedPod[]
   readonly deadline: number
 }
 
@@ -68,7 +69,7 @@ function evictions({ observed, judged, now }: DrainState): readonly DrainAction[
 }
 
 /** On a machine that is off a budget can only be in the way: what it protects is down already. */
-function request({ node, policy }: DrainObserved, pod: DrainPod): DrainAction {
+function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction {
   if (node.machineOff) return { kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: 0 }
   const { gracePeriodSeconds } = policy
   return omitUndefined({
@@ -97,13 +98,13 @@ function expired(situation: DrainState): DrainPlan {
 }
 
 /** Deletions back off like evictions. */
-function mayAskAgain({ observed, now }: DrainState, { metadata }: DrainPod): boolean {
+function mayAskAgain({ observed, now }: DrainState, { metadata }: TrimmedPod): boolean {
   const known = observed.memory.get(metadata.uid)
   return known === undefined || known.notBefore <= now
 }
 
 /** Never 0, which would not even wait for the container to end: two writers of one volume could be the outcome. */
-function shortGrace({ policy }: DrainObserved, { spec }: DrainPod): number {
+function shortGrace({ policy }: DrainObserved, { spec }: TrimmedPod): number {
   const wanted = policy.gracePeriodSeconds < 0 ? (spec?.terminationGracePeriodSeconds ?? 30) : policy.gracePeriodSeconds
   return Math.max(1, wanted)
 }

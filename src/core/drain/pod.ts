@@ -1,65 +1,67 @@
 /** What a drain asks about a pod. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { OwnerReference } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { CORDON_TAINT, isTolerated } from '../placement/taints.ts'
-import type { DrainPod, PodRef } from './model.ts'
+import type { PodRef } from './model.ts'
 
 const CRITICAL_CLASSES: ReadonlySet<string> = new Set(['system-cluster-critical', 'system-node-critical'])
 
-export function podName({ metadata }: DrainPod): string {
+export function podName({ metadata }: TrimmedPod): string {
   return `${metadata.namespace ?? ''}/${metadata.name}`
 }
 
-export function refOfPod({ metadata }: DrainPod): PodRef {
+export function refOfPod({ metadata }: TrimmedPod): PodRef {
   return { namespace: metadata.namespace ?? '', name: metadata.name, uid: metadata.uid }
 }
 
-export function isMirror({ metadata }: DrainPod): boolean {
+export function isMirror({ metadata }: TrimmedPod): boolean {
   return metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined
 }
 
-export function isFinished({ status }: DrainPod): boolean {
+export function isFinished({ status }: TrimmedPod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed'
 }
 
-export function isTerminating({ metadata }: DrainPod): boolean {
+export function isTerminating({ metadata }: TrimmedPod): boolean {
   return metadata.deletionTimestamp !== undefined
 }
 
 /** Its grace period is over: a kubelet that worked would have removed it. `deletionTimestamp` includes the grace. */
-export function isOverdue({ metadata }: DrainPod, now: number): boolean {
+export function isOverdue({ metadata }: TrimmedPod, now: number): boolean {
   const due = parseTimestamp(metadata.deletionTimestamp)
   return due !== undefined && due <= now
 }
 
-export function controllerOf({ metadata }: DrainPod): OwnerReference | undefined {
+export function controllerOf({ metadata }: TrimmedPod): OwnerReference | undefined {
   return metadata.ownerReferences?.find(({ controller }) => controller === true)
 }
 
 /** The cluster's own services depend on it: it leaves last. */
-export function isCritical({ spec }: DrainPod): boolean {
+export function isCritical({ spec }: TrimmedPod): boolean {
   return CRITICAL_CLASSES.has(spec?.priorityClassName ?? '')
 }
 
-export function hasEmptyDir({ spec }: DrainPod): boolean {
+export function hasEmptyDir({ spec }: TrimmedPod): boolean {
   return (spec?.volumes ?? []).some(({ emptyDir }) => emptyDir !== undefined)
 }
 
 /** `namespace/claim` of each volume that has to be detached from one node before it can be attached to another. */
-export const claimsOf = (pod: DrainPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
+export const claimsOf = (pod: TrimmedPod): readonly string[] => [...lastingClaimsOf(pod), ...ephemeralClaimsOf(pod)]
 
 /** `namespace/claim` of the claims that the pod's successor mounts again. */
-export function lastingClaimsOf({ metadata, spec }: DrainPod): readonly string[] {
+export function lastingClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
   return (spec?.volumes ?? []).flatMap(({ persistentVolumeClaim: claim }) =>
     claim === undefined ? [] : [`${metadata.namespace}/${claim.claimName}`],
   )
 }
 
 /** `namespace/claim` of the claims that are created for this pod and deleted with it. */
-export function ephemeralClaimsOf({ metadata, spec }: DrainPod): readonly string[] {
+export function ephemeralClaimsOf({ metadata, spec }: TrimmedPod): readonly string[] {
   return (spec?.volumes ?? []).flatMap(({ name, ephemeral }) =>
     ephemeral === undefined ? [] : [`${metadata.namespace}/${metadata.name}-${name}`],
   )
 }
 
-export const toleratesCordon = ({ spec }: DrainPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)
+export const toleratesCordon = ({ spec }: TrimmedPod): boolean => isTolerated(CORDON_TAINT, spec?.tolerations)

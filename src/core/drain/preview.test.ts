@@ -1,10 +1,11 @@
 import { expect, test } from 'vitest'
 import { podOf } from '../../../test/support/drain-grid.ts'
-import type { PlacementPod } from '../placement/model.ts'
-import { DEFAULT_DRAIN_POLICY, type DisruptionBudget } from './model.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { DEFAULT_DRAIN_POLICY } from './model.ts'
 import { type PreviewInput, previewDrain } from './preview.ts'
 
-const sized = (name: string, cpu: string, more: object = {}): PlacementPod => {
+const sized = (name: string, cpu: string, more: object = {}): TrimmedPod => {
   const pod = podOf('managed', name, name)
   return { ...pod, spec: { ...pod.spec, containers: [{ resources: { requests: { cpu } } }], ...more } }
 }

@@ -1,12 +1,14 @@
 /** Predicts what draining these nodes would run into. Some findings block a drain; the others are warnings. */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { someOf } from './blockers.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
 import { describeMemberBudget, isMemberBudget } from './member-budgets.ts'
-import type { DisruptionBudget, DrainPod, DrainPolicy } from './model.ts'
+import type { DrainPolicy } from './model.ts'
 import { hasEmptyDir, isFinished, podName, toleratesCordon } from './pod.ts'
 
 export const FINDINGS = {
@@ -53,7 +55,7 @@ export interface PreviewInput {
   /** Nodes to be drained. */
   readonly nodes: readonly string[]
   /** Of the whole cluster. */
-  readonly pods: readonly DrainPod[]
+  readonly pods: readonly TrimmedPod[]
   readonly budgets: readonly DisruptionBudget[]
   readonly daemonSets: ReadonlySet<string> | undefined
   readonly policy: DrainPolicy
@@ -64,7 +66,7 @@ export interface PreviewInput {
 export interface NodePreview {
   readonly node: string
   /** Pods that would be evicted. */
-  readonly evicts: readonly DrainPod[]
+  readonly evicts: readonly TrimmedPod[]
   /** Pods that stay: mirror pods, daemons, labelled ones. */
   readonly stays: number
   readonly findings: readonly Finding[]
@@ -83,7 +85,7 @@ interface PreviewContext extends PreviewInput {
   readonly now: number
 }
 
-function previewNode(input: PreviewContext, node: string, pods: readonly DrainPod[]): NodePreview {
+function previewNode(input: PreviewContext, node: string, pods: readonly TrimmedPod[]): NodePreview {
   const context = { ...input, node: { name: node, reachable: true, machineOff: false } }
   const judged = pods.map((pod) => ({ pod, verdict: verdictOf(pod, context) }))
   const evicted = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
@@ -102,16 +104,16 @@ function previewNode(input: PreviewContext, node: string, pods: readonly DrainPo
   return { node, evicts: evicted, stays: judged.length - evicted.length, findings }
 }
 
-const budgetsNear = ({ metadata }: DrainPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
+const budgetsNear = ({ metadata }: TrimmedPod, { budgetsByNamespace }: PreviewContext): readonly DisruptionBudget[] =>
   budgetsByNamespace.get(metadata.namespace ?? '') ?? []
 
-type PodsByFinding = Map<DrainFindingKind, DrainPod[]>
+type PodsByFinding = Map<DrainFindingKind, TrimmedPod[]>
 
-function note(found: PodsByFinding, kind: DrainFindingKind, pod: DrainPod): void {
+function note(found: PodsByFinding, kind: DrainFindingKind, pod: TrimmedPod): void {
   found.set(kind, [...(found.get(kind) ?? []), pod])
 }
 
-function noteEviction(found: PodsByFinding, pod: DrainPod, input: PreviewContext): void {
+function noteEviction(found: PodsByFinding, pod: TrimmedPod, input: PreviewContext): void {
   const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
   if (blocker !== undefined) note(found, blocker, pod)
   if (hasEmptyDir(pod)) note(found, 'EmptyDir', pod)
@@ -119,7 +121,7 @@ function noteEviction(found: PodsByFinding, pod: DrainPod, input: PreviewContext
 }
 
 /** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */
-function budgetFinding(pod: DrainPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
+function budgetFinding(pod: TrimmedPod, [budget, ...more]: readonly DisruptionBudget[]): DrainFindingKind | undefined {
   if (budget === undefined || pod.status?.phase === 'Pending') return undefined
   if (more.length > 0) return 'SeveralBudgets'
   if (!hasReadyCondition(pod) && allowsUnready(budget)) return undefined
@@ -148,7 +150,7 @@ const WHY: Readonly<Record<DrainFindingKind, string>> = {
   ServerError: 'the API server returned an error for its eviction',
 }
 
-function whyOf(kind: DrainFindingKind, pod: DrainPod, input: PreviewContext): string {
+function whyOf(kind: DrainFindingKind, pod: TrimmedPod, input: PreviewContext): string {
   const isHeld = kind === 'ZeroBudget' || kind === 'ClosedBudget'
   const own = isHeld ? budgetsOf(pod, budgetsNear(pod, input)).find(isMemberBudget) : undefined
   return own === undefined ? WHY[kind] : describeMemberBudget(own, input.leases ?? [])
@@ -164,7 +166,7 @@ const ALWAYS_BLOCKS: ReadonlySet<DrainFindingKind> = new Set([
 
 function finding(
   input: PreviewContext,
-  { kind, node, group, why }: { kind: DrainFindingKind; node: string; why: string; group: readonly DrainPod[] },
+  { kind, node, group, why }: { kind: DrainFindingKind; node: string; why: string; group: readonly TrimmedPod[] },
 ): Finding {
   const pods = [...new Set(group.map(podName))].toSorted()
   const names = [...new Set(group.flatMap((pod) => budgetsOf(pod, budgetsNear(pod, input))).map(budgetName))].toSorted()

@@ -3,15 +3,16 @@
  * would never end, so once they have come back they stay, like DaemonSet pods.
  */
 
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { budgetsOf } from './budgets.ts'
-import type { DrainObserved, DrainPod, EvictionHistory } from './model.ts'
+import type { DrainObserved, EvictionHistory } from './model.ts'
 import { controllerOf, isFinished, podName, toleratesCordon } from './pod.ts'
 
-const workloadOf = (pod: DrainPod): string => controllerOf(pod)?.uid ?? podName(pod)
+const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? podName(pod)
 
 /** 0 for a pod that was there before its workload's first eviction, 1 for a replacement of such a pod, and so on. */
-const generationOf = (pod: DrainPod, history: EvictionHistory | undefined): number =>
+const generationOf = (pod: TrimmedPod, history: EvictionHistory | undefined): number =>
   history?.generations.get(pod.metadata.uid) ?? history?.nextGeneration.get(workloadOf(pod)) ?? 0
 
 /** The history after a pass. `pods` are those from before its evictions, `memory` has their answers. */
@@ -30,12 +31,12 @@ export function recordEvictions({
 }
 
 /** Without the toleration, a first newcomer may just have been scheduled a moment before the cordon. */
-export const hasReturned = (pod: DrainPod, history: EvictionHistory | undefined): boolean =>
+export const hasReturned = (pod: TrimmedPod, history: EvictionHistory | undefined): boolean =>
   generationOf(pod, history) >= (toleratesCordon(pod) ? 1 : 2)
 
 /** Whether the pod's budgets allow it to go down with the node, together with the other returned pods. */
 export function budgetsAllowStaying(
-  pod: DrainPod,
+  pod: TrimmedPod,
   { pods, budgets, history }: Pick<DrainObserved, 'pods' | 'budgets' | 'history'>,
 ): boolean {
   return budgetsOf(pod, budgets).every((budget) => {

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { recordAnswer } from './memory.ts'
-import type { DrainObserved, DrainPod } from './model.ts'
+import type { DrainObserved } from './model.ts'
 import { DEFAULT_DRAIN_POLICY } from './model.ts'
 import { planDrain } from './plan-drain.ts'
 import { evictedClaims, unservedClaims } from './successors.ts'
 
-const database = (name: string, ready = 'True'): DrainPod => ({
+const database = (name: string, ready = 'True'): TrimmedPod => ({
   metadata: {
     name,
     namespace: 'db',
@@ -13,7 +14,7 @@ const database = (name: string, ready = 'True'): DrainPod => ({
     labels: { app: 'db' },
     ownerReferences: [{ apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'db', uid: 'db', controller: true }],
   },
-  spec: { volumes: [{ persistentVolumeClaim: { claimName: name } }] },
+  spec: { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: name } }] },
   status: { phase: 'Running', conditions: [{ type: 'Ready', status: ready }] },
 })
 

@@ -1,17 +1,17 @@
 import { describe, expect, it } from 'vitest'
 import { podOf } from '../../../test/support/drain-grid.ts'
-import type { PlacementPod } from '../placement/model.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { Answer, EvictionAnswer } from './model.ts'
 import type { Finding, NodePreview } from './preview.ts'
 import { describeTrials, podsToTry, trialFindings } from './trial.ts'
 
-const pod = (name: string, owner: string): PlacementPod => {
+const pod = (name: string, owner: string): TrimmedPod => {
   const made = podOf('managed', name, name)
   const ownerReferences = [{ apiVersion: 'apps/v1', kind: 'ReplicaSet', name: owner, uid: owner, controller: true }]
   return { ...made, metadata: { ...made.metadata, uid: name, ownerReferences } }
 }
 
-const preview = (node: string, evicts: readonly PlacementPod[], findings: readonly Finding[] = []): NodePreview => ({
+const preview = (node: string, evicts: readonly TrimmedPod[], findings: readonly Finding[] = []): NodePreview => ({
   node,
   evicts,
   stays: 0,

@@ -2,8 +2,10 @@
  * Dry-run evictions pass through budgets and admission webhooks without effect. This picks the pods to try and turns the
  * responses into findings.
  */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { someOf } from './blockers.ts'
-import type { Answer, DrainPod, EvictionAnswer, PodRef } from './model.ts'
+import type { Answer, EvictionAnswer, PodRef } from './model.ts'
 import { controllerOf, podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'
 
@@ -18,8 +20,8 @@ export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
  * the rest.
  */
 export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS): readonly PodRef[] {
-  const first: DrainPod[] = []
-  const rest: DrainPod[] = []
+  const first: TrimmedPod[] = []
+  const rest: TrimmedPod[] = []
   const seen = new Set<string>()
   for (const pod of previews.flatMap(({ evicts }) => evicts)) {
     const workload = controllerOf(pod)?.uid ?? podName(pod)

@@ -1,5 +1,5 @@
 /** The Secret that holds a lease's connect token. The controller and the HTTP API both create it, whichever comes first. */
-import type { Secret } from '../../api/core-resources.ts'
+import type { Secret } from '../../api/builtin/core.ts'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 import { placementNode, placementPod, schedulingFacts } from '../../../test/support/placement.ts'
+import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { healthyDaemonSets, missingDaemons } from './daemons.ts'
-import type { NodeConstraints } from './model.ts'
 
 const daemonSet = (name: string, spec: NodeConstraints = {}) => ({
   metadata: { name, namespace: 'default', uid: name },

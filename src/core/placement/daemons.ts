@@ -1,7 +1,9 @@
 /** Which DaemonSets belong on a node, and whether their pods are Ready there. */
+
+import type { NodeConstraints } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { controllerOf, isTerminating } from '../drain/pod.ts'
-import type { DaemonSet, NodeConstraints, PlacementNode, SchedulingFacts } from './model.ts'
+import type { DaemonSet, PlacementNode, SchedulingFacts } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { snapshotOf } from './snapshot.ts'
 import { DAEMON_TOLERATIONS, untolerated } from './taints.ts'

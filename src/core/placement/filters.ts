@@ -2,9 +2,10 @@
  * Why a pod cannot run on a node. The filters, their order and their words are those of the default kube-scheduler, and the
  * first one that rejects a node counts. Node operations, their preview and the simulated scheduler all use them.
  */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { type Filter, type NodeCheck, rejectUnless } from './filter.ts'
-import type { PlacementPod } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
 import { hostPortsOf, portsCollide, requestsOf } from './requests.ts'
@@ -39,7 +40,7 @@ const nodeAffinity: Filter = ({ spec }) =>
 const hostPorts: Filter = (pod) => {
   const wanted = hostPortsOf(pod)
   if (wanted.length === 0) return undefined
-  const collides = (other: PlacementPod): boolean =>
+  const collides = (other: TrimmedPod): boolean =>
     hostPortsOf(other).some((taken) => wanted.some((port) => portsCollide(port, taken)))
   return rejectUnless(
     ({ residents }) => !residents.some((resident) => collides(resident.pod)),
@@ -79,7 +80,7 @@ const FILTERS: readonly Filter[] = [
 ]
 
 /** The result is valid until the snapshot changes. */
-export function checkFor(pod: PlacementPod, snapshot: Snapshot): NodeCheck {
+export function checkFor(pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
   const checks = FILTERS.flatMap((filter) => filter(pod, snapshot) ?? [])
   return (host) => {
     for (const check of checks) {

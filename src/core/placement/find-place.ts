@@ -1,9 +1,11 @@
 /** Looks for a node for one pod, and says how far the result can be trusted. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import type { NodeCheck } from './filter.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
-import { INLINE_DISKS, type Judgement, type PlacementPod } from './model.ts'
+import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
 import type { Shortlist } from './shortlist.ts'
 import type { Host, Snapshot } from './snapshot.ts'
@@ -25,7 +27,7 @@ export interface Found {
   readonly host?: Host
 }
 
-export function findPlace(snapshot: Snapshot, pod: PlacementPod, search: Search): Found {
+export function findPlace(snapshot: Snapshot, pod: TrimmedPod, search: Search): Found {
   const filters = checkFor(pod, snapshot)
   // A pod that tolerates everything can be bound to a node that is not Ready, but it does not start there.
   const check: NodeCheck = (host) =>
@@ -59,7 +61,7 @@ function scan(snapshot: Snapshot, check: NodeCheck, { before, shortlist }: Searc
 }
 
 /** The filters may be wrong either way. */
-function whyUnknown(pod: PlacementPod, snapshot: Snapshot): string | undefined {
+function whyUnknown(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const scheduler = pod.spec?.schedulerName ?? DEFAULT_SCHEDULER
   if (scheduler !== DEFAULT_SCHEDULER) return `it is placed by the scheduler ${scheduler}`
   if (snapshot.namespaces === undefined && dependsOnNamespaces(pod, snapshot))
@@ -68,7 +70,7 @@ function whyUnknown(pod: PlacementPod, snapshot: Snapshot): string | undefined {
 }
 
 /** The scheduler may reject nodes that the filters accept, but it accepts none that they reject. */
-function whyItMayNotFit(pod: PlacementPod, snapshot: Snapshot): string | undefined {
+function whyItMayNotFit(pod: TrimmedPod, snapshot: Snapshot): string | undefined {
   const { resourceClaims = [], volumes = [] } = pod.spec ?? {}
   if (resourceClaims.length > 0) return 'it claims dynamic resources'
   if (ephemeralClaimsOf(pod).length > 0) return 'its ephemeral volume has yet to be provisioned'
@@ -82,7 +84,7 @@ function whyItMayNotFit(pod: PlacementPod, snapshot: Snapshot): string | undefin
 }
 
 /** Whether a node would have room without its pods of lower priority. Which of them the scheduler evicts is not modeled. */
-function whyItMayPreempt({ spec }: PlacementPod, snapshot: Snapshot, check: NodeCheck): string | undefined {
+function whyItMayPreempt({ spec }: TrimmedPod, snapshot: Snapshot, check: NodeCheck): string | undefined {
   const priority = spec?.priority ?? 0
   if (spec?.preemptionPolicy === 'Never') return undefined
   const hasRoom = snapshot.hosts.some((host) => {

@@ -1,5 +1,7 @@
 /** Nodes as they are expected to be later in an operation. */
-import type { PlacementNode, SchedulingFacts, Taint } from './model.ts'
+
+import type { Taint } from '../../api/builtin/node.ts'
+import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL } from './node-affinity.ts'
 import { snapshotOf } from './snapshot.ts'
 import { CORDON_TAINT, UNSCHEDULABLE_TAINT } from './taints.ts'

@@ -1,6 +1,8 @@
 /** Whether a node is one that a pod asks for: `nodeSelector` and required node affinity. */
+
+import type { NodeConstraints, NodeSelectorTerm } from '../../api/builtin/pod.ts'
 import { isMet } from '../../api/label-selector.ts'
-import type { NodeConstraints, NodeSelectorTerm, PlacementNode } from './model.ts'
+import type { PlacementNode } from './model.ts'
 
 export const HOSTNAME_LABEL = 'kubernetes.io/hostname'
 export const NAME_FIELD = 'metadata.name'

@@ -7,7 +7,9 @@ import {
   requiring,
   schedulingFacts,
 } from '../../../test/support/placement.ts'
-import type { NodeSelectorTerms, PersistentVolume, SchedulingFacts } from './model.ts'
+import type { NodeSelectorTerms } from '../../api/builtin/pod.ts'
+import type { PersistentVolume } from '../../api/builtin/storage.ts'
+import type { SchedulingFacts } from './model.ts'
 import { describeOnlyCopies, onlyCopiesOn, SELECTED_NODE, unlocatedVolumes } from './only-copies.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'

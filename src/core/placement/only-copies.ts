@@ -6,11 +6,14 @@
  *
  * The volume of a pod's ephemeral claim is deleted with the pod anyway, so it does not count.
  */
+
+import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
+import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { someOf } from '../drain/blockers.ts'
 import { claimsOf, controllerOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
 import { identifies } from './future-nodes.ts'
-import type { NodeSelectorTerm, PersistentVolume, PlacementNode, PlacementPod, SchedulingFacts } from './model.ts'
+import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { HOSTNAME_LABEL, NAME_FIELD, termMatches } from './node-affinity.ts'
 import { append } from './pod-index.ts'
 import { boundClaimOf } from './snapshot.ts'
@@ -95,7 +98,7 @@ function locateAll(facts: SchedulingFacts): Locations {
 }
 
 function createLocator(facts: SchedulingFacts): (volume: PersistentVolume) => Located | undefined {
-  const users = new Map<string, PlacementPod[]>()
+  const users = new Map<string, TrimmedPod[]>()
   for (const pod of facts.pods) for (const claim of claimsOf(pod)) append(users, claim, pod)
   const claims = new Map(facts.claims?.map((claim) => [podName(claim), claim]))
   const nodesOf = createNodeFinder(facts.nodes)

@@ -1,12 +1,14 @@
 /** Pods for which the scheduler has found no node. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { isFinished, isTerminating } from '../drain/pod.ts'
 import { findPlace } from './find-place.ts'
-import type { Judgement, PlacementPod, SchedulingFacts } from './model.ts'
+import type { Judgement, SchedulingFacts } from './model.ts'
 import { type PlacementRequest, uncordon } from './place-pods.ts'
 import { snapshotOf } from './snapshot.ts'
 
 /** Undefined unless the scheduler has tried the pod and failed. A scheduling gate is not a failure. */
-export function schedulingFailureOf(pod: PlacementPod): string | undefined {
+export function schedulingFailureOf(pod: TrimmedPod): string | undefined {
   if (pod.spec?.nodeName || isFinished(pod) || isTerminating(pod)) return undefined
   const condition = pod.status?.conditions?.find(({ type }) => type === 'PodScheduled')
   if (condition?.status !== 'False' || condition.reason === 'SchedulingGated') return undefined
@@ -16,7 +18,7 @@ export function schedulingFailureOf(pod: PlacementPod): string | undefined {
 /** Whether a pod that has no node would find one. */
 export function judgePod(
   facts: SchedulingFacts,
-  pod: PlacementPod,
+  pod: TrimmedPod,
   { uncordoned }: Pick<PlacementRequest, 'uncordoned'> = {},
 ): Judgement {
   const snapshot = snapshotOf(facts)

@@ -8,9 +8,10 @@ import {
   requiring,
   schedulingFacts,
 } from '../../../test/support/placement.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { podName } from '../drain/pod.ts'
 import { nodeOf, restartedNode, successorOf } from './future-nodes.ts'
-import type { PlacementPod, SchedulingFacts } from './model.ts'
+import type { SchedulingFacts } from './model.ts'
 import { judgePod, schedulingFailureOf } from './pending-pods.ts'
 import { describeUnplaced, type PlacementRequest, placePods, projectPlacement } from './place-pods.ts'
 
@@ -28,7 +29,7 @@ function placed(facts: Partial<SchedulingFacts>, request: Partial<PlacementReque
 describe('the pods of a batch', () => {
   test('are those that get a successor', () => {
     const running = pod('a', 'n1')
-    const pods: PlacementPod[] = [
+    const pods: TrimmedPod[] = [
       pod('moves', 'n1'),
       pod('daemon', 'n1', { ownerKind: 'DaemonSet' }),
       pod('mirror', 'n1', { annotations: { 'kubernetes.io/config.mirror': 'x' } }),

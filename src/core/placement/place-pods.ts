@@ -6,16 +6,18 @@
  *
  * Pods with fewer choices go first, then the largest. Like the scheduler, this does not search for the best packing.
  */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { someOf } from '../drain/blockers.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
-import type { DisruptionBudget } from '../drain/model.ts'
 import { controllerOf, isMirror, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { UNSCHEDULABLE } from './filters.ts'
 import { type Found, findPlace, type Search } from './find-place.ts'
 import { cordonedNode, uncordonedNode } from './future-nodes.ts'
-import type { Judgement, PlacementNode, PlacementPod, PodPlacement, SchedulingFacts } from './model.ts'
+import type { Judgement, PlacementNode, PodPlacement, SchedulingFacts } from './model.ts'
 import { affinityOf } from './pod-affinity.ts'
 import { append } from './pod-index.ts'
 import { createShortlister } from './shortlist.ts'
@@ -90,7 +92,7 @@ export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void
   }
 }
 
-const belongsToNode = (pod: PlacementPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
+const belongsToNode = (pod: TrimmedPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
 
 /** A new node starts with the daemons of its predecessor. */
 function addNode(snapshot: Snapshot, node: PlacementNode): Host {
@@ -132,7 +134,7 @@ function placeAll(snapshot: Snapshot, movers: readonly Mover[], search: Search):
 }
 
 /** Everything about a pod that the filters read. */
-const shapeOf = ({ metadata, spec }: PlacementPod): string =>
+const shapeOf = ({ metadata, spec }: TrimmedPod): string =>
   JSON.stringify([metadata.namespace, metadata.labels, { ...spec, nodeName: undefined }])
 
 /** After failures have cost this many looks at nodes, speed matters more than an exact count of the reasons. */

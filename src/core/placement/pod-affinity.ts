@@ -1,21 +1,22 @@
 /** Required affinity and anti-affinity between pods. */
+
+import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
 import { type Filter, rejectUnless } from './filter.ts'
-import type { PlacementPod, PodAffinityTerm } from './model.ts'
 import { antiAffinityOf } from './pod-index.ts'
 import type { Host, Resident, Snapshot } from './snapshot.ts'
 
-export const affinityOf = ({ spec }: PlacementPod): readonly PodAffinityTerm[] =>
+export const affinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
 
 /** Undefined if a selector chooses the namespaces. */
-function listedNamespaces(term: PodAffinityTerm, owner: PlacementPod): readonly string[] | undefined {
+function listedNamespaces(term: PodAffinityTerm, owner: TrimmedPod): readonly string[] | undefined {
   if (term.namespaceSelector !== undefined) return undefined
   return term.namespaces?.length ? term.namespaces : [owner.metadata.namespace ?? '']
 }
 
 /** Whether the term of `owner` refers to `other`. */
-function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: PlacementPod, other: PlacementPod): boolean {
+function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod, other: TrimmedPod): boolean {
   const { namespace = '', labels } = other.metadata
   const isInScope =
     (listedNamespaces(term, owner) ?? term.namespaces)?.includes(namespace) ||
@@ -23,7 +24,7 @@ function refersTo(snapshot: Snapshot, term: PodAffinityTerm, owner: PlacementPod
   return isInScope && selectorMatches(term.labelSelector, labels)
 }
 
-function podsOf(snapshot: Snapshot, term: PodAffinityTerm, owner: PlacementPod): Resident[] {
+function podsOf(snapshot: Snapshot, term: PodAffinityTerm, owner: TrimmedPod): Resident[] {
   return snapshot.index
     .candidates(term.labelSelector, listedNamespaces(term, owner))
     .filter(({ pod, host }) => host !== undefined && refersTo(snapshot, term, owner, pod))
@@ -43,7 +44,7 @@ function addDomain(domains: Domains, key: string, { host }: Resident): void {
 export const podAffinity: Filter = (pod, snapshot) => {
   const terms = affinityOf(pod)
   if (terms[0] === undefined) return undefined
-  const matchesAll = (other: PlacementPod): boolean => terms.every((term) => refersTo(snapshot, term, pod, other))
+  const matchesAll = (other: TrimmedPod): boolean => terms.every((term) => refersTo(snapshot, term, pod, other))
   const domains: Domains = new Map()
   for (const other of podsOf(snapshot, terms[0], pod).filter((one) => matchesAll(one.pod)))
     for (const { topologyKey } of terms) addDomain(domains, topologyKey, other)
@@ -83,11 +84,11 @@ function readsNamespaceLabels({ namespaceSelector }: PodAffinityTerm): boolean {
   )
 }
 
-export const selectsNamespaces = (pod: PlacementPod): boolean =>
+export const selectsNamespaces = (pod: TrimmedPod): boolean =>
   affinityOf(pod).some(readsNamespaceLabels) || antiAffinityOf(pod).some(readsNamespaceLabels)
 
 /** Whether the pod's place depends on the labels of namespaces, by its own terms or by those of other pods. */
-export function dependsOnNamespaces(pod: PlacementPod, { index }: Snapshot): boolean {
+export function dependsOnNamespaces(pod: TrimmedPod, { index }: Snapshot): boolean {
   return (
     selectsNamespaces(pod) ||
     index

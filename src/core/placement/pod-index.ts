@@ -1,8 +1,9 @@
 /** Finds the pods that a selector may match, and the pods whose anti-affinity may match a pod, without a scan of the cluster. */
-import type { LabelSelector } from '../../api/label-selector.ts'
-import type { PlacementPod, PodAffinityTerm } from './model.ts'
 
-export const antiAffinityOf = ({ spec }: PlacementPod): readonly PodAffinityTerm[] =>
+import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
+import type { LabelSelector } from '../../api/label-selector.ts'
+
+export const antiAffinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []
 
 interface Anchor {
@@ -30,11 +31,11 @@ export function append<K, V>(lists: Map<K, V[]>, key: K, value: V): void {
 const NAMESPACE = '/'
 const UNANCHORED = ''
 
-const indexedValue = ({ metadata }: PlacementPod, key: string): string | undefined =>
+const indexedValue = ({ metadata }: TrimmedPod, key: string): string | undefined =>
   key === NAMESPACE ? metadata.namespace : metadata.labels?.[key]
 
 /** Results may hold more than what matches, but never less. A label is indexed when a selector first asks for it. */
-export class PodIndex<T extends { readonly pod: PlacementPod }> {
+export class PodIndex<T extends { readonly pod: TrimmedPod }> {
   readonly #all: T[] = []
   readonly #byLabel = new Map<string, Map<string | undefined, T[]>>()
   /** By `key=value`. */
@@ -60,7 +61,7 @@ export class PodIndex<T extends { readonly pod: PlacementPod }> {
     return fewest.length === 1 ? (fewest[0] ?? []) : fewest.flat()
   }
 
-  repelling({ metadata }: PlacementPod): readonly { readonly owner: T; readonly term: PodAffinityTerm }[] {
+  repelling({ metadata }: TrimmedPod): readonly { readonly owner: T; readonly term: PodAffinityTerm }[] {
     const labels = Object.entries(metadata.labels ?? {}).map(([key, value]) => `${key}=${value}`)
     return [UNANCHORED, ...labels].flatMap((label) => this.#repelling.get(label) ?? [])
   }

@@ -1,6 +1,8 @@
 /** What a pod takes from its node: resources and host ports. */
+
+import type { Quantities } from '../../api/builtin/common.ts'
+import type { ContainerPort, TrimmedContainer, TrimmedPod } from '../../api/builtin/pod.ts'
 import { quantityOf } from '../../api/quantity.ts'
-import type { ContainerPort, PlacementContainer, PlacementPod, Quantities } from './model.ts'
 
 /** By resource name, in whole numbers: CPU in thousandths, everything else in its own unit. */
 export type Amounts = Map<string, number>
@@ -15,13 +17,13 @@ export function addQuantities(to: Amounts, quantities: Quantities = {}): Amounts
   return to
 }
 
-const isSidecar = ({ restartPolicy }: PlacementContainer): boolean => restartPolicy === 'Always'
+const isSidecar = ({ restartPolicy }: TrimmedContainer): boolean => restartPolicy === 'Always'
 
 /**
  * The peak of the pod's life, plus its overhead. An init container runs beside the sidecars that are listed before it, and the
  * containers run beside all sidecars. Requests of the pod as a whole replace those of its containers.
  */
-export function requestsOf({ spec = {} }: PlacementPod): Amounts {
+export function requestsOf({ spec = {} }: TrimmedPod): Amounts {
   const total: Amounts = new Map()
   const initPeaks = (spec.initContainers ?? []).map((container) =>
     addQuantities(isSidecar(container) ? total : new Map(total), container.resources?.requests),
@@ -34,14 +36,14 @@ export function requestsOf({ spec = {} }: PlacementPod): Amounts {
   return addQuantities(total, spec.overhead).set('pods', 1)
 }
 
-export function hostPortsOf({ spec = {} }: PlacementPod): ContainerPort[] {
+export function hostPortsOf({ spec = {} }: TrimmedPod): Partial<ContainerPort>[] {
   const running = [...(spec.initContainers?.filter(isSidecar) ?? []), ...(spec.containers ?? [])]
   return running.flatMap(({ ports = [] }) => ports.filter(({ hostPort = 0 }) => hostPort > 0))
 }
 
 const ANY_ADDRESS = '0.0.0.0'
 
-export function portsCollide(a: ContainerPort, b: ContainerPort): boolean {
+export function portsCollide(a: Partial<ContainerPort>, b: Partial<ContainerPort>): boolean {
   if (a.hostPort !== b.hostPort || (a.protocol || 'TCP') !== (b.protocol || 'TCP')) return false
   const addresses = [a.hostIP || ANY_ADDRESS, b.hostIP || ANY_ADDRESS]
   return addresses.includes(ANY_ADDRESS) || addresses[0] === addresses[1]

@@ -1,5 +1,5 @@
 /** In a full cluster, finds the few nodes that may still have room for a pod without a look at all the others. */
-import type { PlacementPod } from './model.ts'
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { requestsOf } from './requests.ts'
 import { freeOn, type Host, type Snapshot } from './snapshot.ts'
 
@@ -10,7 +10,7 @@ export interface Shortlist {
 }
 
 /** It remembers how much each node had free, so it is valid only while pods are added and none is removed. */
-export function createShortlister({ hosts }: Snapshot): (pod: PlacementPod) => Shortlist | undefined {
+export function createShortlister({ hosts }: Snapshot): (pod: TrimmedPod) => Shortlist | undefined {
   const rankings = new Map<string, readonly { readonly host: Host; readonly free: number }[]>()
   const roomiestFirst = (resource: string) => {
     const ranking =

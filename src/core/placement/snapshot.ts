@@ -1,8 +1,11 @@
 /** A working copy of a cluster in which pods can be moved and nodes exchanged, and in which a trial can be undone. */
+
+import type { TrimmedPod } from '../../api/builtin/pod.ts'
+import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isFinished } from '../drain/pod.ts'
-import type { CsiNode, PersistentVolume, PlacementNode, PlacementPod, SchedulingFacts } from './model.ts'
+import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
 import { type Amounts, addQuantities, requestsOf } from './requests.ts'
 import { untolerated } from './taints.ts'
@@ -24,7 +27,7 @@ export interface Host {
 
 /** A pod that takes room. Only the snapshot changes it. */
 export interface Resident {
-  readonly pod: PlacementPod
+  readonly pod: TrimmedPod
   host: Host | undefined
   requests: Amounts | undefined
 }
@@ -136,7 +139,7 @@ export class Snapshot {
     this.#change(host, host.node, false)
   }
 
-  addPod(pod: PlacementPod, host: Host): void {
+  addPod(pod: TrimmedPod, host: Host): void {
     const resident = { pod, host: undefined, requests: undefined }
     this.index.add(resident)
     this.move(resident, host)

@@ -1,6 +1,7 @@
 /** Taints and the tolerations that match them. */
-import type { Toleration } from '../drain/model.ts'
-import type { Taint } from './model.ts'
+
+import type { Taint } from '../../api/builtin/node.ts'
+import type { Toleration } from '../../api/builtin/pod.ts'
 
 export const NO_SCHEDULE = 'NoSchedule'
 export const NO_EXECUTE = 'NoExecute'

@@ -1,8 +1,10 @@
 /** Topology spread constraints with `DoNotSchedule`. A cordoned node still counts as a domain, unless taints are honored. */
+
+import type { SpreadConstraint, TrimmedPod } from '../../api/builtin/pod.ts'
 import { type LabelSelector, selectorMatches } from '../../api/label-selector.ts'
 import { isTerminating } from '../drain/pod.ts'
 import type { Filter, NodeCheck } from './filter.ts'
-import type { PlacementNode, PlacementPod, SpreadConstraint } from './model.ts'
+import type { PlacementNode } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { type Snapshot, tally } from './snapshot.ts'
 import { untolerated } from './taints.ts'
@@ -10,7 +12,7 @@ import { untolerated } from './taints.ts'
 const SKEWED = ["node(s) didn't match pod topology spread constraints"]
 const UNLABELLED = [`${SKEWED[0]} (missing required label)`]
 
-export const hardSpreadOf = ({ spec }: PlacementPod): readonly SpreadConstraint[] =>
+export const hardSpreadOf = ({ spec }: TrimmedPod): readonly SpreadConstraint[] =>
   spec?.topologySpreadConstraints?.filter(({ whenUnsatisfiable }) => whenUnsatisfiable === 'DoNotSchedule') ?? []
 
 export const topologySpread: Filter = (pod, snapshot) => {
@@ -19,7 +21,7 @@ export const topologySpread: Filter = (pod, snapshot) => {
   return (host) => checks.reduce<ReturnType<NodeCheck>>((reasons, check) => reasons ?? check(host), undefined)
 }
 
-function checkOf(constraint: SpreadConstraint, pod: PlacementPod, snapshot: Snapshot): NodeCheck {
+function checkOf(constraint: SpreadConstraint, pod: TrimmedPod, snapshot: Snapshot): NodeCheck {
   const { topologyKey, maxSkew, minDomains = 1 } = constraint
   const { namespace = '', labels } = pod.metadata
   const selector = selectorOf(constraint, pod)
@@ -45,7 +47,7 @@ const isEmpty = ({ matchLabels = {}, matchExpressions = [] }: LabelSelector = {}
 
 function selectorOf(
   { labelSelector, matchLabelKeys = [] }: SpreadConstraint,
-  { metadata }: PlacementPod,
+  { metadata }: TrimmedPod,
 ): LabelSelector | undefined {
   const own = matchLabelKeys.flatMap((key) => {
     const value = metadata.labels?.[key]
@@ -57,7 +59,7 @@ function selectorOf(
 /** The nodes that count for the constraint. `key` is equal for all pods that count the same nodes. */
 function eligibility(
   { topologyKey, nodeAffinityPolicy, nodeTaintsPolicy }: SpreadConstraint,
-  pod: PlacementPod,
+  pod: TrimmedPod,
 ): { readonly key: string; readonly domainOf: (node: PlacementNode) => string | undefined } {
   const keys = hardSpreadOf(pod).map((one) => one.topologyKey)
   const asked = nodeAffinityPolicy === 'Ignore' ? {} : (pod.spec ?? {})

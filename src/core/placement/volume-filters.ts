@@ -1,11 +1,14 @@
 /** Where the bound volumes of a pod can be mounted: their node affinity, their zone labels, and the attach limits of CSI drivers. */
+
+import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
+import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { claimsOf, lastingClaimsOf } from '../drain/pod.ts'
 import { type Filter, rejectUnless } from './filter.ts'
-import type { NodeSelectorTerm, PersistentVolume, PlacementNode, PlacementPod } from './model.ts'
+import type { PlacementNode } from './model.ts'
 import { termMatches } from './node-affinity.ts'
 import type { Host, Snapshot } from './snapshot.ts'
 
-export const volumesOf = (pod: PlacementPod, { volumes }: Snapshot): PersistentVolume[] =>
+export const volumesOf = (pod: TrimmedPod, { volumes }: Snapshot): PersistentVolume[] =>
   lastingClaimsOf(pod).flatMap((claim) => volumes?.get(claim) ?? [])
 
 /** For volumes the scheduler compares only labels: it ignores `matchFields`. */

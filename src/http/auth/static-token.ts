@@ -1,6 +1,6 @@
 /** `auth.token`: a static token in a Secret. It is read from the cache on each request, so a rotation applies immediately. */
 import { createHash, timingSafeEqual } from 'node:crypto'
-import type { Secret } from '../../api/core-resources.ts'
+import type { Secret } from '../../api/builtin/core.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { secretText } from '../../kube/secret-data.ts'

@@ -1,6 +1,6 @@
 /** Registers an existing cluster: creates a ManagedCluster, and a Secret for any credentials in the request. */
 
-import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { parseObject } from '../../api/parse.ts'
 import { unavailableMessage } from '../../api/v1alpha1/availability.ts'
 import { Annotation, KUBECONFIG_KEY, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'

@@ -3,7 +3,7 @@
  * race to create it, the loser reads the winner's.
  */
 import { hash } from 'node:crypto'
-import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { CONNECT_TOKEN_KEY, connectTokenSecretName } from '../../api/v1alpha1/labels.ts'
 import { isTokenOf, renderToken, TOKEN_BYTES } from '../../core/lease/token-secret.ts'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { createMemoryKube } from '../../../test/support/memory-kube.ts'
-import { EVENTS } from '../../api/core-resources.ts'
+import { EVENTS } from '../../api/builtin/core.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { systemClock } from '../../kube/clock.ts'
 import { silentLog } from '../../kube/log.ts'

@@ -1,5 +1,5 @@
 /** The Events of operations. All followers share one watch, which runs only while there are any. */
-import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
+import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { createInformer, type Informer } from '../../kube/cache/informer.ts'

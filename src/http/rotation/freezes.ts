@@ -1,6 +1,6 @@
 /** Sets and lifts the freeze objects of a cluster. */
 import { type Static, Type } from '@sinclair/typebox'
-import { CONFIG_MAPS } from '../../api/core-resources.ts'
+import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import {

@@ -3,7 +3,7 @@ import { makeCluster } from '../../../test/support/http-clusters.ts'
 import { createHttpWorld, type HttpWorld, QUIET_INSIGHT } from '../../../test/support/http-world.ts'
 import { heldNodes } from '../../../test/support/objects/node-builders.ts'
 import { aTrigger } from '../../../test/support/objects/rotation-builders.ts'
-import { CONFIG_MAPS } from '../../api/core-resources.ts'
+import { CONFIG_MAPS } from '../../api/builtin/core.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import type { ClusterInsight } from '../../core/nodes/preview/cluster-insight.ts'
 

@@ -1,7 +1,7 @@
 import { beforeEach, describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from '../../../test/support/memory-kube.ts'
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { CacheEvent, ObjectCache } from '../deps.ts'
 import { createObjectStore, type ObjectStore } from './object-store.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import type { ConfigMap } from '../../api/core-resources.ts'
+import type { ConfigMap } from '../../api/builtin/core.ts'
 import { createInformerStore } from './informer-store.ts'
 
 const object = (name: string, resourceVersion: string, uid = name, data: Record<string, string> = {}): ConfigMap => ({

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { kubeconfigText } from '../../../test/support/kubeconfig.ts'
 import { seededRandom } from '../../../test/support/seeded-random.ts'
 import { startWatchedCollection, type WatchedCollection } from '../../../test/support/watched-collection.ts'
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createKubeClient } from '../client/kube-client.ts'
 import { createInformer, type InformerOptions } from './informer.ts'
 

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { KubeClient, ListOptions, WatchEvent, WatchOptions } from '../client/client.ts'
 import { WatchEventError } from '../client/response-error.ts'
 import { KubeError } from '../errors.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
-import { PODS } from '../../api/core-resources.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import { KubeError } from '../errors.ts'
 import type { WatchOptions } from './client.ts'
 import { type ClosableKube, createFallbackClient } from './fallback-client.ts'

@@ -9,7 +9,8 @@ import {
   sendStatus,
   startScriptedServer,
 } from '../../../test/support/scripted-server.ts'
-import { CONFIG_MAPS, LEASES, NAMESPACES } from '../../api/core-resources.ts'
+import { LEASES } from '../../api/builtin/coordination.ts'
+import { CONFIG_MAPS, NAMESPACES } from '../../api/builtin/core.ts'
 import type { KubeErrorCode } from '../errors.ts'
 import { type ClosableKubeClient, createKubeClient } from './kube-client.ts'
 

@@ -5,7 +5,7 @@
  * holder counts from BEFORE it sent its last successful write. So the holder's term always ends before another can start.
  * Each write is fenced by resourceVersion.
  */
-import { type CoordinationLease, LEASES } from '../../api/core-resources.ts'
+import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
 import type { Draft } from '../../api/resource.ts'
 import type { KubeClient } from '../client/client.ts'
 import type { Clock } from '../clock.ts'

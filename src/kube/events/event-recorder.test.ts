@@ -1,7 +1,7 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from '../../../test/support/memory-kube.ts'
-import { EVENTS } from '../../api/core-resources.ts'
+import { EVENTS } from '../../api/builtin/core.ts'
 import { KubeError, type KubeErrorCode } from '../errors.ts'
 import { createEventRecorder, type EventRecorder, type EventRecorderOptions } from './event-recorder.ts'
 

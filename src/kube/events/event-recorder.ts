@@ -5,7 +5,7 @@
  * message) increments `count` on the queued or written one. Writes are paced by `event-pace.ts`; transient errors are
  * retried with backoff, and rejections are final.
  */
-import { EVENTS, type KubeEvent } from '../../api/core-resources.ts'
+import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
 import { createBackoff, type Random } from '../../base/backoff.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

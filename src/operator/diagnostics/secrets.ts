@@ -2,7 +2,7 @@
 import { Readable } from 'node:stream'
 import { promisify } from 'node:util'
 import { gunzip, gzip } from 'node:zlib'
-import { SECRETS, type Secret } from '../../api/core-resources.ts'
+import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'

@@ -5,7 +5,7 @@
  * The installed CRD tells whether they are that old, but it cannot store the field. So they are annotated first, then
  * the CRDs are updated, then the field is set. A crash between any two writes is continued by the next start.
  */
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/core-resources.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../../api/builtin/extensions.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { Backend } from '../../api/v1alpha1/cluster-pool.ts'

@@ -1,7 +1,7 @@
 /** Instances as machines. */
 import type { Instance } from '@aws-sdk/client-auto-scaling'
 import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { ClusterTarget, Machine, MachineState } from '../provider.ts'

@@ -1,5 +1,5 @@
 /** Converts a CloudStack VM to a Machine. */
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode } from '../../api/node-facts.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import {

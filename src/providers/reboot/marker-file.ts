@@ -6,8 +6,8 @@
  */
 import { createHash } from 'node:crypto'
 import { posix } from 'node:path'
-import type { Node } from '../../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { DAEMON_SETS } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import type { RebootSettings } from '../../api/v1alpha1/provider-settings.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
@@ -17,13 +17,6 @@ import type { ClusterApi, ClusterPod, ClusterTarget, Footprint, Machine } from '
 import { withClusterApi } from '../with-cluster-api.ts'
 import { componentLabels, nodePodSpec, podsOf, verbatim, whyNotRunning } from './node-pod.ts'
 
-const DAEMON_SETS: ResourceType<KubeObject> = {
-  group: 'apps',
-  version: 'v1',
-  plural: 'daemonsets',
-  kind: 'DaemonSet',
-  namespaced: true,
-}
 const COMPONENT = 'restart-marker'
 const HASH_ANNOTATION = `${GROUP}/template-hash`
 

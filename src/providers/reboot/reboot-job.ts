@@ -5,7 +5,8 @@
  * so, or when the node is still Ready well after the last moment at which the script would have acted.
  */
 import { createHash } from 'node:crypto'
-import type { Job, Node } from '../../api/core-resources.ts'
+import type { Job } from '../../api/builtin/batch.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { Draft } from '../../api/resource.ts'

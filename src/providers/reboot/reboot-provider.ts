@@ -1,5 +1,7 @@
 /** Restarts nodes from the inside, with a Job. Every Node is a machine, and its name is the machine's ID. */
-import { JOBS, type Job, type Node, PODS } from '../../api/core-resources.ts'
+import { JOBS, type Job } from '../../api/builtin/batch.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import { applyDefaults } from '../../api/defaults.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { toStructural } from '../../api/structural.ts'

@@ -10,7 +10,7 @@
  * The Node is changed before the record: a crash in between repeats a change that is made already. Machines without a Node,
  * such as those of an external etcd, only have their record. All state is in the ConfigMap and the Nodes.
  */
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'

@@ -1,5 +1,5 @@
 /** The ConfigMap that holds the machines of one simulated cluster: one key per machine, its record as JSON. */
-import { CONFIG_MAPS, type ConfigMap } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { CloudChange, CloudState, ClusterRecord, Records } from './cloud-state.ts'

@@ -1,9 +1,10 @@
 /** Power of simulated Nodes, by the annotations that the simulated kubelet obeys. */
+
+import { NODES } from '../../api/builtin/node.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../../simulated-world/annotations.ts'
-import { NODES } from '../../simulated-world/kinds.ts'
 import { type NodeSpec, renderNode } from '../../simulated-world/node-spec.ts'
 import type { MachineRecord } from './machine-life.ts'
 

@@ -2,8 +2,7 @@
  * Machines that exist only in a ConfigMap. The provider records requests and `cloud.ts` executes them asynchronously, so they
  * survive an operator restart.
  */
-import type { ConfigMap } from '../../api/core-resources.ts'
-import { CONFIG_MAPS } from '../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'

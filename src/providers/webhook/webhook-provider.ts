@@ -1,5 +1,5 @@
 /** Machines behind the user's own HTTP service. */
-import type { Node } from '../../api/core-resources.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

@@ -1,9 +1,10 @@
 /** The CronJob controller. */
+
+import type { CronJob } from '../../api/builtin/batch.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import type { CronJob } from '../kinds.ts'
 import { type ObservedCronJob, planCronJob } from './plan-cron-job.ts'
 
 export function createCronJobController(deps: WorldDeps): WorldController {

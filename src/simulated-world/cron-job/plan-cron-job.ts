@@ -2,11 +2,12 @@
  * Plans a CronJob: deletes finished Jobs beyond the history limits and creates a Job for the latest due run, unless the
  * CronJob is suspended, the starting deadline has passed, or the concurrency policy forbids it.
  */
+
+import { CRON_JOBS, type CronJob, JOBS, type Job } from '../../api/builtin/batch.ts'
 import type { Draft } from '../../api/resource.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { type Action, NOTHING, type Note, type Plan } from '../engine/plan.ts'
 import { endedCondition } from '../job/plan-job.ts'
-import { CRON_JOBS, type CronJob, JOBS, type Job } from '../kinds.ts'
 import { isTerminating, ownerReferenceTo } from '../objects/pods.ts'
 import { runsOf } from './schedule.ts'
 

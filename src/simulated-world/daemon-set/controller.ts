@@ -1,11 +1,12 @@
 /** The DaemonSet controller. */
 import { isDeepStrictEqual } from 'node:util'
+import type { DaemonSet } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type Source, type WorldController } from '../engine/planned-controller.ts'
-import type { DaemonSet, Node } from '../kinds.ts'
 import { type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts'
 
 export function createDaemonSetController(deps: WorldDeps): WorldController {

@@ -1,10 +1,12 @@
 /** Which nodes a DaemonSet's template fits, and the pod that it makes for one. */
 
+import { DAEMON_SETS, type DaemonSet } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import type { NodeSelectorTerm, Pod } from '../../api/builtin/pod.ts'
 import type { Draft } from '../../api/resource.ts'
 import { daemonRunsOn } from '../../core/placement/daemons.ts'
 import { NAME_FIELD, nodeMatches } from '../../core/placement/node-affinity.ts'
 import { DAEMON_TOLERATIONS, isTolerated, NO_EXECUTE } from '../../core/placement/taints.ts'
-import { DAEMON_SETS, type DaemonSet, type Node, type NodeSelectorTerm, type Pod } from '../kinds.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
 import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
 

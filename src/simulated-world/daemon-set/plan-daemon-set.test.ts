@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { meta, NOW, node, type PodInput, pod, summary, template } from '../../../test/support/objects/workloads.ts'
-import type { DaemonSet, Node, Pod } from '../kinds.ts'
+import type { DaemonSet } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planDaemonSet } from './plan-daemon-set.ts'
 
 const REVISION = {

@@ -6,9 +6,11 @@
  *   3. pods of another template go, those that are not available first, up to `maxUnavailable` at a time
  */
 
+import { type ControllerRevision, DAEMON_SETS, type DaemonSet } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { earliest } from '../../base/earliest.ts'
 import type { Action, Plan } from '../engine/plan.ts'
-import { type ControllerRevision, DAEMON_SETS, type DaemonSet, type Node, PODS, type Pod } from '../kinds.ts'
 import { resolveIntOrPercent } from '../objects/numbers.ts'
 import { availableInMs, isFinished, isReady, isTerminating } from '../objects/pods.ts'
 import { planRevision, REVISION_HASH_LABEL, surplusRevisions } from '../revisions/plan-revision.ts'

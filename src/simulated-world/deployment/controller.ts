@@ -1,9 +1,11 @@
 /** The Deployment controller: what it watches and gathers for its planner. */
+
+import type { Deployment, ReplicaSet } from '../../api/builtin/apps.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import type { Deployment, Pod, ReplicaSet } from '../kinds.ts'
 import { isFinished } from '../objects/pods.ts'
 import { type ObservedDeployment, planDeployment } from './plan-deployment.ts'
 

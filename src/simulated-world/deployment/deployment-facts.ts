@@ -1,5 +1,5 @@
 /** Numeric values derived from a Deployment's spec. */
-import type { Deployment, ReplicaSet } from '../kinds.ts'
+import type { Deployment, ReplicaSet } from '../../api/builtin/apps.ts'
 import { resolveIntOrPercent } from '../objects/numbers.ts'
 
 export const REVISION = 'deployment.kubernetes.io/revision'

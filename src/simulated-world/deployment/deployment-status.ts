@@ -1,6 +1,8 @@
 /** The status of a Deployment: counts, and whether the rollout moves, has ended, or takes too long. */
+
+import type { Deployment, DeploymentStatus, ReplicaSet } from '../../api/builtin/apps.ts'
+import type { CoreCondition } from '../../api/builtin/common.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
-import type { Condition, Deployment, DeploymentStatus, ReplicaSet } from '../kinds.ts'
 import { conditionOf } from '../objects/pods.ts'
 import { availableReplicas, desiredOf, limitsOf, specReplicas, sumOf } from './deployment-facts.ts'
 
@@ -46,7 +48,7 @@ function isDone(deployment: Deployment, counts: DeploymentStatus): boolean {
   return updatedReplicas === desired && replicas === desired && available === desired
 }
 
-function availability(deployment: Deployment, available: number): Condition {
+function availability(deployment: Deployment, available: number): CoreCondition {
   const enough = available >= desiredOf(deployment) - limitsOf(deployment).maxUnavailable
   return {
     type: 'Available',
@@ -62,7 +64,7 @@ interface Progress extends Input {
 }
 
 /** First hit wins. Undefined: the condition stays as it is. */
-function progressCondition(progress: Progress, now: number): Condition | undefined {
+function progressCondition(progress: Progress, now: number): CoreCondition | undefined {
   const { deployment, current, counts, isComplete } = progress
   const old = conditionOf(deployment.status?.conditions, 'Progressing')
   const name = current?.metadata.name
@@ -81,17 +83,17 @@ function progressCondition(progress: Progress, now: number): Condition | undefin
   return undefined
 }
 
-function pausedCondition(old: Condition | undefined): Condition | undefined {
+function pausedCondition(old: CoreCondition | undefined): CoreCondition | undefined {
   if (old?.reason === 'DeploymentPaused') return undefined
   return progressingCondition('Unknown', 'DeploymentPaused', 'Deployment is paused')
 }
 
-function progressingCondition(status: string, reason: string, message: string): Condition {
+function progressingCondition(status: string, reason: string, message: string): CoreCondition {
   return { type: 'Progressing', status, reason, message }
 }
 
 /** A new template after a completed rollout resets the clock. */
-function startedAgain({ status, metadata }: Deployment, old: Condition): boolean {
+function startedAgain({ status, metadata }: Deployment, old: CoreCondition): boolean {
   return old.reason === 'NewReplicaSetAvailable' && status?.observedGeneration !== metadata.generation
 }
 
@@ -104,13 +106,13 @@ function hasMoved(before: DeploymentStatus, after: DeploymentStatus): boolean {
   )
 }
 
-function deadlineOf(deployment: Deployment, condition: Condition): number | undefined {
+function deadlineOf(deployment: Deployment, condition: CoreCondition): number | undefined {
   const since = parseTimestamp(condition.lastUpdateTime)
   const { progressDeadlineSeconds: seconds = 600 } = deployment.spec
   return since === undefined ? undefined : since + seconds * 1000
 }
 
-function isTooSlow(deployment: Deployment, old: Condition, now: number): boolean {
+function isTooSlow(deployment: Deployment, old: CoreCondition, now: number): boolean {
   if (old.status === 'False') return true
   // A complete rollout that lost a pod is no rollout that is slow.
   if (old.reason === 'NewReplicaSetAvailable') return false
@@ -121,7 +123,7 @@ function isTooSlow(deployment: Deployment, old: Condition, now: number): boolean
 function deadlineInMs(
   deployment: Deployment,
   isComplete: boolean,
-  next: Condition | undefined,
+  next: CoreCondition | undefined,
   now: number,
 ): number | undefined {
   const condition = next ?? conditionOf(deployment.status?.conditions, 'Progressing')
@@ -132,7 +134,7 @@ function deadlineInMs(
 }
 
 /** `lastUpdateTime` moves with every progress, `lastTransitionTime` only with the status. */
-function merged(deployment: Deployment, next: readonly Condition[], now: number): Condition[] {
+function merged(deployment: Deployment, next: readonly CoreCondition[], now: number): CoreCondition[] {
   const old = deployment.status?.conditions ?? []
   const time = formatTimestamp(now)
   const moved = next.map((condition) => {

@@ -8,10 +8,10 @@
  *   5. status, with the conditions that end `kubectl rollout status`
  */
 
+import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
 import type { Draft } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
-import { DEPLOYMENTS, type Deployment, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { isTerminating, ownerReferenceTo } from '../objects/pods.ts'
 import { sameTemplate, TEMPLATE_HASH_LABEL, templateHash } from '../objects/template-hash.ts'
 import {

@@ -6,8 +6,9 @@
  *   RollingUpdate   -> the present one grows into the surge; then of the old ones first those pods go that are not ready
  *                      anyway, then available ones down to `desired - maxUnavailable`
  */
+
+import { type Deployment, REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
 import type { Action, Note } from '../engine/plan.ts'
-import { type Deployment, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { availableReplicas, desiredOf, limitsOf, specReplicas, sumOf } from './deployment-facts.ts'
 
 interface ScaleInput {

@@ -1,10 +1,12 @@
 /** Keeps the status of PodDisruptionBudgets, from which the API server decides evictions. */
+
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE, type Cache } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type Source, type WorldController } from '../engine/planned-controller.ts'
-import type { Pod, PodDisruptionBudget } from '../kinds.ts'
 import { controllerRef } from '../objects/pods.ts'
 import { selectorMatches } from '../objects/selector.ts'
 import { type ObservedBudget, planDisruptionBudget } from './plan-disruption-budget.ts'
@@ -19,7 +21,7 @@ export function createDisruptionBudgetController(deps: WorldDeps): WorldControll
     StatefulSet: statefulSets,
   }
 
-  function observe(budget: PodDisruptionBudget): ObservedBudget {
+  function observe(budget: DisruptionBudget): ObservedBudget {
     const { namespace = '' } = budget.metadata
     const matching = pods.byIndex(BY_NAMESPACE, namespace).filter((pod) => covers(budget, pod))
     return { budget, pods: matching, controllersWant: wantedBy(namespace, matching) }
@@ -56,7 +58,7 @@ export function createDisruptionBudgetController(deps: WorldDeps): WorldControll
       })
   }
 
-  return createPlannedController<PodDisruptionBudget, ObservedBudget>(
+  return createPlannedController<DisruptionBudget, ObservedBudget>(
     deps,
     {
       name: 'disruptionbudget',
@@ -70,6 +72,6 @@ export function createDisruptionBudgetController(deps: WorldDeps): WorldControll
   )
 }
 
-function covers({ spec }: PodDisruptionBudget, { metadata }: Readonly<Pod>): boolean {
+function covers({ spec }: DisruptionBudget, { metadata }: Readonly<Pod>): boolean {
   return selectorMatches(spec.selector, metadata.labels)
 }

@@ -1,19 +1,20 @@
 import { describe, expect, it } from 'vitest'
 import { at, conditionIn, meta, NOW, pod } from '../../../test/support/objects/workloads.ts'
-import type { Pod, PodDisruptionBudget } from '../kinds.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { planDisruptionBudget } from './plan-disruption-budget.ts'
 
-function budget(spec: PodDisruptionBudget['spec'], status?: PodDisruptionBudget['status']): PodDisruptionBudget {
+function budget(spec: DisruptionBudget['spec'], status?: DisruptionBudget['status']): DisruptionBudget {
   return { metadata: meta('b', { generation: 3 }), spec, ...(status === undefined ? {} : { status }) }
 }
 
 const ready = (count: number): Pod[] => Array.from({ length: count }, (_, index) => pod(`p${index}`))
-const plan = (subject: PodDisruptionBudget, pods: Pod[], controllersWant = pods.length) =>
+const plan = (subject: DisruptionBudget, pods: Pod[], controllersWant = pods.length) =>
   planDisruptionBudget({ budget: subject, pods, controllersWant }, NOW)
 
 describe('a PodDisruptionBudget', () => {
   /** spec, ready pods, what the controllers want -> expected, desired, healthy, allowed */
-  const sums: Array<[PodDisruptionBudget['spec'], number, number, number[]]> = [
+  const sums: Array<[DisruptionBudget['spec'], number, number, number[]]> = [
     [{ minAvailable: 2 }, 3, 3, [3, 2, 3, 1]],
     [{ minAvailable: 3 }, 3, 3, [3, 3, 3, 0]],
     [{ minAvailable: 5 }, 3, 3, [3, 5, 3, 0]],

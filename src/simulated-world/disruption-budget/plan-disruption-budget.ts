@@ -1,5 +1,5 @@
 /**
- * How many pods of a PodDisruptionBudget may be evicted now [k8s disruption controller]:
+ * How many pods of a DisruptionBudget may be evicted now [k8s disruption controller]:
  *
  *   expectedPods     a number in `minAvailable`: the pods that match; else the wanted size of their controllers
  *   desiredHealthy   percentages round up, in favour of the pods with `minAvailable`, of the eviction with `maxUnavailable`
@@ -8,15 +8,17 @@
  *
  * A granted eviction that deletes nothing within two minutes no longer counts.
  */
+
+import type { Pod } from '../../api/builtin/pod.ts'
+import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { Plan } from '../engine/plan.ts'
-import type { Pod, PodDisruptionBudget } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { resolveIntOrPercent } from '../objects/numbers.ts'
 import { isFinished, isReady, isTerminating } from '../objects/pods.ts'
 
 export interface ObservedBudget {
-  readonly budget: PodDisruptionBudget
+  readonly budget: DisruptionBudget
   /** Those that its selector matches. */
   readonly pods: readonly Pod[]
   /** Wanted replicas of all controllers of these pods, each counted once. */
@@ -56,7 +58,7 @@ export function planDisruptionBudget({ budget, pods: all, controllersWant }: Obs
   }
 }
 
-function wanted({ spec }: PodDisruptionBudget, matching: number, controllersWant: number) {
+function wanted({ spec }: DisruptionBudget, matching: number, controllersWant: number) {
   const { minAvailable, maxUnavailable } = spec
   if (maxUnavailable !== undefined) {
     const unavailable = resolveIntOrPercent(maxUnavailable, controllersWant, 'up')
@@ -86,7 +88,7 @@ function countsForMs({ metadata }: Pod, disruptedAt: number): number {
 }
 
 /** Granted evictions whose deletion is not seen yet. */
-function openDisruptions({ status }: PodDisruptionBudget, pods: readonly Pod[], now: number) {
+function openDisruptions({ status }: DisruptionBudget, pods: readonly Pod[], now: number) {
   const disruptedPods: Record<string, string> = {}
   let nextInMs: number | undefined
   for (const [name, time] of Object.entries(status?.disruptedPods ?? {})) {

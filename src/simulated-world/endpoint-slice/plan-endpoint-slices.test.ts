@@ -1,6 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { meta, pod, summary } from '../../../test/support/objects/workloads.ts'
-import type { EndpointSlice, Pod, Service } from '../kinds.ts'
+import type { Service } from '../../api/builtin/core.ts'
+import type { EndpointSlice } from '../../api/builtin/networking.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planEndpointSlices } from './plan-endpoint-slices.ts'
 
 function service(spec: NonNullable<Service['spec']> = {}): Service {

@@ -1,18 +1,11 @@
 /** One EndpointSlice for each Service with a selector: where its pods are and which take traffic [k8s endpointslice]. */
 import { isDeepStrictEqual } from 'node:util'
+import { SERVICES, type Service, type ServicePort } from '../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, type Endpoint, type EndpointPort, type EndpointSlice } from '../../api/builtin/networking.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import type { Draft } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action, Plan } from '../engine/plan.ts'
-import {
-  ENDPOINT_SLICES,
-  type Endpoint,
-  type EndpointPort,
-  type EndpointSlice,
-  type Pod,
-  SERVICES,
-  type Service,
-  type ServicePort,
-} from '../kinds.ts'
 import { isFinished, isReady, isTerminating, ownerReferenceTo } from '../objects/pods.ts'
 
 export interface ObservedService {

@@ -1,28 +1,53 @@
 /** The caches of the simulated world; only those that a running controller needs are started. */
+
+import {
+  CONTROLLER_REVISIONS,
+  type ControllerRevision,
+  DAEMON_SETS,
+  type DaemonSet,
+  DEPLOYMENTS,
+  type Deployment,
+  REPLICA_SETS,
+  type ReplicaSet,
+  STATEFUL_SETS,
+  type StatefulSet,
+} from '../../api/builtin/apps.ts'
+import { CRON_JOBS, type CronJob, JOBS, type Job } from '../../api/builtin/batch.ts'
+import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
+import { SERVICES, type Service } from '../../api/builtin/core.ts'
+import { ENDPOINT_SLICES, type EndpointSlice } from '../../api/builtin/networking.ts'
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
+import {
+  PERSISTENT_VOLUMES,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  VOLUME_CLAIMS,
+} from '../../api/builtin/storage.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import * as kinds from '../kinds.ts'
 import { BY_NODE, type Cache, createCache } from './cache.ts'
 
 export interface Caches {
   /** Indexed `BY_NODE`. */
-  readonly pods: Cache<kinds.Pod>
-  readonly nodes: Cache<kinds.Node>
-  readonly nodeLeases: Cache<kinds.CoordinationLease>
-  readonly deployments: Cache<kinds.Deployment>
-  readonly replicaSets: Cache<kinds.ReplicaSet>
-  readonly statefulSets: Cache<kinds.StatefulSet>
-  readonly daemonSets: Cache<kinds.DaemonSet>
-  readonly revisions: Cache<kinds.ControllerRevision>
-  readonly jobs: Cache<kinds.Job>
-  readonly cronJobs: Cache<kinds.CronJob>
-  readonly budgets: Cache<kinds.PodDisruptionBudget>
-  readonly services: Cache<kinds.Service>
-  readonly slices: Cache<kinds.EndpointSlice>
-  readonly claims: Cache<kinds.PersistentVolumeClaim>
-  readonly volumes: Cache<kinds.PersistentVolume>
+  readonly pods: Cache<Pod>
+  readonly nodes: Cache<Node>
+  readonly nodeLeases: Cache<CoordinationLease>
+  readonly deployments: Cache<Deployment>
+  readonly replicaSets: Cache<ReplicaSet>
+  readonly statefulSets: Cache<StatefulSet>
+  readonly daemonSets: Cache<DaemonSet>
+  readonly revisions: Cache<ControllerRevision>
+  readonly jobs: Cache<Job>
+  readonly cronJobs: Cache<CronJob>
+  readonly budgets: Cache<DisruptionBudget>
+  readonly services: Cache<Service>
+  readonly slices: Cache<EndpointSlice>
+  readonly claims: Cache<PersistentVolumeClaim>
+  readonly volumes: Cache<PersistentVolume>
 }
 
 export interface CachesOptions {
@@ -33,23 +58,23 @@ export interface CachesOptions {
 
 export function createCaches({ client, clock, log }: CachesOptions): Caches {
   const common = { clock, log }
-  const indexes = { [BY_NODE]: ({ spec }: Readonly<kinds.Pod>) => [spec.nodeName ?? ''] }
+  const indexes = { [BY_NODE]: ({ spec }: Readonly<Pod>) => [spec.nodeName ?? ''] }
   return {
-    pods: createCache(client, kinds.PODS, { ...common, indexes }),
-    nodes: createCache(client, kinds.NODES, common),
-    nodeLeases: createCache(client, kinds.LEASES, { ...common, namespace: NODE_LEASE_NAMESPACE }),
-    deployments: createCache(client, kinds.DEPLOYMENTS, common),
-    replicaSets: createCache(client, kinds.REPLICA_SETS, common),
-    statefulSets: createCache(client, kinds.STATEFUL_SETS, common),
-    daemonSets: createCache(client, kinds.DAEMON_SETS, common),
-    revisions: createCache(client, kinds.CONTROLLER_REVISIONS, common),
-    jobs: createCache(client, kinds.JOBS, common),
-    cronJobs: createCache(client, kinds.CRON_JOBS, common),
-    budgets: createCache(client, kinds.DISRUPTION_BUDGETS, common),
-    services: createCache(client, kinds.SERVICES, common),
-    slices: createCache(client, kinds.ENDPOINT_SLICES, common),
-    claims: createCache(client, kinds.CLAIMS, common),
-    volumes: createCache(client, kinds.VOLUMES, common),
+    pods: createCache(client, PODS, { ...common, indexes }),
+    nodes: createCache(client, NODES, common),
+    nodeLeases: createCache(client, LEASES, { ...common, namespace: NODE_LEASE_NAMESPACE }),
+    deployments: createCache(client, DEPLOYMENTS, common),
+    replicaSets: createCache(client, REPLICA_SETS, common),
+    statefulSets: createCache(client, STATEFUL_SETS, common),
+    daemonSets: createCache(client, DAEMON_SETS, common),
+    revisions: createCache(client, CONTROLLER_REVISIONS, common),
+    jobs: createCache(client, JOBS, common),
+    cronJobs: createCache(client, CRON_JOBS, common),
+    budgets: createCache(client, DISRUPTION_BUDGETS, common),
+    services: createCache(client, SERVICES, common),
+    slices: createCache(client, ENDPOINT_SLICES, common),
+    claims: createCache(client, VOLUME_CLAIMS, common),
+    volumes: createCache(client, PERSISTENT_VOLUMES, common),
   }
 }
 

@@ -1,7 +1,8 @@
 /** The result of a simulated controller's planner: actions, what to report, and when to requeue. */
+
+import type { Pod } from '../../api/builtin/pod.ts'
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import type { DesiredMetadata } from '../../kube/fenced-patch.ts'
-import type { Pod } from '../kinds.ts'
 
 export interface CreateObject {
   readonly kind: 'Create'

@@ -1,4 +1,4 @@
-import { PODS } from '../kinds.ts'
+import { PODS } from '../../api/builtin/pod.ts'
 import type { WorldDeps } from './deps.ts'
 import type { Action, Plan } from './plan.ts'
 

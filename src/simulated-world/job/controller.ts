@@ -1,9 +1,10 @@
 /** The Job controller. */
+
+import type { Job } from '../../api/builtin/batch.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import type { Job } from '../kinds.ts'
 import { type ObservedJob, planJob } from './plan-job.ts'
 
 export function createJobController(deps: WorldDeps): WorldController {

@@ -1,5 +1,6 @@
 /** Completion indexes of an Indexed Job. */
-import type { Job, Pod } from '../kinds.ts'
+import type { Job } from '../../api/builtin/batch.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 
 /** Both a label and an annotation of its pods. */
 export const COMPLETION_INDEX = 'batch.kubernetes.io/job-completion-index'

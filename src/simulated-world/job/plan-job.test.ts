@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { at, conditionIn, meta, NOW, pod, summary, template } from '../../../test/support/objects/workloads.ts'
-import type { Job, Pod } from '../kinds.ts'
+import type { Job } from '../../api/builtin/batch.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planJob } from './plan-job.ts'
 
 function job(spec: Partial<Job['spec']> = {}, status?: Job['status']): Job {

@@ -10,10 +10,12 @@
  * Counts come from the pods that exist and never fall below what the status says, so a finished pod may be deleted.
  */
 
+import { JOBS, type Job } from '../../api/builtin/batch.ts'
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
-import { type Condition, JOBS, type Job, PODS, type Pod } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { conditionOf, isActive, isReady, isTerminating, ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
 import { COMPLETION_INDEX, completedRanges, countIndexes, formatRanges, openIndexes } from './indexes.ts'
@@ -58,11 +60,11 @@ export function planJob({ job, pods }: ObservedJob, now: number): Plan {
 
 const isIndexed = ({ spec }: Job): boolean => spec.completionMode === 'Indexed'
 
-export function endedCondition({ status }: Job): Condition | undefined {
+export function endedCondition({ status }: Job): CoreCondition | undefined {
   return status?.conditions?.find(({ type, status: is }) => (type === 'Complete' || type === 'Failed') && is === 'True')
 }
 
-function afterEnd(job: Job, { lastTransitionTime = '' }: Condition, now: number): Plan {
+function afterEnd(job: Job, { lastTransitionTime = '' }: CoreCondition, now: number): Plan {
   const { ttlSecondsAfterFinished: ttl } = job.spec
   const endedAt = parseTimestamp(lastTransitionTime)
   if (ttl === undefined || endedAt === undefined) return { actions: [], notes: [] }
@@ -130,7 +132,7 @@ function ended(
   announced: string,
   final: string,
   why: { reason: string; message: string },
-): readonly Condition[] {
+): readonly CoreCondition[] {
   const first = withCondition(job.status?.conditions, { type: announced, status: 'True', ...why }, now)
   return withCondition(first, { type: final, status: 'True', ...why }, now)
 }

@@ -2,7 +2,7 @@
  * What a pod's containers are doing, read from its status and written into it. All containers of a pod act as one; init
  * containers come before them, one after the other, and those with `restartPolicy: Always` keep running.
  */
-import type { ContainerStatus, Pod } from '../kinds.ts'
+import type { ContainerStatus, Pod } from '../../api/builtin/pod.ts'
 import { isFinished } from '../objects/pods.ts'
 
 export type Stage =

@@ -1,12 +1,13 @@
 /** The simulated kubelet, for all simulated nodes at once: one controller of machines, one of their pods. */
 
+import type { Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../engine/cache.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import type { Node, Pod } from '../kinds.ts'
 import { stageKey, stageOf } from './container-stage.ts'
 import { nodeAddress } from './node-status.ts'
 import { isSimulated, isWorking, machineOf, type ObservedMachine, planNode } from './plan-node.ts'

@@ -1,8 +1,9 @@
 /** Static pods: the kubelet publishes each as a mirror pod, and recreates it if it is deleted. */
 
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import type { Draft } from '../../api/resource.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../annotations.ts'
-import { NODES, type Node, type Pod } from '../kinds.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { templateHash } from '../objects/template-hash.ts'
 

@@ -1,10 +1,12 @@
 /** A kubelet's updates to its Node and Lease. */
 import { createHash } from 'node:crypto'
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import type { CoordinationLease } from '../../api/builtin/coordination.ts'
+import { NODES, type Node, type NodeStatus } from '../../api/builtin/node.ts'
 import type { Draft } from '../../api/resource.ts'
 import { apiVersionOf } from '../../api/resource.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
-import { type Condition, type CoordinationLease, NODES, type Node, type NodeStatus } from '../kinds.ts'
 import { conditionOf } from '../objects/pods.ts'
 
 const KUBELET_VERSION = 'v1.36.3'
@@ -92,7 +94,7 @@ const READY: Readonly<Record<Boot['ready'], Omit<Wanted, 'type'>>> = {
 }
 
 /** Heartbeats go into the Lease; a condition is only written when it changes. */
-function conditions({ status }: Node, { ready }: Boot, now: number): Condition[] {
+function conditions({ status }: Node, { ready }: Boot, now: number): CoreCondition[] {
   const time = formatTimestamp(now)
   const wanted = [...HEALTHY, { type: 'Ready', ...READY[ready] }]
   const written = wanted.map((next) => {

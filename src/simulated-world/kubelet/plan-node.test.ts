@@ -1,8 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { conditionIn, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
+import type { CoordinationLease } from '../../api/builtin/coordination.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { NODE_ANNOTATIONS } from '../annotations.ts'
 import { resolveTimings } from '../engine/timings.ts'
-import type { CoordinationLease, Node, Pod } from '../kinds.ts'
 import { type MachineState, planNode } from './plan-node.ts'
 
 const timings = resolveTimings({ bootDelayMs: 2_000, nodeReadyDelayMs: 500, leaseRenewMs: 10_000 })

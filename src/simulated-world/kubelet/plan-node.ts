@@ -8,11 +8,13 @@
  * While it runs it renews its Lease, keeps its status, and keeps a mirror pod for each static pod.
  */
 
+import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
+import { NODES, type Node } from '../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { earliest } from '../../base/earliest.ts'
 import { annotationOf, durationMs, NODE_ANNOTATIONS } from '../annotations.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
-import { type CoordinationLease, LEASES, NODES, type Node, PODS, type Pod } from '../kinds.ts'
 import { conditionOf, isTerminating } from '../objects/pods.ts'
 import { renderMirrorPod, staticPodNames } from './mirror-pods.ts'
 import { type Boot, renderLease, renderNodeStatus, renewedSpec } from './node-status.ts'

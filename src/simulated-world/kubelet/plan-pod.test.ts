@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { at, conditionIn, NOW, pod, summary } from '../../../test/support/objects/workloads.ts'
+import type { ContainerState, Pod, PodSpec, PodStatus } from '../../api/builtin/pod.ts'
 import { POD_ANNOTATIONS } from '../annotations.ts'
 import { resolveTimings } from '../engine/timings.ts'
-import type { ContainerState, Pod, PodSpec, PodStatus } from '../kinds.ts'
 import { planPod } from './plan-pod.ts'
 
 const timings = resolveTimings({

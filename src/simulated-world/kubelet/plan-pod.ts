@@ -10,12 +10,13 @@
  *   running     -> Ready after the ready delay; ends when its script says so: restarted, Succeeded or Failed
  *   backoff     -> started again, the first time at once, then with doubling waits
  */
+
+import { type ContainerState, PODS, type Pod } from '../../api/builtin/pod.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { earliest } from '../../base/earliest.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
-import { type ContainerState, PODS, type Pod } from '../kinds.ts'
 import { isFinished, isReady } from '../objects/pods.ts'
 import { type Stage, stageOf } from './container-stage.ts'
 import { type PodScript, scriptOf } from './pod-script.ts'

@@ -1,9 +1,9 @@
 /** How a pod behaves: its annotations, with the timings of the world as defaults. All times in milliseconds. */
 
+import type { Pod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { annotationOf, durationMs, isSet, POD_ANNOTATIONS } from '../annotations.ts'
 import type { Timings } from '../engine/timings.ts'
-import type { Pod } from '../kinds.ts'
 
 export interface PodScript {
   readonly startDelayMs: number

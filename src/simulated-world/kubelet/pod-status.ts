@@ -1,7 +1,9 @@
 /** Statuses as a kubelet writes them. */
+
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import type { Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../../api/builtin/pod.ts'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Condition, Container, ContainerState, ContainerStatus, Pod, PodStatus } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 
 /** An address of 10.128.0.0/9 that belongs to the pod. */
@@ -87,13 +89,13 @@ interface Facts {
   readonly initialized: boolean
 }
 
-function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: number): readonly Condition[] {
+function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: number): readonly CoreCondition[] {
   const done = phase === 'Succeeded'
   const names = pod.spec.containers.map(({ name }) => name).join(' ')
   const why = done
     ? { reason: 'PodCompleted' }
     : { reason: 'ContainersNotReady', message: `containers with unready status: [${names}]` }
-  const wanted: Condition[] = [
+  const wanted: CoreCondition[] = [
     { type: 'PodReadyToStartContainers', status: phase === 'Running' ? 'True' : 'False' },
     initialized
       ? { type: 'Initialized', status: 'True' }
@@ -104,7 +106,7 @@ function podConditions(pod: Pod, { phase, ready, initialized }: Facts, now: numb
     { type: 'PodScheduled', status: 'True' },
     { type: 'Simulated', status: 'True', reason: 'SimulatedNode', message: 'no image is pulled and no container runs' },
   ]
-  return wanted.reduce<readonly Condition[]>(
+  return wanted.reduce<readonly CoreCondition[]>(
     (conditions, next) => withCondition(conditions, next, now),
     pod.status?.conditions ?? [],
   )

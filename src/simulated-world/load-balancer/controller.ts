@@ -1,8 +1,9 @@
 /** Gives a LoadBalancer Service the address that installers wait for: a name under `.invalid`, which never resolves. */
+
+import type { Service } from '../../api/builtin/core.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { NOTHING, type Plan } from '../engine/plan.ts'
 import { createPlannedController, type WorldController } from '../engine/planned-controller.ts'
-import type { Service } from '../kinds.ts'
 
 export function createLoadBalancerController(deps: WorldDeps): WorldController {
   return createPlannedController<Service, Service>(deps, {

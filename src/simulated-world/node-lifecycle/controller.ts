@@ -1,10 +1,12 @@
 /** Watches over nodes: those that fall silent, and pods whose node does not exist any more. */
+
+import type { Node } from '../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../engine/cache.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import { type Node, PODS, type Pod } from '../kinds.ts'
 import { isTerminating } from '../objects/pods.ts'
 import { type ObservedNode, planNodeLifecycle } from './plan-node-lifecycle.ts'
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { at, conditionIn, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
-import type { Node, Pod, Taint } from '../kinds.ts'
+import type { Node, Taint } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planNodeLifecycle } from './plan-node-lifecycle.ts'
 
 const plan = (subject: Node, pods: Pod[] = [], silentMs = 0) =>

@@ -8,6 +8,9 @@
  *      Terminating until its kubelet is back or the Node is deleted
  */
 import { isDeepStrictEqual } from 'node:util'
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import { NODES, type Node, type Taint } from '../../api/builtin/node.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
 import {
@@ -19,7 +22,6 @@ import {
   UNSCHEDULABLE_TAINT,
 } from '../../core/placement/taints.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
-import { type Condition, NODES, type Node, PODS, type Pod, type Taint } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { conditionOf, isFinished, isReady, isTerminating } from '../objects/pods.ts'
 
@@ -66,8 +68,8 @@ function notReadyNote({ metadata }: Node): Note {
 
 const HEARD_OF = ['MemoryPressure', 'DiskPressure', 'PIDPressure', 'Ready']
 
-function unknownConditions({ status }: Node, now: number): readonly Condition[] {
-  return HEARD_OF.reduce<readonly Condition[]>(
+function unknownConditions({ status }: Node, now: number): readonly CoreCondition[] {
+  return HEARD_OF.reduce<readonly CoreCondition[]>(
     (conditions, type) =>
       withCondition(
         conditions,
@@ -84,7 +86,7 @@ function unknownConditions({ status }: Node, now: number): readonly Condition[] 
   )
 }
 
-function markUnknown(node: Node, conditions: readonly Condition[]): Action {
+function markUnknown(node: Node, conditions: readonly CoreCondition[]): Action {
   return { kind: 'PatchStatus', type: NODES, object: node, status: { ...node.status, conditions } }
 }
 

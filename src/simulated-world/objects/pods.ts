@@ -1,11 +1,12 @@
 /** Pod helpers shared by the controllers. */
 
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import type { Pod, PodTemplate } from '../../api/builtin/pod.ts'
 import type { Draft, KubeObject, OwnerReference } from '../../api/resource.ts'
 import { apiVersionOf, type ResourceType } from '../../api/resource.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { earliest } from '../../base/earliest.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { Condition, Pod, PodTemplate } from '../kinds.ts'
 
 export function isTerminating({ metadata }: KubeObject): boolean {
   return metadata.deletionTimestamp !== undefined
@@ -20,7 +21,7 @@ export function isActive(pod: Pod): boolean {
   return !isTerminating(pod) && !isFinished(pod)
 }
 
-export function conditionOf(conditions: readonly Condition[] | undefined, type: string): Condition | undefined {
+export function conditionOf(conditions: readonly CoreCondition[] | undefined, type: string): CoreCondition | undefined {
   return conditions?.find((condition) => condition.type === type)
 }
 

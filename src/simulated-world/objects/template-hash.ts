@@ -1,6 +1,6 @@
 /** Short, stable names for pod templates, and their comparison. */
 import { isDeepStrictEqual } from 'node:util'
-import type { PodTemplate } from '../kinds.ts'
+import type { PodTemplate } from '../../api/builtin/pod.ts'
 
 export const TEMPLATE_HASH_LABEL = 'pod-template-hash'
 

@@ -1,9 +1,10 @@
 /** The ReplicaSet controller. */
+
+import type { ReplicaSet } from '../../api/builtin/apps.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { BY_CONTROLLER } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import type { ReplicaSet } from '../kinds.ts'
 import { type ObservedReplicaSet, planReplicaSet } from './plan-replica-set.ts'
 
 export function createReplicaSetController(deps: WorldDeps): WorldController {

@@ -2,7 +2,7 @@
  * Which pod goes first when there are too many; the first rule that tells two pods apart decides [k8s ActivePodsWithRanks]:
  * without a node, pending, not ready, lower deletion cost, more siblings on its node, shorter ready, younger.
  */
-import type { Pod } from '../kinds.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { isReady, readySince } from '../objects/pods.ts'
 
 type Rank = (pod: Pod) => number

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { at, meta, NOW, pod, summary, template } from '../../../test/support/objects/workloads.ts'
-import type { Pod, ReplicaSet } from '../kinds.ts'
+import type { ReplicaSet } from '../../api/builtin/apps.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planReplicaSet } from './plan-replica-set.ts'
 
 function replicaSet(replicas: number, spec: Partial<ReplicaSet['spec']> = {}): ReplicaSet {

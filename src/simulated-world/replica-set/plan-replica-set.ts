@@ -1,8 +1,9 @@
 /** Plans a ReplicaSet: keeps exactly the desired number of active pods [k8s replica set controller]. */
 
+import { REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
-import { PODS, type Pod, REPLICA_SETS, type ReplicaSet } from '../kinds.ts'
 import { isActive, isTerminating, ownerReferenceTo, podFromTemplate, readinessOf } from '../objects/pods.ts'
 import { labelsMatch } from '../objects/selector.ts'
 import { byDisposability } from './disposability.ts'

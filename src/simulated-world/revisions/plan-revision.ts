@@ -3,10 +3,11 @@
  * `undo` read. The present template always has the highest number: a rollback moves the old revision up.
  */
 import { isDeepStrictEqual } from 'node:util'
+import { CONTROLLER_REVISIONS, type ControllerRevision } from '../../api/builtin/apps.ts'
+import type { PodTemplate } from '../../api/builtin/pod.ts'
 import type { Draft, KubeObject, ResourceType } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Action } from '../engine/plan.ts'
-import { CONTROLLER_REVISIONS, type ControllerRevision, type PodTemplate } from '../kinds.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { templateHash } from '../objects/template-hash.ts'
 

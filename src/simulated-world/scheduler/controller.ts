@@ -3,12 +3,13 @@
  * again when a node changes in a way that matters, or when a pod leaves room.
  */
 import { isDeepStrictEqual } from 'node:util'
+import type { Node } from '../../api/builtin/node.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NODE } from '../engine/cache.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, type Source, type WorldController } from '../engine/planned-controller.ts'
-import type { Node, Pod } from '../kinds.ts'
 import { conditionOf, isFinished } from '../objects/pods.ts'
 import { isPending, type ObservedPending, planBinding } from './plan-binding.ts'
 

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { conditionIn, meta, NOW, node, pod, summary } from '../../../test/support/objects/workloads.ts'
-import type { Affinity, Node, Pod, PodSpec } from '../kinds.ts'
-import { REPLICA_SETS } from '../kinds.ts'
+import { REPLICA_SETS } from '../../api/builtin/apps.ts'
+import type { Node } from '../../api/builtin/node.ts'
+import type { Affinity, Pod, PodSpec } from '../../api/builtin/pod.ts'
 import { planBinding } from './plan-binding.ts'
 
 interface NodeLoad {

@@ -4,12 +4,12 @@
  * No node: the pod says why, counted over all nodes.
  */
 
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections } from '../../core/placement/filters.ts'
 import { addQuantities } from '../../core/placement/requests.ts'
 import { freeOn, type Host, Snapshot, type SnapshotFacts } from '../../core/placement/snapshot.ts'
 import { isTolerated } from '../../core/placement/taints.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
-import { PODS, type Pod } from '../kinds.ts'
 import { withCondition } from '../objects/conditions.ts'
 import { conditionOf, controllerRef, isTerminating } from '../objects/pods.ts'
 

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { at, meta, NOW, type PodInput, pod, summary, template } from '../../../test/support/objects/workloads.ts'
-import type { ControllerRevision, Pod, StatefulSet } from '../kinds.ts'
+import type { ControllerRevision, StatefulSet } from '../../api/builtin/apps.ts'
+import type { Pod } from '../../api/builtin/pod.ts'
 import { planStatefulSet } from './plan-stateful-set.ts'
 
 function statefulSet(spec: Partial<StatefulSet['spec']> = {}, status: StatefulSet['status'] = {}): StatefulSet {

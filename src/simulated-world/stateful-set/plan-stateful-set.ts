@@ -7,17 +7,11 @@
  *   4. pods of another template go from the highest ordinal down to the partition, one at a time, while all others are Ready
  */
 
+import { type ControllerRevision, STATEFUL_SETS, type StatefulSet } from '../../api/builtin/apps.ts'
+import { PODS, type Pod } from '../../api/builtin/pod.ts'
+import { type PersistentVolumeClaim, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
-import {
-  CLAIMS,
-  type ControllerRevision,
-  type PersistentVolumeClaim,
-  PODS,
-  type Pod,
-  STATEFUL_SETS,
-  type StatefulSet,
-} from '../kinds.ts'
 import { isFinished, isReady, isTerminating, readinessOf } from '../objects/pods.ts'
 import { planRevision, REVISION_HASH_LABEL, surplusRevisions, templateOf } from '../revisions/plan-revision.ts'
 import { ordinalOf, renderClaims, renderPod } from './render-pod.ts'
@@ -121,7 +115,7 @@ function createSteps(situation: Situation, ordinal: number): Action[] {
     ({ metadata }) => !claims.some((claim) => claim.metadata.name === metadata.name),
   )
   return [
-    ...missing.map((claim) => ({ kind: 'Create', type: CLAIMS, object: claim }) as const),
+    ...missing.map((claim) => ({ kind: 'Create', type: VOLUME_CLAIMS, object: claim }) as const),
     { kind: 'Create', type: PODS, object },
   ]
 }

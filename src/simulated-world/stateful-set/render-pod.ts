@@ -1,8 +1,10 @@
 /** Pods of a StatefulSet: stable names, host names and volume claims by ordinal. */
 
+import { STATEFUL_SETS, type StatefulSet } from '../../api/builtin/apps.ts'
+import type { Pod, PodTemplate } from '../../api/builtin/pod.ts'
+import type { PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import type { Draft } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type PersistentVolumeClaim, type Pod, type PodTemplate, STATEFUL_SETS, type StatefulSet } from '../kinds.ts'
 import { ownerReferenceTo, podFromTemplate } from '../objects/pods.ts'
 import { REVISION_HASH_LABEL } from '../revisions/plan-revision.ts'
 
@@ -50,12 +52,12 @@ export function renderPod({ statefulSet, ordinal, revision, template }: PodInput
 /** The claims of one pod, in the order of the templates. They outlive the pod. */
 export function renderClaims(statefulSet: StatefulSet, ordinal: number): Draft<PersistentVolumeClaim>[] {
   const { name, namespace } = statefulSet.metadata
-  return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec }) => ({
+  return (statefulSet.spec.volumeClaimTemplates ?? []).map(({ metadata, spec = {} }) => ({
     metadata: {
       name: `${metadata?.name}-${name}-${ordinal}`,
       ...(namespace === undefined ? {} : { namespace }),
       labels: { ...statefulSet.spec.selector.matchLabels, ...metadata?.labels },
     },
-    ...(spec === undefined ? {} : { spec }),
+    spec,
   }))
 }

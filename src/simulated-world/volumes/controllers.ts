@@ -1,7 +1,8 @@
 /** The controllers of volume claims and volumes. */
+
+import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, type WorldController, wakeAll } from '../engine/planned-controller.ts'
-import type { PersistentVolume, PersistentVolumeClaim } from '../kinds.ts'
 import { type ObservedClaim, type ObservedVolume, planClaim, planVolume } from './plan-volumes.ts'
 
 const component = 'persistentvolume-controller'

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { meta } from '../../../test/support/objects/workloads.ts'
-import type { PersistentVolume, PersistentVolumeClaim } from '../kinds.ts'
+import type { PersistentVolume, PersistentVolumeClaim } from '../../api/builtin/storage.ts'
 import { planClaim, planVolume } from './plan-volumes.ts'
 
 const metadata = { ...meta('data'), namespace: 'default' }
@@ -23,7 +23,7 @@ it('a volume whose claim is gone follows its reclaim policy', () => {
   const plan = (persistentVolumeReclaimPolicy: string) =>
     planVolume({
       volume: volume({ claimRef: { ...ref, uid: 'earlier' }, persistentVolumeReclaimPolicy }),
-      claim: { metadata },
+      claim: { metadata, spec: {} },
     })
   expect(plan('Delete').actions).toMatchObject([{ kind: 'Delete' }])
   expect(plan('Retain')).toMatchObject({ actions: [], status: { phase: 'Released' } })

@@ -2,9 +2,15 @@
  * Volumes that hold nothing. A claim gets the volume that it names, or a free one of its class, or a new one; sizes and access
  * modes are not compared. The volume is reserved first, so a pass that is cut short is continued by the next.
  */
+
+import {
+  PERSISTENT_VOLUMES,
+  type PersistentVolume,
+  type PersistentVolumeClaim,
+  VOLUME_CLAIMS,
+} from '../../api/builtin/storage.ts'
 import type { Draft } from '../../api/resource.ts'
 import { type Action, NOTHING, type Plan } from '../engine/plan.ts'
-import { CLAIMS, type PersistentVolume, type PersistentVolumeClaim, VOLUMES } from '../kinds.ts'
 import { isTerminating } from '../objects/pods.ts'
 
 export interface ObservedClaim {
@@ -27,15 +33,20 @@ export function planClaim({ claim, volumes }: ObservedClaim): Plan {
     const { capacity, accessModes } = reserved.spec
     const spec = { ...claim.spec, volumeName: reserved.metadata.name }
     return {
-      ...only({ kind: 'Patch', type: CLAIMS, object: claim, spec }),
+      ...only({ kind: 'Patch', type: VOLUME_CLAIMS, object: claim, spec }),
       status: { phase: 'Bound', capacity, accessModes },
     }
   }
   const free = volumes.find((volume) => fits(volume, claim))
   if (free !== undefined)
-    return only({ kind: 'Patch', type: VOLUMES, object: free, spec: { ...free.spec, claimRef: referenceTo(claim) } })
+    return only({
+      kind: 'Patch',
+      type: PERSISTENT_VOLUMES,
+      object: free,
+      spec: { ...free.spec, claimRef: referenceTo(claim) },
+    })
   if (!claim.spec?.volumeName && claim.spec?.storageClassName !== '')
-    return only({ kind: 'Create', type: VOLUMES, object: renderVolume(claim) })
+    return only({ kind: 'Create', type: PERSISTENT_VOLUMES, object: renderVolume(claim) })
   const message = 'the claim asks for an existing PersistentVolume, and none that matches is free'
   return { actions: [], notes: [{ type: 'Normal', reason: 'FailedBinding', message }] }
 }
@@ -48,7 +59,7 @@ function fits(volume: PersistentVolume, { metadata, spec = {} }: PersistentVolum
 }
 
 function referenceTo({ metadata: { name, namespace = '', uid } }: PersistentVolumeClaim) {
-  return { apiVersion: 'v1', kind: CLAIMS.kind, name, namespace, uid }
+  return { apiVersion: 'v1', kind: VOLUME_CLAIMS.kind, name, namespace, uid }
 }
 
 function renderVolume(claim: PersistentVolumeClaim): Draft<PersistentVolume> {
@@ -74,5 +85,5 @@ export function planVolume({ volume, claim }: ObservedVolume): Plan {
   if (!claimRef?.uid) return inPhase('Available')
   if (claimRef.uid === claim?.metadata.uid) return inPhase('Bound')
   const reclaim = persistentVolumeReclaimPolicy === 'Delete' && !isTerminating(volume)
-  return reclaim ? only({ kind: 'Delete', type: VOLUMES, object: volume }) : inPhase('Released')
+  return reclaim ? only({ kind: 'Delete', type: PERSISTENT_VOLUMES, object: volume }) : inPhase('Released')
 }

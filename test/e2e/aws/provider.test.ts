@@ -1,7 +1,7 @@
 /** Provider awsAutoScaling against moto. */
 import { inspect } from 'node:util'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { createAwsProvider } from '../../../src/providers/aws-autoscaling/aws-provider.ts'
 import type { ClusterTarget, Provider } from '../../../src/providers/provider.ts'

@@ -5,7 +5,7 @@
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { assetsDir } from '../../../scripts/assets/kubernetes.ts'
-import { NODES } from '../../../src/api/core-resources.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { newRecord } from '../../../src/providers/simulated/machine-life.ts'
 import { createNodePower, NOT_YET } from '../../../src/providers/simulated/node-power.ts'

@@ -1,7 +1,8 @@
 /** Operator processes with the chart's arguments and rights, on a real API server: certificates and what clients are told. */
 import { hostname } from 'node:os'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
-import { PODS, SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { secretText } from '../../../src/kube/secret-data.ts'

@@ -1,6 +1,6 @@
 /** Machines with the only copy of a volume. The tests share one demo, and run in order. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { EVENTS } from '../../../src/api/core-resources.ts'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, DEMO, PATIENCE_MS, startBriskDemo, until } from '../../support/brisk-demo.ts'
 import { bindLocalVolume, nodeNames, podOf, runApp, wasCordoned } from '../../support/demo-workloads.ts'

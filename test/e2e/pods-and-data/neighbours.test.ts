@@ -1,6 +1,8 @@
 /** What load balancers, autoscalers and administrators see of node operations. The tests share one demo, and run in order. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { type Node, PODS, SERVICES } from '../../../src/api/core-resources.ts'
+import { SERVICES } from '../../../src/api/builtin/core.ts'
+import type { Node } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'

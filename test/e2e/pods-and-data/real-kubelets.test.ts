@@ -1,7 +1,8 @@
 /** Pods and data on real kubelets. The tests share one cluster, and run in order. */
 import { writeFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NODES, PODS } from '../../../src/api/core-resources.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'

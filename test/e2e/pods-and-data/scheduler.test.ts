@@ -2,13 +2,13 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NODES } from '../../../src/api/core-resources.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS, type TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import { listInPages } from '../../../src/controllers/cluster/list-in-pages.ts'
 import { createSchedulingReader } from '../../../src/controllers/cluster/read-scheduling.ts'
 import { createPodTrimmer, trimNode } from '../../../src/controllers/cluster/trim.ts'
-import { DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
 import { checkFor } from '../../../src/core/placement/filters.ts'
-import type { PlacementPod, SchedulingFacts } from '../../../src/core/placement/model.ts'
+import type { SchedulingFacts } from '../../../src/core/placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../../src/core/placement/pending-pods.ts'
 import { placePods } from '../../../src/core/placement/place-pods.ts'
 import { snapshotOf } from '../../../src/core/placement/snapshot.ts'
@@ -40,12 +40,12 @@ type Decision = { readonly node: string } | { readonly message: string; readonly
 /** The first decision about each subject: one that preempts is bound later. */
 async function decisionsAfter(client: KubeClient, begin: () => void): Promise<Map<string, Decision>> {
   const fieldSelector = `metadata.name=${SUBJECT}`
-  const { resourceVersion } = await client.list(DRAIN_PODS, { fieldSelector, limit: 1 })
+  const { resourceVersion } = await client.list(PODS, { fieldSelector, limit: 1 })
   const decisions = new Map<string, Decision>()
   begin()
   const signal = AbortSignal.timeout(240_000)
-  for await (const { object } of client.watch(DRAIN_PODS, { fieldSelector, resourceVersion, signal })) {
-    const pod = object as PlacementPod
+  for await (const { object } of client.watch(PODS, { fieldSelector, resourceVersion, signal })) {
+    const pod = object as TrimmedPod
     const { namespace = '' } = pod.metadata
     const message = schedulingFailureOf(pod)
     if (decisions.has(namespace)) continue
@@ -96,13 +96,13 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('beside the real scheduler'
         for (const { objects } of queue) for (const object of objects) await create(client, object)
       }),
     )
-    const pods = await listInPages(client, DRAIN_PODS, createPodTrimmer())
+    const pods = await listInPages(client, PODS, createPodTrimmer())
     const listed = await createSchedulingReader({ client, clock: systemClock, watch: () => () => undefined })(
       pods,
       true,
     )
     facts = { ...listed, nodes: await listInPages(client, NODES, trimNode), pods, budgets: [], daemonSets: [] }
-    const onLeavingNode = (pod: PlacementPod): PlacementPod => ({
+    const onLeavingNode = (pod: TrimmedPod): TrimmedPod => ({
       ...pod,
       spec: { nodeName: `${pod.metadata.namespace}-${LEAVING}`, ...pod.spec },
     })

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { CONFIG_MAPS, SECRETS } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { Annotation, Label } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'

@@ -1,6 +1,7 @@
 /** Four workers with real kubelets are replaced by new ones through the reference webhook server, under traffic. */
 import { afterAll, beforeAll, describe, expect, onTestFailed, test } from 'vitest'
-import { CONFIG_MAPS, PODS } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'

@@ -3,9 +3,10 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, test } from 'vitest'
-import { LEASES, NODES } from '../../../src/api/core-resources.ts'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
-import { DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { HOST_KINDS } from '../../support/host-under-test.ts'
@@ -58,7 +59,7 @@ function operatorProcess({ client, kubeconfig }: RotationWorld) {
 
 /** Sees every version of every Node and Pod. */
 async function watchRotation({ client }: RotationWorld, signal: AbortSignal) {
-  const [nodes, pods] = [createInformer(client, NODES), createInformer(client, DRAIN_PODS)]
+  const [nodes, pods] = [createInformer(client, NODES), createInformer(client, PODS)]
   await Promise.all([nodes.start(signal), pods.start(signal)])
   const seen = { cordoned: [] as string[], evicted: [] as string[], mostCordoned: 0 }
   const isMovable = ({ metadata }: ReturnType<typeof pods.list>[number]) => metadata.labels?.['app'] !== 'agent'

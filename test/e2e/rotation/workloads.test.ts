@@ -1,9 +1,9 @@
 /** What the pods of a node mean for its replacement, through the real controllers. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { NODES } from '../../../src/api/core-resources.ts'
+import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { isControlNode } from '../../../src/api/node-facts.ts'
-import { STATEFUL_SETS } from '../../../src/controllers/cluster/workload-kinds.ts'
-import { DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
 import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'
 import type { NodesOperator, NodesWorld } from '../../support/nodes-world.ts'
@@ -50,7 +50,7 @@ describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotatio
     await reports('jobs', 'waiting for long jobs: default/train on worker-1')
     expect(await nodeNamed('worker-2')).toBeUndefined()
     expect((await nodeNamed('worker-1'))?.spec).not.toHaveProperty('unschedulable')
-    await world.client.delete(DRAIN_PODS, { name: 'train', namespace: 'default' })
+    await world.client.delete(PODS, { name: 'train', namespace: 'default' })
     expect((await world.ended('jobs')).status?.message).toBe('3 node(s) replaced')
   }, 240_000)
 

@@ -1,9 +1,11 @@
 /** `kobe cluster scale` and `kobe cluster upgrade` on the demo cluster. The tests build on each other. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS, NODES } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import type { Answer } from '../../../src/client/api.ts'
-import { DISRUPTION_BUDGETS, DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { recordsOf } from '../../../src/providers/simulated/machine-map.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
@@ -71,7 +73,7 @@ describe.skipIf(process.env['KOBE_E2E_LONG'] !== '1')('simulated nodes', { timeo
   test('a scale-down with one undrainable node restores everything and names it', async () => {
     const metadata = { name: 'unmanaged', namespace: 'default' }
     const pod = { metadata, spec: { nodeName: 'worker-4', containers: [{ name: 'app', image: 'app', resources: {} }] } }
-    await client.create(DRAIN_PODS, pod)
+    await client.create(PODS, pod)
     await client.patch(NODES, { name: 'worker-3' }, { type: 'merge', body: { spec: { unschedulable: true } } })
     await patchSpec({ drain: { timeout: '5s' } })
     const command = 'cluster scale demo --remove worker-3 --remove worker-4 --remove worker-5'
@@ -81,7 +83,7 @@ describe.skipIf(process.env['KOBE_E2E_LONG'] !== '1')('simulated nodes', { timeo
     expect(await cordoned()).toEqual(['worker-3'])
     expect(JSON.stringify(await nodes())).not.toContain('rollout-boot-id')
     expect(await workers()).toHaveLength(5)
-    await client.delete(DRAIN_PODS, metadata)
+    await client.delete(PODS, metadata)
     await patchSpec({ drain: { timeout: '300s' } })
   })
 

@@ -1,6 +1,6 @@
 /** A world as a text, in which objects are numbered by age, and neither names nor versions nor absolute times appear. */
 
-import type { ConfigMap } from '../../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'

@@ -2,16 +2,14 @@
 import { randomUUID } from 'node:crypto'
 import postgres from 'postgres'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NAMESPACES, PODS, SECRETS, SERVICES } from '../../../src/api/core-resources.ts'
+import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
+import { NAMESPACES, SECRETS, SERVICES } from '../../../src/api/builtin/core.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
+import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
 import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
 import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
-import {
-  DISRUPTION_BUDGETS,
-  MEMBER_KINDS,
-  STATEFUL_SETS,
-  VOLUME_CLAIMS,
-  VOLUMES,
-} from '../../../src/backends/host/kinds.ts'
+import { MEMBER_KINDS } from '../../../src/backends/host/kinds.ts'
 import { secretValue } from '../../../src/backends/k3s/credentials.ts'
 import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -181,8 +179,11 @@ describe('the k3s backend', () => {
         accessModes: ['ReadWriteOnce'],
         hostPath: { path: '/var/disk' },
       }
-      const { name, uid } = (await client.create(VOLUMES, { metadata: { generateName: 'disk-' }, spec })).metadata
-      expect(await backend.destroy(member({ creationManifest: [{ kind: VOLUMES.kind, name, uid }] }))).toMatchObject({
+      const { name, uid } = (await client.create(PERSISTENT_VOLUMES, { metadata: { generateName: 'disk-' }, spec }))
+        .metadata
+      expect(
+        await backend.destroy(member({ creationManifest: [{ kind: PERSISTENT_VOLUMES.kind, name, uid }] })),
+      ).toMatchObject({
         gone,
       })
     },

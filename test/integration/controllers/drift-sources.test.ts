@@ -1,6 +1,6 @@
 /** A change of one source of the spec hash rolls the pools it concerns, and the log and an Event name the source. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { EVENTS } from '../../../src/api/core-resources.ts'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { BOOTSTRAP_CONFIGS } from '../../../src/api/v1alpha1/resources.ts'
 import { k3sRenderer } from '../../../src/backends/k3s/k3s-renderer.ts'
 import { systemClock } from '../../../src/kube/clock.ts'

@@ -1,6 +1,6 @@
 /** What the operator writes and says: nothing when nothing changes, each thing once, and no more requests than needed. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { EVENTS } from '../../../src/api/core-resources.ts'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { describeWrite, type Write } from '../../support/faulty-client.ts'
 import {
   CLUSTER_POOLS,

@@ -1,6 +1,6 @@
 /** Several operators: one leads and works, another goes on when it stops or loses the lead, and nothing is done twice. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { LEASES } from '../../../src/api/core-resources.ts'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { type RunningOperator, startOperator } from '../../../src/operator/operator.ts'
 import { createFaultyClient, type FaultyClient } from '../../support/faulty-client.ts'

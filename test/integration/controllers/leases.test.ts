@@ -1,6 +1,6 @@
 /** Leases: bound two-sidedly and fenced, queued with a reason, ended in every way there is. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { withAccessPolicyDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import { connectTokenSecretName } from '../../../src/api/v1alpha1/labels.ts'

@@ -1,6 +1,6 @@
 /** What a person sees of the life of a member: an Event at every transition, and a quarantine that only a person ends. */
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { EVENTS } from '../../../src/api/core-resources.ts'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import {
   CLUSTER_INSTANCES,

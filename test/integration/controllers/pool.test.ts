@@ -1,6 +1,6 @@
 /** A fixed pool: warm, replaced, and nothing left behind. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NAMESPACES, SECRETS } from '../../../src/api/core-resources.ts'
+import { NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import { Finalizer, kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import {
   CLUSTER_INSTANCES,

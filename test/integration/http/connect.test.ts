@@ -4,7 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { createServer } from 'node:net'
 import type { TLSSocket } from 'node:tls'
 import { afterEach, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { NAMESPACE } from '../../support/http-world.ts'
 import {
   type Answer,

@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto'
 import { afterEach, beforeAll, beforeEach, expect, test } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { endedStatus, readinessStatus } from '../../../src/core/lease/lease-status.ts'

@@ -3,7 +3,7 @@
 import type { FastifyInstance } from 'fastify'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { parse } from 'yaml'
-import { NAMESPACES, SECRETS } from '../../../src/api/core-resources.ts'
+import { NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import { customResourceDefinitions } from '../../../src/api/v1alpha1/crds.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CONFIG_MAPS, NAMESPACES, NODES } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS, NAMESPACES } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { fencedPatch, fencedStatusPatch } from '../../../src/kube/fenced-patch.ts'
 import { addFinalizer, removeFinalizer } from '../../../src/kube/finalizers.ts'

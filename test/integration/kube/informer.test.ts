@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap, NAMESPACES } from '../../../src/api/builtin/core.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../../src/kube/cache/informer.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'

@@ -1,5 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest'
-import { LEASES, NAMESPACES } from '../../../src/api/core-resources.ts'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
+import { NAMESPACES } from '../../../src/api/builtin/core.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { runLeaderElection } from '../../../src/kube/election/leader-election.ts'

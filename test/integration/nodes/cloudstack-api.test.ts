@@ -1,7 +1,7 @@
 /** `/client/api` of two replicas, over a cluster of the simulated provider. */
 import type { FastifyInstance } from 'fastify'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { CLUSTER_VERBS } from '../../../src/api/v1alpha1/access-policy.ts'
 import { ACCESS_POLICIES } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'

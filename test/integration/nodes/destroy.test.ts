@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../../src/api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { isKubeError, KubeError } from '../../../src/kube/errors.ts'

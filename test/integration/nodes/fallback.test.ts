@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { NAMESPACES, NODES, SECRETS } from '../../../src/api/core-resources.ts'
+import { NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeDeps } from '../../../src/controllers/cluster/deps.ts'

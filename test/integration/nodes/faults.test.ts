@@ -1,9 +1,10 @@
 /** What goes wrong during real rollouts, on one simulated cluster. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CONFIG_MAPS, NODES } from '../../../src/api/core-resources.ts'
+import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import { Annotation } from '../../../src/api/v1alpha1/labels.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
-import { DEPLOYMENTS } from '../../../src/controllers/cluster/workload-kinds.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { NAMESPACE, type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
 

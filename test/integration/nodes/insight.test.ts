@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { DISRUPTION_BUDGETS, DRAIN_PODS } from '../../../src/controllers/node-operation/drain/kinds.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
+import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { CLOUD_ANNOTATIONS } from '../../../src/providers/simulated/script.ts'
 import { type NodesOperator, type NodesWorld, startNodesWorld } from '../../support/nodes-world.ts'
 
@@ -23,7 +24,7 @@ describe('what is asked about a cluster', () => {
     return found.map(({ reason, group, message }) => `${reason} ${group}: ${message}`)
   }
   const evictable = async () => {
-    const [pods, budgets] = await Promise.all([world.client.list(DRAIN_PODS), world.client.list(DISRUPTION_BUDGETS)])
+    const [pods, budgets] = await Promise.all([world.client.list(PODS), world.client.list(DISRUPTION_BUDGETS)])
     return {
       pods: pods.items.map(({ metadata }) => [metadata.uid, metadata.deletionTimestamp, metadata.resourceVersion]),
       budgets: budgets.items.map(({ metadata, status }) => [metadata.name, metadata.resourceVersion, status]),
@@ -58,7 +59,7 @@ describe('what is asked about a cluster', () => {
       metadata: { name: 'never', namespace: 'default' },
       spec: { selector: { matchLabels: { app: 'db' } }, maxUnavailable: 0 },
     }
-    const db = await world.client.list(DRAIN_PODS, { namespace: 'default', labelSelector: 'app=db' })
+    const db = await world.client.list(PODS, { namespace: 'default', labelSelector: 'app=db' })
     await world.client.delete(DISRUPTION_BUDGETS, { name: 'db', namespace: 'default' })
     await world.client.create(DISRUPTION_BUDGETS, never)
     await world.until('the plan has found it', async () => {

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, expect, test } from 'vitest'
 import { parse } from 'yaml'
-import { CONFIG_MAPS, SECRETS } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS, SECRETS } from '../../../src/api/builtin/core.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { getOutboxMap, parseOutbox } from '../../../src/controllers/notifications/outbox-store.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'

@@ -1,6 +1,8 @@
 /** Plans of replicas that do not lead: with fewer permissions, and on another node than the leader. */
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { LEASES, NODES, PODS } from '../../../src/api/core-resources.ts'
+import { LEASES } from '../../../src/api/builtin/coordination.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { ResourceType } from '../../../src/api/resource.ts'
 import { OPERATOR_NAME } from '../../../src/api/v1alpha1/labels.ts'
 import type { RolloutRequest } from '../../../src/core/nodes/preview/cluster-insight.ts'

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, test } from 'vitest'
-import { CONFIG_MAPS } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS } from '../../../src/api/builtin/core.ts'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'
 import { listTriggers } from '../../../src/kube/triggers.ts'

@@ -1,6 +1,6 @@
 /** Deleting a ManagedCluster whose cluster cannot be reached. */
 import { expect, test } from 'vitest'
-import { EVENTS } from '../../../src/api/core-resources.ts'
+import { EVENTS } from '../../../src/api/builtin/core.ts'
 import { ConditionType, findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { refOf } from '../../../src/kube/client/request-path.ts'

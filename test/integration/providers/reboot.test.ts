@@ -1,6 +1,7 @@
 /** Provider reboot with played kubelets. Its pods run for real in test/e2e/real-nodes.test.ts. */
 import { describe, expect, test } from 'vitest'
-import { type ContainerState, type ContainerStatus, JOBS } from '../../../src/api/core-resources.ts'
+import { JOBS } from '../../../src/api/builtin/batch.ts'
+import type { ContainerState, ContainerStatus } from '../../../src/api/builtin/pod.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'
@@ -38,7 +39,9 @@ providerContract('reboot', async () => {
           const message = inhibited.get(name)
           if (message !== undefined) return world.setJobPod(job, { terminated: { exitCode: NOT_RESTARTED, message } })
           world.boots.push(job.metadata.uid)
-          world.nodes.get(job.metadata.annotations![NODE_ANNOTATION]!)!.status!.nodeInfo = { bootID: job.metadata.uid }
+          Object.assign(world.nodes.get(job.metadata.annotations![NODE_ANNOTATION]!)!.status!, {
+            nodeInfo: { bootID: job.metadata.uid },
+          })
         })
       })
       return world.cluster
@@ -80,7 +83,7 @@ describe('the Job', () => {
     const node = addNode('w1')
     await provider.reboot!(cluster, 'w1', 'boot-1')
     if (container) setJobPod((await jobs())[0]!, container)
-    if (!isReady) node.status!.conditions = []
+    if (!isReady) Object.assign(node.status!, { conditions: [] })
     time.now = minutes * 60_000
     const [machine] = await provider.listMachines(cluster)
     expect(machine?.state).toBe(state)
@@ -94,7 +97,7 @@ describe('the Job', () => {
     const [job] = await jobs()
     expect(job?.metadata.name).toMatch(/^[a-z0-9-]{1,63}$/)
     expect(job?.spec).toMatchObject({ template: { spec: { containers: [{ args: ['echo', '$$(BOOT_ID) $$$$'] }] } } })
-    node.status!.nodeInfo = { bootID: 'boot-2' }
+    Object.assign(node.status!, { nodeInfo: { bootID: 'boot-2' } })
     await provider.listMachines(cluster)
     expect(await jobs()).toEqual([])
   })

@@ -1,6 +1,7 @@
 /** The simulated provider, its cloud, and the simulated kubelets, over HTTP on an embedded control plane. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS, NAMESPACES, NODES } from '../../../src/api/core-resources.ts'
+import { CONFIG_MAPS, NAMESPACES } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
 import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'

@@ -1,7 +1,10 @@
 /** The setup of members against the embedded control plane, and against the real API server where it is at hand. */
 import { readFile } from 'node:fs/promises'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { CONFIG_MAPS, DEPLOYMENTS, NAMESPACES, NODES, PODS, type Pod } from '../../../src/api/core-resources.ts'
+import { DEPLOYMENTS } from '../../../src/api/builtin/apps.ts'
+import { CONFIG_MAPS, NAMESPACES } from '../../../src/api/builtin/core.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS, type Pod } from '../../../src/api/builtin/pod.ts'
 import type { ResourceType } from '../../../src/api/resource.ts'
 import { startControlPlane } from '../../../src/control-plane/index.ts'
 import { createMemberSetup, type MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'

@@ -2,9 +2,9 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import type { Pod } from '../../../src/api/builtin/pod.ts'
 import type { ClosableKubeClient } from '../../../src/kube/client/kube-client.ts'
 import type { Log } from '../../../src/kube/log.ts'
-import type { Pod } from '../../../src/simulated-world/kinds.ts'
 import {
   type SimulatedWorld,
   type SimulatedWorldOptions,

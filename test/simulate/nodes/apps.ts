@@ -1,7 +1,8 @@
 /** Pods of a simulated cluster: where they can run in truth, and the objects from which the planners have to work that out. */
+
+import type { TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodeGuards, NodesObserved } from '../../../src/core/nodes/model.ts'
-import type { PlacementPod } from '../../../src/core/placement/model.ts'
 import { localVolume, placementNode, placementPod, schedulingFacts } from '../../support/placement.ts'
 
 /** `large`: a node has room for one. `huge`: for none. `unmodelled`: its own scheduler never places it. */
@@ -50,7 +51,7 @@ export function* bindings(apps: readonly App[], places: readonly Place[]): Gener
 export const evictFrom = (apps: readonly App[], node: string, evictedBy: string | undefined): App[] =>
   apps.map((app) => (app.node === node ? { ...app, node: undefined, evictedBy } : app))
 
-const podOf = ({ name, home, need, node }: App): PlacementPod =>
+const podOf = ({ name, home, need, node }: App): TrimmedPod =>
   placementPod(name, node, {
     ...(need === 'pinned' && { nodeSelector: { 'kubernetes.io/hostname': home } }),
     ...(need === 'volume' && { claim: name }),

@@ -1,6 +1,6 @@
 /** The provider, a test CloudStack and the Secrets between them. */
 import { onTestFinished } from 'vitest'
-import { SECRETS } from '../../../src/api/core-resources.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
 import { type Clock, systemClock } from '../../../src/kube/clock.ts'
 import { createCloudStackProvider } from '../../../src/providers/cloudstack/cloudstack-provider.ts'
 import type { ClusterTarget } from '../../../src/providers/provider.ts'

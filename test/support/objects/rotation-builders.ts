@@ -1,5 +1,5 @@
 /** Triggers and planner input for tests of the rotation state machine. */
-import type { ConfigMap } from '../../../src/api/core-resources.ts'
+import type { ConfigMap } from '../../../src/api/builtin/core.ts'
 import { Label } from '../../../src/api/v1alpha1/labels.ts'
 import type { RotationObserved } from '../../../src/core/nodes/rotation/model.ts'
 import { aManagedCluster, aMember, CAN_RESTART, observedNodes } from './node-builders.ts'

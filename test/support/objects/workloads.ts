@@ -1,8 +1,10 @@
 /** Objects for the tests of the planners. */
+
+import type { Node } from '../../../src/api/builtin/node.ts'
+import type { Pod, PodSpec, PodTemplate } from '../../../src/api/builtin/pod.ts'
 import type { KubeObject, ObjectMeta, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { Action, Plan } from '../../../src/simulated-world/engine/plan.ts'
-import type { Node, Pod, PodSpec, PodTemplate } from '../../../src/simulated-world/kinds.ts'
 import { ownerReferenceTo } from '../../../src/simulated-world/objects/pods.ts'
 
 export const NOW = Date.UTC(2026, 0, 1, 12)

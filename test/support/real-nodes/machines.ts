@@ -1,7 +1,8 @@
 /** The machines under the nodes of a real test cluster, seen from outside. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { NODES, PODS } from '../../../src/api/core-resources.ts'
+import { NODES } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { renderRebootJob } from '../../../src/providers/reboot/reboot-job.ts'

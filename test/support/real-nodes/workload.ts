@@ -1,6 +1,7 @@
 /** A Service with a PodDisruptionBudget, and the witnesses of what a rollout does to it. */
 import { get } from 'node:http'
-import { type Node, PODS } from '../../../src/api/core-resources.ts'
+import type { Node } from '../../../src/api/builtin/node.ts'
+import { PODS } from '../../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../src/api/node-facts.ts'
 import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { eventually } from '../run.ts'

@@ -3,6 +3,9 @@
  * runs.
  */
 import { once } from 'node:events'
+import { DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../../api/builtin/apps.ts'
+import { CRON_JOBS, JOBS } from '../../../api/builtin/batch.ts'
+import { PODS } from '../../../api/builtin/pod.ts'
 import type { ResourceType } from '../../../api/resource.ts'
 import { createInformer } from '../../../kube/cache/informer.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -10,15 +13,6 @@ import { createKubeClient } from '../../../kube/client/kube-client.ts'
 import { systemClock } from '../../../kube/clock.ts'
 import { createEventRecorder } from '../../../kube/events/event-recorder.ts'
 import { type Log, silentLog } from '../../../kube/log.ts'
-import {
-  CRON_JOBS,
-  DAEMON_SETS,
-  DEPLOYMENTS,
-  JOBS,
-  PODS,
-  REPLICA_SETS,
-  STATEFUL_SETS,
-} from '../../../simulated-world/kinds.ts'
 import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../simulated-world/world.ts'
 
 export interface WorkloadsOptions {

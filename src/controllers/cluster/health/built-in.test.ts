@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/health-world.ts'
 import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import type { OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { DisruptionBudget } from '../../../core/drain/model.ts'
 
 const BATCH: OperationHolder = {
   ...HOLDER,
@@ -11,6 +11,7 @@ const BATCH: OperationHolder = {
 const member = (name: string, healthy: boolean) => ({ name, healthy, voter: true })
 const budget = (status: DisruptionBudget['status']): DisruptionBudget => ({
   metadata: { uid: 'uid-1', name: 'web', namespace: 'default', generation: 2 },
+  spec: {},
   status: {
     observedGeneration: 2,
     expectedPods: 3,

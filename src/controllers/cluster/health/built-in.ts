@@ -1,6 +1,7 @@
 /** Checks of what is gathered in every pass anyway. */
+
+import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { budgetName, budgetState } from '../../../core/drain/budgets.ts'
-import type { DisruptionBudget } from '../../../core/drain/model.ts'
 import { quorumOf } from '../../../core/nodes/limits/quorum.ts'
 import { hasNode, isRunning } from '../../../core/nodes/run/run-facts.ts'
 import { type CheckInput, isWorkOfRun, listed, type SyncCheck } from './check.ts'

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { createHealthWorld, type HealthWorld, HOLDER } from '../../../../test/support/health-world.ts'
-import { JOBS } from './job.ts'
+import { JOBS } from '../../../api/builtin/batch.ts'
 
 const CHECK = {
   name: 'smoke',
@@ -113,7 +113,10 @@ describe('a Job', () => {
       'kobe.kunobi.ninja/health-check': 'smoke',
       'kobe.kunobi.ninja/managed-cluster': 'prod-uid',
     }
-    await world.kube.create(JOBS, { metadata: { name: 'left', namespace: 'default', labels } })
+    await world.kube.create(JOBS, {
+      metadata: { name: 'left', namespace: 'default', labels },
+      spec: { template: { spec: { containers: [] } } },
+    })
     world.holder = HOLDER
     world.look(CHECK)
     while ((await jobsOf(world)).some(({ metadata }) => metadata.name === 'left')) await world.clock.settle()

@@ -2,7 +2,9 @@
  * A Job in the cluster that has to succeed. It is deleted however it ends; should the operator die meanwhile, its own deadline ends
  * it, the cluster removes it after a while, and the next try begins with what an earlier one left.
  */
-import type { Draft, KubeObject, ResourceType } from '../../../api/resource.ts'
+import { JOBS, type Job } from '../../../api/builtin/batch.ts'
+import type { PodTemplate } from '../../../api/builtin/pod.ts'
+import type { Draft } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -14,15 +16,6 @@ const POLL_MS = 1_000
 const KEPT_SECONDS = 600
 /** The name of a Job is a label of its pods: 63 characters, with a prefix and a moment. */
 const MOST_OF_NAME = 40
-
-interface Job extends KubeObject {
-  readonly spec?: Readonly<Record<string, unknown>>
-  readonly status?: {
-    readonly conditions?: readonly { type?: string; status?: string; reason?: string; message?: string }[]
-  }
-}
-
-export const JOBS: ResourceType<Job> = { group: 'batch', version: 'v1', plural: 'jobs', kind: 'Job', namespaced: true }
 
 export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
   const { job: block } = check
@@ -64,6 +57,8 @@ function jobOf(
   const metadata = recordOf(pod['metadata'])
   const deadline = Math.ceil(timeoutMs / 1000)
   const asked = Number(recordOf(block?.template)['activeDeadlineSeconds'] ?? deadline)
+  const podSpec = { restartPolicy: 'Never', ...recordOf(pod['spec']) }
+  const podLabels = { ...recordOf(metadata['labels']), ...labels }
   return {
     metadata: {
       name: `kobe-check-${name.slice(0, MOST_OF_NAME)}-${clock.now().toString(36)}`,
@@ -73,11 +68,8 @@ function jobOf(
     spec: {
       ...spec,
       activeDeadlineSeconds: Math.min(asked, deadline),
-      template: {
-        ...pod,
-        metadata: { ...metadata, labels: { ...recordOf(metadata['labels']), ...labels } },
-        spec: { restartPolicy: 'Never', ...recordOf(pod['spec']) },
-      },
+      // The user wrote the template; the API server validates it.
+      template: { ...pod, metadata: { ...metadata, labels: podLabels }, spec: podSpec } as PodTemplate,
     },
   }
 }

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { createHealthWorld, type HealthWorld, HOLDER, NAMESPACE } from '../../../../test/support/health-world.ts'
 import { aMember } from '../../../../test/support/objects/node-builders.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
-import type { PlacementPod } from '../../../core/placement/model.ts'
 
 const CHECK = { name: 'apps', type: 'workloads' as const }
 const meta = (name: string, labels: Record<string, string> = {}) => ({
@@ -15,7 +15,7 @@ const meta = (name: string, labels: Record<string, string> = {}) => ({
 })
 
 /** Of the Deployment `web`, unless another owner is named. */
-function pod(name: string, what: 'Pending' | 'Crash' | 'Running', over: Partial<PlacementPod> = {}): PlacementPod {
+function pod(name: string, what: 'Pending' | 'Crash' | 'Running', over: Partial<TrimmedPod> = {}): TrimmedPod {
   const waiting = { name: 'x', ready: false, restartCount: 3, state: { waiting: { reason: 'CrashLoopBackOff' } } }
   return {
     metadata: {
@@ -117,7 +117,7 @@ describe('workloads', () => {
     expect(await told(second, 'pods', [pod('a', 'Crash')])).toMatch(/web \(1, 0 before the run\)$/)
   })
 
-  it.each<[string, PlacementPod]>([
+  it.each<[string, TrimmedPod]>([
     [
       'that ends',
       pod('a', 'Crash', { metadata: { uid: 'uid-1', name: 'a', deletionTimestamp: '2026-01-01T00:00:00Z' } }),

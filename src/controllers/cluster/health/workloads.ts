@@ -9,12 +9,13 @@
  *
  * Pods on nodes that do not serve are not judged: the run took those down, or another check tells of them.
  */
+
+import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/apps.ts'
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import { isServing } from '../../../core/nodes/run/run-facts.ts'
-import type { PlacementPod } from '../../../core/placement/model.ts'
-import type { StatefulSet, Workload } from '../workload-kinds.ts'
 import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './check.ts'
 
 type Selection = NonNullable<NodeHealthCheck['workloads']>
@@ -33,7 +34,7 @@ export const workloads: AsyncCheck = async ({ workloads: selection = {} }, sight
     ...selected(kinds.statefulSets.list())
       .filter((one) => !isStatefulSetAvailable(one))
       .map(named('StatefulSet')),
-    ...selected<Workload>(session.daemonSets.list())
+    ...selected(session.daemonSets.list())
       .filter((one) => !isDaemonSetAvailable(sight, one))
       .map(named('DaemonSet')),
   ]
@@ -55,20 +56,20 @@ function isSelected({ namespaces, matchLabels = {} }: Selection, { metadata }: K
 }
 
 /** Its controller has not observed the current spec. */
-const isBehind = ({ metadata, status }: Workload): boolean =>
+const isBehind = ({ metadata, status }: DaemonSet | Deployment | StatefulSet): boolean =>
   (status?.observedGeneration ?? 0) < (metadata.generation ?? 0)
 
-function isDeploymentAvailable(deployment: Workload): boolean {
+function isDeploymentAvailable(deployment: Deployment): boolean {
   if (isBehind(deployment)) return false
   return deployment.status?.conditions?.find(({ type }) => type === 'Available')?.status === 'True'
 }
 
 function isStatefulSetAvailable(set: StatefulSet): boolean {
-  return !isBehind(set) && (set.status?.availableReplicas ?? 0) >= (set.spec?.replicas ?? 1)
+  return !isBehind(set) && (set.status?.availableReplicas ?? 0) >= (set.spec.replicas ?? 1)
 }
 
 /** Nodes that the cluster has, and that do not serve, have a pod each that is not available. */
-function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: Workload): boolean {
+function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: DaemonSet): boolean {
   if (isBehind(set)) return false
   const down = members.filter((member) => member.node !== undefined && !isServing(member)).length
   const { desiredNumberScheduled = 0, numberAvailable = 0 } = set.status ?? {}
@@ -76,7 +77,7 @@ function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: Workload)
 }
 
 /** Pods in trouble, counted by workload. */
-function troubleOf({ facts }: CheckInput, pods: readonly PlacementPod[]): ReadonlyMap<string, number> {
+function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): ReadonlyMap<string, number> {
   const serving = new Set(facts.members.filter(isServing).map(({ name }) => name))
   const counts = new Map<string, number>()
   for (const pod of pods) {
@@ -87,7 +88,7 @@ function troubleOf({ facts }: CheckInput, pods: readonly PlacementPod[]): Readon
   return counts
 }
 
-function isInTrouble({ metadata, spec, status }: PlacementPod, serving: ReadonlySet<string>): boolean {
+function isInTrouble({ metadata, spec, status }: TrimmedPod, serving: ReadonlySet<string>): boolean {
   if (metadata.deletionTimestamp !== undefined || metadata.labels?.[Label.healthCheck] !== undefined) return false
   // Such as the pods that restart nodes.
   if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
@@ -98,7 +99,7 @@ function isInTrouble({ metadata, spec, status }: PlacementPod, serving: Readonly
 }
 
 /** A name that survives recreating the pods: the Deployment's rather than its ReplicaSet's. */
-function workloadOf({ metadata }: PlacementPod): string {
+function workloadOf({ metadata }: TrimmedPod): string {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true)
   if (owner === undefined) return `Pod ${metadata.namespace}/${metadata.name}`
   const hash = metadata.labels?.['pod-template-hash']

@@ -1,12 +1,14 @@
 /** Why the pods of a workload do not come up, as a clause for the message of a gate or a bootstrap. */
-import { type ContainerStatus, EVENTS, PODS, type Pod } from '../../../api/core-resources.ts'
+
+import { EVENTS } from '../../../api/builtin/core.ts'
+import { type ContainerStatus, PODS, type Pod } from '../../../api/builtin/pod.ts'
+import type { LabelSelector } from '../../../api/label-selector.ts'
 import type { KubeObject } from '../../../api/resource.ts'
-import { isRecord } from '../../../base/is-record.ts'
 import { lastLogLine } from '../../../core/instance/last-log-line.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 
 interface Workload extends KubeObject {
-  readonly spec?: Readonly<Record<string, unknown>>
+  readonly spec?: { readonly selector?: LabelSelector }
 }
 
 const PODS_INSPECTED = 20
@@ -18,8 +20,8 @@ export const because = (message: string, cause: string | undefined): string =>
 
 /** Undefined when nothing is known to be wrong. */
 export async function workloadTrouble(client: KubeClient, { metadata, spec }: Workload): Promise<string | undefined> {
-  const labels = isRecord(spec?.['selector']) ? spec['selector']['matchLabels'] : undefined
-  if (!isRecord(labels)) return undefined
+  const labels = spec?.selector?.matchLabels
+  if (labels === undefined) return undefined
   const { namespace = '', uid } = metadata
   const labelSelector = Object.entries(labels)
     .map(([key, value]) => `${key}=${value}`)

@@ -1,5 +1,6 @@
 /** One pass over the drain of one node: plan, send the evictions that are due, and remember the answers. */
 
+import { PODS, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { keepOnly, recordAnswer } from '../../../core/drain/memory.ts'
 import type {
@@ -11,11 +12,9 @@ import type {
 } from '../../../core/drain/model.ts'
 import { planDrain } from '../../../core/drain/plan-drain.ts'
 import { recordEvictions } from '../../../core/drain/returning-pods.ts'
-import type { PlacementPod } from '../../../core/placement/model.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { objectKey } from '../../../kube/object-key.ts'
 import { endPod } from './evict.ts'
-import { DRAIN_PODS } from './kinds.ts'
 
 export const EMPTY_MEMORY: DrainMemory = new Map()
 /** Concurrent evictions per node. */
@@ -51,6 +50,6 @@ export async function drainPass(
 export const namesOf = (objects: readonly KubeObject[]): ReadonlySet<string> => new Set(objects.map(objectKey))
 
 /** @throws KubeError */
-export async function listPodsOn(client: KubeClient, node: string): Promise<readonly PlacementPod[]> {
-  return (await client.list(DRAIN_PODS, { fieldSelector: `spec.nodeName=${node}` })).items
+export async function listPodsOn(client: KubeClient, node: string): Promise<readonly TrimmedPod[]> {
+  return (await client.list(PODS, { fieldSelector: `spec.nodeName=${node}` })).items
 }

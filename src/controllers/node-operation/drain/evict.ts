@@ -3,19 +3,19 @@
  * a value for the planner.
  */
 
+import { PODS } from '../../../api/builtin/pod.ts'
 import { assertNever } from '../../../base/assert-never.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { DrainAction, EvictionAnswer, PodRef } from '../../../core/drain/model.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError, type KubeError } from '../../../kube/errors.ts'
-import { DRAIN_PODS } from './kinds.ts'
 
 export async function endPod(client: KubeClient, action: DrainAction): Promise<EvictionAnswer> {
   const { pod } = action
   try {
     if (action.kind === 'Evict')
       await evict(client, pod, omitUndefined({ gracePeriodSeconds: action.gracePeriodSeconds }))
-    else await client.delete(DRAIN_PODS, pod, { uid: pod.uid, gracePeriodSeconds: action.gracePeriodSeconds })
+    else await client.delete(PODS, pod, { uid: pod.uid, gracePeriodSeconds: action.gracePeriodSeconds })
     return { answer: 'Accepted', message: 'accepted' }
   } catch (error) {
     if (!isKubeError(error)) throw error
@@ -61,7 +61,7 @@ async function confirmWithPod(
   response: EvictionAnswer,
 ): Promise<EvictionAnswer> {
   try {
-    const { metadata } = await client.get(DRAIN_PODS, { namespace, name })
+    const { metadata } = await client.get(PODS, { namespace, name })
     if (metadata.uid !== uid) return { answer: 'OtherPod', message: `${namespace}/${name} is another pod now` }
     if (metadata.deletionTimestamp !== undefined) return { answer: 'Accepted', message: 'it is ending' }
     return response

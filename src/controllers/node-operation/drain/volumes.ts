@@ -1,9 +1,8 @@
 /** Which claims are attached to the nodes of a batch. One read serves the whole batch. */
 
-import type { PersistentVolume } from '../../../core/placement/model.ts'
+import { PERSISTENT_VOLUMES, type PersistentVolume, VOLUME_ATTACHMENTS } from '../../../api/builtin/storage.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { listIfServed } from '../../cluster/list-in-pages.ts'
-import { PERSISTENT_VOLUMES, VOLUME_ATTACHMENTS } from './kinds.ts'
 
 export class AttachedVolumes {
   #claimsByNode = new Map<string, Set<string>>()

@@ -2,13 +2,15 @@
  * No batch starts, and no operation succeeds, while pods that it evicted have no node or fail on it. Their successors are recognized by their
  * controller, which is stored in the claim before the eviction, so an operator that takes over knows them too.
  */
+
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../drain/blockers.ts'
 import { controllerOf, isFinished, isTerminating, podName } from '../../drain/pod.ts'
-import type { PlacementPod, SchedulingFacts } from '../../placement/model.ts'
+import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import { overridesOf } from '../run/overrides.ts'
@@ -20,13 +22,13 @@ import type { Problem } from './problem.ts'
 type Evicted = NonNullable<OperationHolder['evicted']>[number]
 
 /** A pod that the scheduler has not tried yet has no place either. One behind a scheduling gate does not ask for one. */
-const lacksNode = (pod: PlacementPod): boolean =>
+const lacksNode = (pod: TrimmedPod): boolean =>
   !pod.spec?.nodeName &&
   !isFinished(pod) &&
   !isTerminating(pod) &&
   !pod.status?.conditions?.some(({ reason }) => reason === 'SchedulingGated')
 
-const isUnready = (pod: PlacementPod): boolean =>
+const isUnready = (pod: TrimmedPod): boolean =>
   Boolean(pod.spec?.nodeName) && !isFinished(pod) && !isTerminating(pod) && !hasReadyCondition(pod)
 
 /** Reasons for which the kubelet keeps retrying a container. A pod that is only slow to become Ready has none of them. */
@@ -39,12 +41,12 @@ const FAILURES: ReadonlySet<unknown> = new Set([
   'RunContainerError',
 ])
 
-const failureOf = ({ status }: PlacementPod): string | undefined =>
+const failureOf = ({ status }: TrimmedPod): string | undefined =>
   [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
     .map(({ state }) => state?.waiting?.reason)
     .find((reason) => FAILURES.has(reason))
 
-const byController = ({ observed }: RunFacts, matches: (pod: PlacementPod) => boolean) =>
+const byController = ({ observed }: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
   Map.groupBy((observed.scheduling?.pods ?? []).filter(matches), (pod) => controllerOf(pod)?.uid)
 
 /** Turns a step that would evict pods of controllers that are not stored yet into the write that stores them. */
@@ -76,11 +78,11 @@ export function beforeBatch({ holdSince: _over, evicted, ...holder }: OperationH
 }
 
 /** Pods are counted, not matched by age: an older pod of the same controller may take the place that a successor needs. */
-function displacedPods(facts: RunFacts): PlacementPod[] {
+function displacedPods(facts: RunFacts): TrimmedPod[] {
   const { evicted = [] } = facts.holder
   if (evicted.length === 0) return []
   const waiting = byController(facts, lacksNode)
-  const newestLast = (a: PlacementPod, b: PlacementPod): number =>
+  const newestLast = (a: TrimmedPod, b: TrimmedPod): number =>
     (a.metadata.creationTimestamp ?? '').localeCompare(b.metadata.creationTimestamp ?? '')
   return evicted.flatMap(({ uid, pending = 0 }) => (waiting.get(uid) ?? []).toSorted(newestLast).slice(pending))
 }
@@ -98,7 +100,7 @@ export function isEvicting({ observed, holder, entries }: RunFacts): boolean {
 }
 
 /** Nothing that the operation does would give such a pod a node. */
-function isBehindForeignCordon({ byName }: RunFacts, scheduling: SchedulingFacts, pod: PlacementPod): boolean {
+function isBehindForeignCordon({ byName }: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
   const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
   const uncordoned = new Set(cordoned.filter((name) => byName.get(name)?.node?.cordon !== 'ours'))
   return (
@@ -148,5 +150,5 @@ const withoutNodes = (scheduling: SchedulingFacts, names: readonly string[]): Sc
 })
 
 /** An empty, cordoned node still counts as a domain of a spread constraint. */
-const waitsForRemoval = (now: SchedulingFacts, later: SchedulingFacts, pod: PlacementPod): boolean =>
+const waitsForRemoval = (now: SchedulingFacts, later: SchedulingFacts, pod: TrimmedPod): boolean =>
   judgePod(now, pod).verdict === 'DoesNotFit' && judgePod(later, pod).verdict === 'Fits'

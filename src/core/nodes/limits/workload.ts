@@ -1,14 +1,14 @@
 /** What the pods of a node mean for its turn: long jobs, service tier, volumes. */
 
+import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import type { DrainPod } from '../../drain/model.ts'
 import { controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
-export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly DrainPod[]): WorkloadFacts {
+export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly TrimmedPod[]): WorkloadFacts {
   // Daemons run on every node, so they say nothing about this one.
   const moved = pods.filter((pod) => !isFinished(pod) && !isMirror(pod) && controllerOf(pod)?.kind !== 'DaemonSet')
   const runsTier = (entry: string): boolean => {

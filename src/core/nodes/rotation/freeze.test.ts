@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import { aManagedCluster } from '../../../../test/support/objects/node-builders.ts'
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { freezesFor, renderFreeze } from './freeze.ts'
 
 test('the reason of a freeze is one line without terminal escapes', () => {

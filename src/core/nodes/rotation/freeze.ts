@@ -2,7 +2,7 @@
  * Freeze objects: ConfigMaps labelled `kobe.kunobi.ninja/trigger: freeze`. They are stored beside the ManagedCluster, so a
  * remote cluster can be frozen while its own API is down.
  */
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { type Draft, ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'

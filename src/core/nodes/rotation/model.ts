@@ -1,5 +1,5 @@
 /** Input and actions of `planRotation`. */
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { Draft } from '../../../api/resource.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'

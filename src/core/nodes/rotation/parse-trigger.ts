@@ -1,5 +1,5 @@
 /** The data of a rotate trigger. Unknown keys are refused: a misspelt `zones` would otherwise replace every node. */
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import type { NodeSelector } from '../../../api/v1alpha1/managed-cluster.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { RotateRequest } from '../preview/cluster-insight.ts'

@@ -8,7 +8,7 @@ import {
   heldNodes,
 } from '../../../../test/support/objects/node-builders.ts'
 import { aTrigger, observedRotation } from '../../../../test/support/objects/rotation-builders.ts'
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { planNodeOperation } from '../run/plan-node-operation.ts'

@@ -2,7 +2,7 @@
  * Rotate triggers act once per UID and data; an annotation on the ConfigMap records the result. Each pass handles the newest
  * pending one. Accepting it retires the older pending ones, so that an outdated target never starts.
  */
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { Annotation, Label } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'

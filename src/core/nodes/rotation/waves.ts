@@ -1,5 +1,5 @@
 /** Waves: a cluster of a fleet waits for every cluster with a lower `policy.wave`. */
-import type { ConfigMap } from '../../../api/core-resources.ts'
+import type { ConfigMap } from '../../../api/builtin/core.ts'
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'

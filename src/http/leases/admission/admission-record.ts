@@ -11,7 +11,7 @@
  * a cache that has caught up with the last list shows every lease that is not in the record. See `admission-line.ts`.
  */
 import { createHash } from 'node:crypto'
-import { CONFIG_MAPS, type ConfigMap } from '../../../api/core-resources.ts'
+import { CONFIG_MAPS, type ConfigMap } from '../../../api/builtin/core.ts'
 import { ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'

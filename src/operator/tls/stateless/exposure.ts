@@ -1,6 +1,6 @@
 /** The addresses and certificates of a stateless operator, derived from its Service and Secrets. */
 import { isIPv6 } from 'node:net'
-import { SECRETS, SERVICES, type Service } from '../../../api/core-resources.ts'
+import { SECRETS, SERVICES, type Service } from '../../../api/builtin/core.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { parseCertificates, type UserFile } from '../../../client/user-file.ts'
 import { ConfigError } from '../../../config.ts'

@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
-import { CONFIG_MAPS, SECRETS, SERVICES, type Secret } from '../../../api/core-resources.ts'
+import { CONFIG_MAPS, SECRETS, SERVICES, type Secret } from '../../../api/builtin/core.ts'
 import { apiVersionOf, type KubeObject, ownerReference, type ResourceType } from '../../../api/resource.ts'
 import { POLICY_TOKEN_KEY } from '../../../api/v1alpha1/labels.ts'
 import { ACCESS_POLICIES } from '../../../api/v1alpha1/resources.ts'

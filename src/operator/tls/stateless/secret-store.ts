@@ -1,5 +1,5 @@
 /** The CA that all replicas share through a Secret. */
-import { SECRETS } from '../../../api/core-resources.ts'
+import { SECRETS } from '../../../api/builtin/core.ts'
 import { ConfigError } from '../../../config.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { isKubeError } from '../../../kube/errors.ts'

@@ -1,5 +1,5 @@
 /** The TLS source of `kobe operator --stateless`. */
-import { SECRETS } from '../../../api/core-resources.ts'
+import { SECRETS } from '../../../api/builtin/core.ts'
 import { getIfPresent } from '../../../kube/get-if-present.ts'
 import type { Log } from '../../../kube/log.ts'
 import type { TlsSource } from '../tls-refresh.ts'

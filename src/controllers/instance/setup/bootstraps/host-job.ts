@@ -1,5 +1,5 @@
 /** Runs the job of a bootstrap as a Job of the host cluster, with the member's admin kubeconfig and no credential of the host. */
-import { JOBS, type Job } from '../../../../api/core-resources.ts'
+import { JOBS, type Job } from '../../../../api/builtin/batch.ts'
 import { apiVersionOf, type Draft } from '../../../../api/resource.ts'
 import { KUBECONFIG_KEY, kubeconfigSecretName, Label, OPERATOR_NAME } from '../../../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES } from '../../../../api/v1alpha1/resources.ts'

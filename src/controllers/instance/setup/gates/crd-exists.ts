@@ -1,4 +1,4 @@
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../api/core-resources.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../api/builtin/extensions.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, waiting } from '../step-result.ts'
 import type { Gate } from './gate.ts'

@@ -1,20 +1,8 @@
-import type { KubeObject, ResourceType } from '../../../../api/resource.ts'
+import { DAEMON_SETS } from '../../../../api/builtin/apps.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'
 import type { Gate } from './gate.ts'
-
-interface DaemonSet extends KubeObject {
-  status?: { desiredNumberScheduled?: number; numberReady?: number }
-}
-
-const DAEMON_SETS: ResourceType<DaemonSet> = {
-  group: 'apps',
-  version: 'v1',
-  plural: 'daemonsets',
-  kind: 'DaemonSet',
-  namespaced: true,
-}
 
 /** Passes when pods are wanted and all of them are ready. */
 export const daemonSetReady: Gate = async ({ client }, { name = '', namespace = '' }) => {

@@ -1,4 +1,4 @@
-import { DEPLOYMENTS } from '../../../../api/core-resources.ts'
+import { DEPLOYMENTS } from '../../../../api/builtin/apps.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'

@@ -1,22 +1,10 @@
-import { DEPLOYMENTS } from '../../../../api/core-resources.ts'
-import type { KubeObject, ResourceType } from '../../../../api/resource.ts'
+import { DEPLOYMENTS } from '../../../../api/builtin/apps.ts'
+import { ENDPOINTS } from '../../../../api/builtin/core.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { getIfPresent } from '../../../../kube/get-if-present.ts'
 import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'
 import { DEFAULT_NAMESPACE, type Gate } from './gate.ts'
-
-interface Endpoints extends KubeObject {
-  subsets?: { addresses?: unknown[] }[] | null
-}
-
-const ENDPOINTS: ResourceType<Endpoints> = {
-  group: '',
-  version: 'v1',
-  plural: 'endpoints',
-  kind: 'Endpoints',
-  namespaced: true,
-}
 
 /** The name that every distribution gives its DNS service, whatever program serves it. */
 const DNS_SERVICE = 'kube-dns'

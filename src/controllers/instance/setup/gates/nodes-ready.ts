@@ -1,4 +1,4 @@
-import { NODES, type Node } from '../../../../api/core-resources.ts'
+import { NODES, type Node } from '../../../../api/builtin/node.ts'
 import { DONE, waiting } from '../step-result.ts'
 import { because } from '../workload-trouble.ts'
 import type { Gate } from './gate.ts'

@@ -1,4 +1,4 @@
-import { PODS, type Pod } from '../../../../api/core-resources.ts'
+import { PODS, type Pod } from '../../../../api/builtin/pod.ts'
 import type { KubeClient, ObjectRef } from '../../../../kube/client/client.ts'
 import { isKubeError } from '../../../../kube/errors.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'

@@ -1,5 +1,5 @@
 /** Waits for CustomResourceDefinitions, for a moment here and then across calls. */
-import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../api/core-resources.ts'
+import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../api/builtin/extensions.ts'
 import type { Clock } from '../../../../kube/clock.ts'
 import type { Guest } from '../guest.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'

@@ -1,0 +1,23 @@
+/** Types that several built-in kinds share. */
+
+/** A whole number or a percentage such as `25%`. */
+export type IntOrPercent = number | string
+
+export type Quantities = Readonly<Record<string, string>>
+
+/** Allows the fields that Kobe only writes, or passes on, and that are therefore not listed. */
+export interface OtherFields {
+  readonly [field: string]: unknown
+}
+
+export interface CoreCondition {
+  type: string
+  status: string
+  reason?: string
+  message?: string
+  lastTransitionTime?: string
+  observedGeneration?: number
+  lastProbeTime?: string | null
+  lastHeartbeatTime?: string
+  lastUpdateTime?: string
+}
