@@ -1,0 +1,32 @@
+/**
+ * `knip` finds unused files, exports and dependencies. `knip --production` follows only the patterns that end in `!`, so it
+ * finds the source and the runtime dependencies that only tests use.
+ */
+import type { KnipConfig } from 'knip'
+
+const production = process.argv.includes('--production')
+
+export default {
+  entry: [
+    'bin/*.js!',
+    'src/{main,client/index,control-plane/index}.ts!',
+    // These are loaded by a computed path.
+    'src/backends/embedded/programs/{member-process,shared-process,workloads}.ts!',
+    'src/control-plane/{yaml/yaml-worker,cel/index}.ts!',
+    // Generators and the build use parts of src that nothing else does.
+    'scripts/*.{ts,js}!',
+    'scripts/**/index.ts!',
+    'bench/*.ts',
+    // These run as processes of their own.
+    '{scripts,test}/**/{record,record-*,*.fixture,dies-at-write,server-process}.ts',
+    'test/**/fake-kobe/{host,operator}.ts',
+  ],
+  project: ['src/**/*.ts!', '{bench,scripts,test}/**/*.ts'],
+  // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
+  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser'],
+  exclude: ['binaries'],
+  // The vkobe renderer has no backend yet that calls it.
+  ignoreIssues: { '**/generated/**': ['exports', 'types'], 'src/backends/vkobe/**': ['exports'] },
+  // A module may export what it uses itself so that its test can reach it.
+  ignoreExportsUsedInFile: production || { interface: true, type: true },
+} satisfies KnipConfig
