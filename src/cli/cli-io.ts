@@ -1,3 +1,4 @@
+import type { Clock } from '../client/retry.ts'
 import type { EndingSignal } from './interrupt.ts'
 import type { Sink } from './output.ts'
 
@@ -13,4 +14,6 @@ export interface CliIo {
   readonly onSignal?: (listener: (signal: EndingSignal) => void) => () => void
   /** Prompts the user; absent without a terminal. */
   readonly ask?: (question: string) => Promise<string>
+  /** Times the retries and polls. Default: the system's. */
+  readonly clock?: Clock
 }

@@ -1,7 +1,8 @@
 /** Resolves a lease argument: an ID, an alias, a pool with one active lease, or nothing. */
 
 import type { LeaseSummary } from '../client/api.ts'
-import { KobeError } from '../client/errors.ts'
+import { ignoreError } from '../client/errors.ts'
+import { OUTAGE_PATIENCE_MS, type RetryOptions } from '../client/retry.ts'
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
@@ -15,24 +16,26 @@ export async function activeLeases(context: CommandContext): Promise<readonly Le
   return (await allLeases(context)).filter(isActive)
 }
 
-async function allLeases({ api, signal }: CommandContext): Promise<readonly LeaseSummary[]> {
-  return await (await api()).call('listLeases', {}, { signal })
+async function allLeases({ api, signal }: CommandContext, retries?: RetryOptions): Promise<readonly LeaseSummary[]> {
+  return await (await api()).call('listLeases', {}, { ...retries, signal })
 }
 
 /** Which leases to search, and in which order. */
 type LeaseScope = 'active' | 'active first' | 'ended first'
 
+/** A command that waits for a lease also waits for the server while it looks up the name. */
+export const whileWaiting = (timeoutMs = OUTAGE_PATIENCE_MS): RetryOptions => ({
+  expectServer: true,
+  patienceMs: Math.min(timeoutMs, OUTAGE_PATIENCE_MS),
+})
+
 export async function findLease(
   context: CommandContext,
   target: string | undefined,
   scope: LeaseScope = 'active',
+  retries?: RetryOptions,
 ): Promise<string> {
-  const leases = await allLeases(context).catch((error: unknown) => {
-    // A release by ID has retries of its own and must not depend on the list.
-    if (error instanceof KobeError && /^lease-[0-9a-f]{12}$/.test(target ?? '')) return []
-    throw error
-  })
-  const named = searchLeases(leases, target, scope)
+  const named = searchLeases(await leasesFor(context, target, retries), target, scope)
   const [only, ...others] = named
   const kind = scope === 'active' ? 'active lease' : 'lease'
   if (only === undefined) {
@@ -51,6 +54,12 @@ export async function findLease(
     fix: 'pass one of these IDs',
     exitCode: EXIT.usage,
   })
+}
+
+/** A request by ID has retries of its own and must not depend on the list. */
+async function leasesFor(context: CommandContext, target = '', retries?: RetryOptions) {
+  if (!/^lease-[0-9a-f]{12}$/.test(target)) return await allLeases(context, retries)
+  return (await allLeases(context, { maxRetries: 0 }).catch(ignoreError())) ?? []
 }
 
 function searchLeases(

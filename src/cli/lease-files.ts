@@ -2,7 +2,7 @@
 import { existsSync, readdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import type { KobeApi, LeaseSummary } from '../client/api.ts'
-import { KobeError } from '../client/errors.ts'
+import { ignoreError, KobeError } from '../client/errors.ts'
 import { shortId } from '../client/kubeconfig-entries.ts'
 import { probeCluster } from '../client/probe-cluster.ts'
 import { exposureOf } from '../client/save-file.ts'
@@ -48,12 +48,8 @@ export async function writeLeaseFile(context: CommandContext, lease: UsableLease
 
 /** Without an answer the record is treated like one of an earlier release, which is safe. */
 async function identityOf(api: KobeApi): Promise<string | undefined> {
-  try {
-    return (await api.call('getStatus', {}, { timeoutMs: 5_000 })).auth.sessions[0]?.identity
-  } catch (error) {
-    if (error instanceof KobeError) return undefined
-    throw error
-  }
+  const status = await api.call('getStatus', {}, { timeoutMs: 5_000, patienceMs: 2_000 }).catch(ignoreError())
+  return status?.auth.sessions[0]?.identity
 }
 
 export function recordedFiles({ env }: CommandContext, { target }: KobeApi): readonly FileRecord[] {
@@ -94,11 +90,8 @@ export async function orphansAmong(
 /** A lease that is missing from the caller's list may be someone else's: two policies can even know the same name. */
 async function hasEnded(file: FileRecord, caller: string | undefined): Promise<boolean> {
   if (file.identity !== undefined && file.identity !== caller) return false
-  const access = await (await writer()).accessIn(file.path, file).catch((error: unknown) => {
-    // Removing the lease reports a file that cannot be read, and changes nothing.
-    if (error instanceof KobeError) return undefined
-    throw error
-  })
+  // Removing the lease reports a file that cannot be read, and changes nothing.
+  const access = await (await writer()).accessIn(file.path, file).catch(ignoreError())
   if (access === undefined) return true
   const { state } = await probeCluster(access)
   // Without an answer, as after `kobe down --purge`, only a record that names the caller is known to be an orphan.

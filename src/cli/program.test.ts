@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { ClientClock } from '../../test/support/client-clock.ts'
 import { COMMANDS } from './command-table.ts'
 import { runCli } from './program.ts'
 
@@ -55,6 +56,7 @@ async function kobe(...argv: string[]) {
     stdout: { write: (text) => (stdout += text) },
     stderr: { write: (text) => (stderr += text) },
     signal: new AbortController().signal,
+    clock: new ClientClock(),
   })
   return { code, stdout, stderr }
 }

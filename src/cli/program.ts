@@ -79,7 +79,7 @@ function createContext(command: Command, io: CliIo): CommandContext {
     onSignal: io.onSignal ?? (() => () => undefined),
     output,
     api: () => {
-      client ??= connect(flags, env, io.cwd, output)
+      client ??= connect(flags, env, io, output)
       return client
     },
   }
@@ -88,12 +88,24 @@ function createContext(command: Command, io: CliIo): CommandContext {
 const isDrawable = ({ isTTY }: Sink, { plainTerminal }: Environment, format: OutputFormat): boolean =>
   isTTY === true && !plainTerminal && (format === 'text' || format === 'wide')
 
-async function connect(flags: GlobalOptions, env: Environment, cwd: string, output: Output): Promise<KobeApi> {
+async function connect(
+  flags: GlobalOptions,
+  env: Environment,
+  { cwd, clock }: CliIo,
+  output: Output,
+): Promise<KobeApi> {
   const [{ createApi }, { resolveTarget }] = await Promise.all([
     import('../client/api.ts'),
     import('../client/target.ts'),
   ])
-  return createApi(await resolveTarget(flags, env, cwd, (message) => output.note(`warning: ${message}`)))
+  return createApi(await resolveTarget(flags, env, cwd, (message) => output.note(`warning: ${message}`)), {
+    clock,
+    onRetry(error, pauseMs, isBrief) {
+      // Brief retries stay silent, so that a wrong endpoint prints its error and nothing else.
+      if (!isBrief) output.progress(`${error.message}; retrying in ${(pauseMs / 1000).toFixed(1)} s`)
+    },
+    onRetriesOver: output.progressDone,
+  })
 }
 
 interface GlobalOptions {

@@ -16,9 +16,9 @@ export interface Progress {
 
 export const NO_PROGRESS: Progress = { show: () => undefined, done: () => undefined }
 
-/** Suffix that names a command's own deadline (a `performance.now()` time), if it has one. */
-export function describeTimeLeft(deadline: number): string {
-  return Number.isFinite(deadline) ? ` - giving up in ${shortDuration(deadline - performance.now())}` : ''
+/** Suffix that names a command's own deadline, if it has one. */
+export function describeTimeLeft(leftMs: number): string {
+  return Number.isFinite(leftMs) ? ` - giving up in ${shortDuration(leftMs)}` : ''
 }
 
 export function createJsonProgress(stderr: Sink): Progress {

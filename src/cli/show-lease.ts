@@ -56,6 +56,6 @@ export function reportWaiting(
   return (lease) => {
     const { id, phase, queue_position, reason, message, estimate_seconds, queue_timeout_seconds } = lease
     const facts = { id, phase, queue_position, reason, message, estimate_seconds, queue_timeout_seconds }
-    output.progress(`${describeWait(lease)}${describeTimeLeft(deadline)}`, facts)
+    output.progress(`${describeWait(lease)}${describeTimeLeft(deadline - performance.now())}`, facts)
   }
 }

@@ -1,14 +1,11 @@
 /** Polls a pool once a second until it reaches a goal or stalls. */
 
-import { setTimeout as pause } from 'node:timers/promises'
 import type { KobeApi, PoolView } from '../client/api.ts'
-import { KobeError } from '../client/errors.ts'
-import { stalledPoolError } from '../client/stalled-pool.ts'
+import { poll } from '../client/poll.ts'
+import { stalledPoolError } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { describeTimeLeft } from './progress.ts'
 import { EXIT, UserError } from './user-error.ts'
-
-const POLL_INTERVAL_MS = 1_000
 
 interface PoolGoal {
   readonly name: string
@@ -40,26 +37,30 @@ interface PoolWait {
 }
 
 /** Throws `KobeError`: `stalled`, `timeout` or an API error. */
-export async function waitForPool(
+export function waitForPool(
   { output, signal }: CommandContext,
   api: KobeApi,
-  { name, goals, timeoutMs = Number.POSITIVE_INFINITY }: PoolWait,
+  { name, goals, timeoutMs }: PoolWait,
 ): Promise<PoolView> {
-  const deadline = performance.now() + timeoutMs
   const wanted = goals.map((goal) => goal.name).join(' or ')
-  for (;;) {
-    const pool = await api.call('getPool', { params: { name } }, { signal })
-    if (goals.some((goal) => goal.holds(pool))) return pool
-    if (pool.stalled !== undefined) throw stalledPoolError(name, pool.stalled)
-    if (performance.now() > deadline) {
-      throw new KobeError('timeout', `pool ${name} did not become ${wanted} in time`, {
-        why: describePool(pool),
-        fix: `see \`kobe explain pool ${name}\` and \`kobe plan pool ${name}\``,
-      })
-    }
-    output.progress(`${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(deadline)}`, { pool })
-    await pause(POLL_INTERVAL_MS, undefined, { signal })
-  }
+  return poll<PoolView>(api, {
+    signal,
+    timeoutMs,
+    intervalMs: 1_000,
+    read: (retries) => api.call('getPool', { params: { name } }, retries),
+    isDone(pool, leftMs) {
+      if (goals.some((goal) => goal.holds(pool))) return true
+      if (pool.stalled !== undefined) throw stalledPoolError(name, pool.stalled)
+      const text = `${name}: waiting for ${wanted} - ${describePool(pool)}${describeTimeLeft(leftMs)}`
+      if (leftMs > 0) output.progress(text, { pool })
+      return false
+    },
+    timedOut: (last) => ({
+      message: `pool ${name} did not become ${wanted} in time`,
+      why: last && describePool(last),
+      fix: `see \`kobe explain pool ${name}\` and \`kobe plan pool ${name}\``,
+    }),
+  })
 }
 
 function describePool({ phase, ready, leased, creating, recycling, queueDepth }: PoolView): string {

@@ -1,8 +1,11 @@
 /** Typed calls to the HTTP API, by OpenAPI operation ID. */
+import { isRecord } from '../base/is-record.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { KobeError } from './errors.ts'
 import { createEventParser, type ServerEvent } from './event-parser.ts'
 import type { Operations } from './generated/api.ts'
 import { ROUTES } from './generated/routes.ts'
+import { type Clock, hadNoEffect, isTransient, type RetryOptions, systemClock, withRetry } from './retry.ts'
 import { type ApiRequest, type ApiResponse, type ApiTarget, exchange, exchangeStream } from './transport.ts'
 
 export type OperationId = keyof Operations
@@ -15,64 +18,136 @@ export type LeaseSummary = Answer<'listLeases'>[number]
 export type LeaseDetail = Answer<'getLease'>
 export type PoolView = Answer<'getPool'>
 
-export interface CallOptions {
-  readonly signal?: AbortSignal | undefined
-  /** Inactivity timeout; default 90 s. */
+export interface CallOptions extends RetryOptions {
+  /** Inactivity timeout of each attempt; default 90 s. */
   readonly timeoutMs?: number | undefined
+  /** How long a request in flight may still take after `signal` aborts. Default 0. */
+  readonly graceMs?: number | undefined
 }
 
-export interface EventOptions {
-  readonly signal?: AbortSignal | undefined
-  /** Inactivity timeout; default 90 s. */
-  readonly timeoutMs?: number | undefined
+export interface EventOptions extends CallOptions {
   /** ID of the last event received. The server resumes after it if it can. */
   readonly lastEventId?: string | undefined
+  /** Called when the first data arrives. From then on a failure is not retried. */
+  readonly onOpen?: (() => void) | undefined
   onEvent(event: ServerEvent): void
+}
+
+export interface ApiOptions extends Pick<RetryOptions, 'patienceMs' | 'onRetry'> {
+  /** Called when a call that `onRetry` was told about has succeeded or failed. */
+  readonly onRetriesOver?: (() => void) | undefined
+  readonly clock?: Clock | undefined
 }
 
 export interface KobeApi {
   readonly target: ApiTarget
-  /** Throws `KobeError`: `refused` for status 400 and above, `unreachable` if there is no response. */
+  readonly clock?: Clock
+  /** Retries transient failures. Throws `KobeError`: `refused` for status 400 and above, `unreachable` without a response. */
   call<Id extends OperationId>(id: Id, input: Input<Id>, options?: CallOptions): Promise<Answer<Id>>
   /** Server-sent events, one after the other, until the server ends the stream. Throws as `call` does. */
   events<Id extends OperationId>(id: Id, input: Input<Id>, options: EventOptions): Promise<void>
 }
 
-export function createApi(target: ApiTarget): KobeApi {
-  const checked = (response: ApiResponse): ApiResponse => {
-    if (response.status >= 400) throw errorOfResponse(response, target)
-    return response
+/** For a request that creates something under an idempotency key. Only its response has the ID, so an abort waits for it. */
+export const CREATE_OPTIONS: CallOptions = { patienceMs: 120_000, graceMs: 3_000 }
+
+/** `defaults` apply to every call that has no such option of its own. */
+export function createApi(target: ApiTarget, defaults: ApiOptions = {}): KobeApi {
+  const { clock = systemClock } = defaults
+  const send = async (options: CallOptions, mayRepeat: (error: KobeError) => boolean, transfer: Transfer) => {
+    const { timeoutMs, graceMs } = options
+    const signal = graceMs && options.signal ? delayed(options.signal, graceMs) : options.signal
+    let attempts = 0
+    const attempt = async () => {
+      attempts += 1
+      const response = await transfer({ signal, timeoutMs })
+      if (response.status >= 400) throw errorOfResponse(response, target)
+      return response.body
+    }
+    try {
+      return await withRetry(attempt, { ...defaults, ...omitUndefined<CallOptions>(options), clock, mayRepeat })
+    } finally {
+      if (attempts > 1) defaults.onRetriesOver?.()
+    }
   }
   return {
     target,
+    clock,
     async call(id, input, options = {}) {
-      const response = checked(await exchange(target, { ...requestOf(id, input), ...options }))
-      return response.body as Answer<typeof id>
+      const request = requestOf(id, input)
+      const mayRepeat = (error: KobeError) => isIdempotent(id, request) || hadNoEffect(error)
+      try {
+        const body = await send(options, mayRepeat, (limits) => exchange(target, { ...request, ...limits }))
+        return body as Answer<typeof id>
+      } catch (error) {
+        throw isTransient(error) && !mayRepeat(error) ? withUnknownOutcome(error) : error
+      }
     },
-    async events(id, input, { onEvent, lastEventId, ...options }) {
+    async events(id, input, options) {
+      const { lastEventId } = options
       const headers = {
         accept: 'text/event-stream',
         ...(lastEventId === undefined ? {} : { 'last-event-id': lastEventId }),
       }
-      const parser = createEventParser()
-      // An error thrown by the listener must not be reported as a connection error.
-      let failure: { readonly error: unknown } | undefined
-      const dispatch = (event: ServerEvent): void => {
-        try {
-          onEvent(event)
-        } catch (error) {
-          failure = { error }
-          throw error
-        }
-      }
-      const onText = (text: string): void => parser.push(text).forEach(dispatch)
-      try {
-        checked(await exchangeStream(target, { ...requestOf(id, input), headers, ...options }, onText))
-      } catch (error) {
-        throw failure === undefined ? error : failure.error
-      }
+      const stream = createStream(options)
+      await send(options, stream.isUnopened, (limits) =>
+        exchangeStream(target, { ...requestOf(id, input), headers, ...limits }, stream.onText).catch(stream.rethrow),
+      )
     },
   }
+}
+
+type Transfer = (limits: Pick<ApiRequest, 'signal' | 'timeoutMs'>) => Promise<ApiResponse>
+
+function createStream({ onEvent, onOpen }: EventOptions) {
+  const parser = createEventParser()
+  let isOpen = false
+  let failure: { readonly error: unknown } | undefined
+  return {
+    isUnopened: () => !isOpen,
+    onText(text: string): void {
+      try {
+        if (!isOpen) onOpen?.()
+        isOpen = true
+        for (const event of parser.push(text)) onEvent(event)
+      } catch (error) {
+        failure = { error }
+        throw error
+      }
+    },
+    /** An error thrown by the listener must not be reported as a connection error. */
+    rethrow(error: unknown): never {
+      throw failure === undefined ? error : failure.error
+    },
+  }
+}
+
+function delayed(signal: AbortSignal, ms: number): AbortSignal {
+  const late = new AbortController()
+  const abort = () => setTimeout(() => late.abort(signal.reason), ms).unref()
+  if (signal.aborted) late.abort(signal.reason)
+  else signal.addEventListener('abort', abort, { once: true })
+  return late.signal
+}
+
+/** The requests other than GET that change nothing, or nothing more when they are repeated. */
+const IDEMPOTENT: readonly OperationId[] = [
+  'planRolloutOfSettings',
+  'planRotation',
+  'heartbeatLease',
+  'releaseLease',
+  'cancelOperation',
+]
+const TAKE_A_KEY: readonly OperationId[] = ['createLease', 'createOperation', 'rotateCluster']
+
+function isIdempotent(id: OperationId, { method, body }: ApiRequest): boolean {
+  const hasKey = TAKE_A_KEY.includes(id) && isRecord(body) && Boolean(body['idempotencyKey'])
+  return method === 'GET' || IDEMPOTENT.includes(id) || hasKey
+}
+
+function withUnknownOutcome(error: KobeError): KobeError {
+  const fix = 'the request may have taken effect, so it was not repeated; check before you send it again'
+  return new KobeError(error.code, error.message, { ...error, fix, cause: error.cause })
 }
 
 function requestOf(
@@ -105,14 +180,16 @@ interface ErrorBody {
 function errorOfResponse(response: ApiResponse, target: ApiTarget): KobeError {
   const { status, headers } = response
   const body: ErrorBody = typeof response.body === 'object' && response.body !== null ? response.body : {}
-  const retryAfter = Number(headers['retry-after'])
+  const advised = String(headers['retry-after'])
+  // A proxy may send a date instead of seconds.
+  const retryAfter = Number(advised) || (Date.parse(advised) - Date.now()) / 1000
   return new KobeError('refused', body.error ?? `the server returned ${status}`, {
     status,
     why: body.detail ?? (body.error === undefined ? `${target.endpoint} does not look like a Kobe server` : undefined),
     reason: body.reason,
     fromGateway: body.error === undefined && [502, 503, 504].includes(status),
     fix: fixFor(status, body, target),
-    retryAfterSeconds: Number.isFinite(retryAfter) && retryAfter > 0 ? retryAfter : undefined,
+    retryAfterSeconds: retryAfter > 0 ? retryAfter : undefined,
   })
 }
 

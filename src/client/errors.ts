@@ -22,7 +22,7 @@ export type ClientErrorCode = (typeof CLIENT_ERROR_CODES)[number]
 export interface ClientErrorDetails {
   readonly why?: string | undefined
   readonly fix?: string | undefined
-  readonly status?: number
+  readonly status?: number | undefined
   readonly reason?: string | undefined
   readonly retryAfterSeconds?: number | undefined
   readonly fromGateway?: boolean
@@ -56,3 +56,19 @@ export class KobeError extends Error {
     this.retryAfterSeconds = details.retryAfterSeconds
   }
 }
+
+/** Returns the code of a system error, such as `ENOENT`. If several addresses were tried, uses the first error. */
+export function codeOf(error: unknown): string {
+  if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0])
+  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''
+}
+
+/** For `catch`: turns the `KobeError`s that match, by default all, into undefined, and throws any other error. */
+export const ignoreError =
+  (matches: (error: KobeError) => boolean = () => true) =>
+  (error: unknown): undefined => {
+    if (error instanceof KobeError && matches(error)) return undefined
+    throw error
+  }
+
+export const isNotFound = ({ status }: KobeError): boolean => status === 404

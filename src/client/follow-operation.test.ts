@@ -1,4 +1,5 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
+import { ClientClock } from '../../test/support/client-clock.ts'
 import { type ScriptedServer, sendJson, startScriptedServer } from '../../test/support/scripted-server.ts'
 import { createApi } from './api.ts'
 import type { KobeError } from './errors.ts'
@@ -14,7 +15,7 @@ beforeEach(async () => {
 })
 afterEach(() => server.close())
 
-const api = () => createApi({ endpoint: server.url, source: 'the test' })
+const api = () => createApi({ endpoint: server.url, source: 'the test' }, { clock: new ClientClock() })
 
 describe('an operation is followed', () => {
   test('over an operator that lets go, refuses for a moment and cuts: each change is told once', async () => {

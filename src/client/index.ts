@@ -11,6 +11,7 @@
  */
 export type {
   Answer,
+  ApiOptions,
   CallOptions,
   EventOptions,
   Input,

@@ -5,7 +5,7 @@
 
 import type { KobeApi } from './api.ts'
 import { KobeError } from './errors.ts'
-import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
+import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
 
 export interface KeepAliveOptions {
   readonly id: string
@@ -106,7 +106,7 @@ class LeaseKeeper implements KeepAlive {
   private async beat(beatMs: number): Promise<void> {
     const { signal } = this.abort
     const params = { id: this.options.id }
-    const beat = await this.api.call('heartbeatLease', { params }, { signal, timeoutMs: beatMs + 5_000 })
+    const beat = await this.api.call('heartbeatLease', { params }, { signal, timeoutMs: beatMs + 5_000, maxRetries: 0 })
     this.expiresAt = beat.expires_at ?? this.expiresAt
   }
 
@@ -115,7 +115,7 @@ class LeaseKeeper implements KeepAlive {
     try {
       const input = { params: { id }, body: { extend_ttl: extendBy } }
       // No heartbeat is sent meanwhile.
-      const limits = { signal: this.abort.signal, timeoutMs: ATTEMPT_TIMEOUT_MS }
+      const limits = { signal: this.abort.signal, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
       this.expiresAt = (await this.api.call('extendLease', input, limits)).expires_at
       onExtended?.(this.expiresAt)
     } catch (error) {

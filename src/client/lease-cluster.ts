@@ -1,15 +1,13 @@
 /** A scoped lease: request, wait, keep alive, release. */
 
 import { randomUUID } from 'node:crypto'
-import { setTimeout as pause } from 'node:timers/promises'
 import { parseDuration } from '../api/duration.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
-import { createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
-import { KobeError } from './errors.ts'
+import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
+import { ignoreError, isNotFound, KobeError } from './errors.ts'
 import { keepAlive } from './keep-alive.ts'
-import { type LeaseBody, requestLease } from './lease-request.ts'
-import { ATTEMPT_TIMEOUT_MS } from './outage.ts'
+import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
@@ -114,25 +112,28 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
   }
 }
 
-export function leaseBody(options: LeaseClusterOptions): LeaseBody & { readonly idempotencyKey: string } {
-  const { pool, ttl, name, metadata, fresh, verified, diagnostics } = options
-  return omitUndefined({
+/** Creates the lease. The idempotency key keeps a retry from creating a second one. */
+export function requestLease(api: KobeApi, options: LeaseClusterOptions): Promise<Answer<'createLease'>> {
+  const { pool, ttl, name, metadata, fresh, verified, diagnostics, signal, onRetry } = options
+  const body = omitUndefined<Input<'createLease'>['body']>({
     profile: pool,
     ttl,
     alias: name,
     metadata,
     allow_stale: fresh === true ? false : undefined,
-    cleanup_mode: verified === true ? ('VerifiedDestroy' as const) : undefined,
+    cleanup_mode: verified === true ? 'VerifiedDestroy' : undefined,
     diagnostics,
     idle_timeout: options.idleTimeout,
     idempotencyKey: `kobe-${randomUUID().replaceAll('-', '')}`,
   })
+  const patienceMs = options.waitTimeoutMs ?? CREATE_OPTIONS.patienceMs
+  const limits = { ...CREATE_OPTIONS, patienceMs, timeoutMs: ATTEMPT_TIMEOUT_MS }
+  return api.call('createLease', { body }, { ...limits, signal, onRetry })
 }
 
 async function acquire(api: KobeApi, options: LeaseClusterOptions, idleTimeout: string): Promise<UsableLease> {
-  const { signal, waitTimeoutMs: timeoutMs, onWaiting, onRetry } = options
-  const body = leaseBody({ ...options, idleTimeout })
-  const { id } = await requestLease(api, body, { signal, budgetMs: timeoutMs, onRetry })
+  const { signal, waitTimeoutMs: timeoutMs, onWaiting } = options
+  const { id } = await requestLease(api, { ...options, idleTimeout })
   try {
     return await waitForLease(api, id, { signal, timeoutMs, onWaiting })
   } catch (error) {
@@ -214,38 +215,12 @@ export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
   }
 }
 
-const RELEASE_ATTEMPTS = 5
+/** A job should not wait long for its release: the idle timeout ends the lease anyway. */
+const RELEASE_OPTIONS = { expectServer: true, maxRetries: 5, patienceMs: 60_000, timeoutMs: ATTEMPT_TIMEOUT_MS }
 
-/**
- * Returns whether the lease existed. Retries transient errors, then throws the last `KobeError`. The holder of someone
- * else's lease gets to read `reason`.
- */
+/** Returns whether the lease existed. The holder of someone else's lease gets to read `reason`. Throws `KobeError`. */
 export async function releaseLease(api: KobeApi, id: string, signal?: AbortSignal, reason?: string): Promise<boolean> {
   const input = { params: { id }, query: reason === undefined ? {} : { reason } }
-  for (let attempt = 1; attempt < RELEASE_ATTEMPTS; attempt += 1) {
-    try {
-      return await releaseOnce(api, input, signal)
-    } catch (error) {
-      if (!isRetryable(error)) throw error
-      await pause(200 * 2 ** attempt, undefined, { signal })
-    }
-  }
-  return await releaseOnce(api, input, signal)
+  const released = api.call('releaseLease', input, { ...RELEASE_OPTIONS, signal }).then(() => true)
+  return (await released.catch(ignoreError(isNotFound))) ?? false
 }
-
-async function releaseOnce(
-  api: KobeApi,
-  input: Input<'releaseLease'>,
-  signal: AbortSignal | undefined,
-): Promise<boolean> {
-  try {
-    await api.call('releaseLease', input, { signal, timeoutMs: ATTEMPT_TIMEOUT_MS })
-    return true
-  } catch (error) {
-    if (error instanceof KobeError && error.status === 404) return false
-    throw error
-  }
-}
-
-const isRetryable = (error: unknown): boolean =>
-  error instanceof KobeError && (error.code === 'unreachable' || error.status === 409 || (error.status ?? 0) >= 500)

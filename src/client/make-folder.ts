@@ -1,6 +1,8 @@
 /** Creates directories at user-supplied paths. */
+
 import { mkdirSync, statSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
+import { codeOf } from './errors.ts'
 
 /**
  * Like `mkdir -p` with mode 0700. Creates one level at a time, because Node's recursive `mkdir` loops forever on file
@@ -34,6 +36,3 @@ function makeOne(folder: string): void {
     if (codeOf(error) !== 'EEXIST' || statOf(folder)?.isDirectory() !== true) throw error
   }
 }
-
-export const codeOf = (error: unknown): string =>
-  error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto'
 import * as fs from 'node:fs'
 import { dirname, resolve } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
-import { KobeError } from './errors.ts'
-import { codeOf, makeFolder } from './make-folder.ts'
+import { codeOf, KobeError } from './errors.ts'
+import { makeFolder } from './make-folder.ts'
 
 const WRITE_FIX =
   'choose a writable location: kubeconfigs go under HOME or to --kubeconfig, settings under XDG_CONFIG_HOME or HOME'

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest'
 import { createTestCertificates } from '../../test/support/certificates.ts'
+import { ClientClock } from '../../test/support/client-clock.ts'
 import { sendJson, startScriptedServer } from '../../test/support/scripted-server.ts'
 import { createApi } from './api.ts'
 
@@ -8,7 +9,10 @@ const expired = await createTestCertificates(-60_000)
 const server = (tls?: { cert: string; key: string }) =>
   startScriptedServer((_, response) => sendJson(response, 200, { version: '1' }), tls)
 const statusOf = (endpoint: string, ca?: string) =>
-  createApi({ endpoint, source: 'the test', ...(ca === undefined ? {} : { ca }) }).call('getStatus', {})
+  createApi({ endpoint, source: 'the test', ...(ca === undefined ? {} : { ca }) }, { clock: new ClientClock() }).call(
+    'getStatus',
+    {},
+  )
 
 describe('an https endpoint', () => {
   test('is trusted by its CA, with slashes at the end of the URL or without', async () => {

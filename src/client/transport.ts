@@ -2,8 +2,9 @@
 
 import type { IncomingMessage } from 'node:http'
 import { errorMessage } from '../base/error-message.ts'
-import { ProxyError } from '../net/proxy.ts'
-import { KobeError } from './errors.ts'
+import { isRecord } from '../base/is-record.ts'
+import { isLoopback, ProxyError } from '../net/proxy.ts'
+import { codeOf, KobeError } from './errors.ts'
 import { openRequest } from './open-request.ts'
 
 export interface ApiTarget {
@@ -133,50 +134,52 @@ function parse(text: string): unknown {
 }
 
 function unreachable(target: ApiTarget, error: unknown): KobeError {
-  const { message, fix } = explain(error)
   return new KobeError('unreachable', `cannot reach Kobe at ${target.endpoint}`, {
-    why: `${message} (endpoint from ${target.source})`,
-    fix,
+    why: `${textOf(error, codeOf(error))} (endpoint from ${target.source})`,
+    fix: fixFor(target, error),
     cause: error,
   })
 }
 
-const NOT_TRUSTED = new Set([
-  'DEPTH_ZERO_SELF_SIGNED_CERT',
-  'SELF_SIGNED_CERT_IN_CHAIN',
-  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
-  'UNABLE_TO_GET_ISSUER_CERT',
-  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
-  'CERT_SIGNATURE_FAILURE',
-])
-const START_IT = 'start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT'
+const PASS_THE_CA =
+  'pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory'
+const CHECK_SCHEME = 'wrong protocol for this port: check http:// or https:// in the endpoint'
+const RENEW = 'renew the certificate of the server, or of the CA given with --ca'
 const CHECK_NETWORK = 'check the network path to the endpoint, and that the operator runs'
+/** The errors that somebody has to fix. Each happens before the server has read a request. */
 const FIX_BY_CODE: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED:
-    'renew the certificate of the server, or of the CA given with --ca; `kobe up` renews its own when it is restarted',
+  DEPTH_ZERO_SELF_SIGNED_CERT: PASS_THE_CA,
+  SELF_SIGNED_CERT_IN_CHAIN: PASS_THE_CA,
+  UNABLE_TO_VERIFY_LEAF_SIGNATURE: PASS_THE_CA,
+  UNABLE_TO_GET_ISSUER_CERT: PASS_THE_CA,
+  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: PASS_THE_CA,
+  CERT_SIGNATURE_FAILURE: PASS_THE_CA,
+  CERT_HAS_EXPIRED: RENEW,
   CERT_NOT_YET_VALID: 'compare the clocks of this machine and of the server',
   ERR_TLS_CERT_ALTNAME_INVALID:
     'use a host name that the certificate covers, or start the server with this --public-url',
-  EPROTO: 'wrong protocol for this port: check http:// or https:// in the endpoint',
-  HPE_INVALID_CONSTANT: 'wrong protocol for this port: check http:// or https:// in the endpoint',
-  ETIMEDOUT: CHECK_NETWORK,
-  EHOSTUNREACH: CHECK_NETWORK,
+  EPROTO: CHECK_SCHEME,
+  HPE_INVALID_CONSTANT: CHECK_SCHEME,
   ENOTFOUND: 'check the host name in the endpoint',
 }
 
-function explain(error: unknown): { readonly message: string; readonly fix: string } {
-  if (error instanceof ProxyError) return { message: error.message, fix: 'check HTTPS_PROXY, HTTP_PROXY and NO_PROXY' }
-  const code = codeOf(error)
-  const fix = NOT_TRUSTED.has(code)
-    ? 'pass the CA of the server with --ca or KOBE_CA; a self-issued one is tls/ca.crt in its state directory'
-    : (FIX_BY_CODE[code] ?? START_IT)
-  return { message: textOf(error, code), fix }
+export const isMisconfigured = ({ cause }: KobeError): boolean => codeOf(cause) in FIX_BY_CODE
+
+/** False if the request has certainly not reached the server. */
+export function wasSent(error: KobeError): boolean {
+  const { cause } = error
+  const neverConnected = cause instanceof ProxyError || (isRecord(cause) && cause['connected'] === false)
+  return !(neverConnected || isMisconfigured(error) || ['ECONNREFUSED', 'EAI_AGAIN'].includes(codeOf(cause)))
 }
 
-/** If several addresses were tried, uses the first error. */
-export function codeOf(error: unknown): string {
-  if (error instanceof AggregateError && error.errors.length > 0) return codeOf(error.errors[0])
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : ''
+function fixFor({ endpoint, name }: ApiTarget, error: unknown): string {
+  if (error instanceof ProxyError) return 'check HTTPS_PROXY, HTTP_PROXY and NO_PROXY'
+  const code = codeOf(error)
+  // A named target on loopback is usually a port-forward to a remote server.
+  const isLocal = name === undefined && isLoopback(new URL(endpoint))
+  if (!isLocal || code === 'ETIMEDOUT') return FIX_BY_CODE[code] ?? CHECK_NETWORK
+  if (code === 'CERT_HAS_EXPIRED') return `${RENEW}; \`kobe up\` renews its own when it is restarted`
+  return FIX_BY_CODE[code] ?? 'start it with `kobe up` (`npm start` in a clone), or set --endpoint or KOBE_ENDPOINT'
 }
 
 function textOf(error: unknown, code: string): string {

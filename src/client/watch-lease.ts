@@ -86,11 +86,13 @@ interface Watched {
 async function findOutage({ api, lease, signal, end }: Watched, withProbe: boolean): Promise<Outage> {
   const probe = () => probeCluster(accessOf(lease))
   const [now, probed] = await Promise.all([
-    api.call('getLease', { params: { id: lease.id } }, { signal, timeoutMs: PROBE_TIMEOUT_MS }).catch((error) => {
-      if (error instanceof KobeError) return error
-      if (signal.aborted) return undefined
-      throw error
-    }),
+    api
+      .call('getLease', { params: { id: lease.id } }, { signal, timeoutMs: PROBE_TIMEOUT_MS, maxRetries: 0 })
+      .catch((error) => {
+        if (error instanceof KobeError) return error
+        if (signal.aborted) return undefined
+        throw error
+      }),
     withProbe ? probe() : undefined,
   ])
   if (now === undefined) return undefined

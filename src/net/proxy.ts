@@ -10,19 +10,16 @@ export class ProxyError extends Error {
 
 const LOOPBACK = ['localhost', '127.0.0.0/8', '::1']
 
+export const isLoopback = (url: URL): boolean => LOOPBACK.some((entry) => matches(entry, url))
+
 /** The proxy to use for `url`, if any. Loopback is never proxied. @throws ProxyError if the variable is not an http(s) URL */
 export function proxyFor(url: URL, env: Variables): URL | undefined {
   const read = (name: string) => env[name] || env[name.toLowerCase()]
   const variable = url.protocol === 'https:' ? 'HTTPS_PROXY' : 'HTTP_PROXY'
   const value = read(variable)
   if (!value) return undefined
-  const exceptions = [
-    ...LOOPBACK,
-    ...(read('NO_PROXY')
-      ?.toLowerCase()
-      .match(/[^\s,]+/g) ?? []),
-  ]
-  if (exceptions.some((entry) => matches(entry, url))) return undefined
+  const exceptions = read('NO_PROXY')?.match(/[^\s,]+/g) ?? []
+  if (isLoopback(url) || exceptions.some((entry) => matches(entry.toLowerCase(), url))) return undefined
   const text = value.includes('://') ? value : `http://${value}`
   if (URL.canParse(text) && /^https?:/i.test(text)) return new URL(text)
   // The value may contain a password.

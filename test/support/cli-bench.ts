@@ -1,9 +1,11 @@
 /** The command line in this process, in a folder of its own, against a server whose answers a test writes. */
+
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import type { CliIo } from '../../src/cli/cli-io.ts'
 import { runCli } from '../../src/cli/program.ts'
+import { ClientClock } from './client-clock.ts'
 import {
   type ScriptedAnswer,
   type ScriptedRequest,
@@ -51,6 +53,7 @@ export async function startCliBench(answers: Record<string, ScriptedAnswer>): Pr
       stdout: { write: (text) => (stdout += text) },
       stderr: { write: (text) => (stderr += text) },
       signal: bench.interrupt.signal,
+      clock: new ClientClock(),
       ...io,
     })
     return { code, stdout, stderr }

@@ -1,7 +1,7 @@
 import { join, resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Answer } from '../../client/api.ts'
-import { KobeError } from '../../client/errors.ts'
+import { ignoreError } from '../../client/errors.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 import { printFields } from '../show-lease.ts'
@@ -58,8 +58,8 @@ async function getWhenCaptured(context: CommandContext, params: { id: string }):
   const isCapturing = () =>
     api.call('planLease', { params }, { signal }).then(
       ({ upcoming }) => upcoming.some(({ kind }) => kind === 'DiagnosticsTimeout'),
-      // Diagnostics outlive their lease, and the request below reports any other problem.
-      (error: unknown) => (error instanceof KobeError ? false : Promise.reject(error)),
+      // Diagnostics outlive their lease, and the request below reports any other refusal.
+      ignoreError(({ code, fromGateway }) => code !== 'unreachable' && !fromGateway),
     )
   while (await isCapturing()) {
     output.progress(`${params.id}: capturing diagnostics`)

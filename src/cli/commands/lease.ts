@@ -1,7 +1,6 @@
 import type { KobeApi, LeaseDetail, LeaseSummary } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
-import { leaseBody, releaseLease } from '../../client/lease-cluster.ts'
-import { requestLease } from '../../client/lease-request.ts'
+import { releaseLease, requestLease } from '../../client/lease-cluster.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
@@ -10,7 +9,6 @@ import { durationOption } from '../duration-option.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
 import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../lease-files.ts'
 import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
-import { reportRetry } from '../report-retry.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
@@ -157,12 +155,8 @@ async function findOrRequestLease(
     : undefined
   if (existing !== undefined) return { lease: await extendIfAsked(context, existing, flags.request.ttl), isNew: false }
   const pool = flags.pool ?? (await choosePool(context))
-  const { idleTimeout } = flags
-  const lease = await requestLease(api, leaseBody({ ...flags.request, idleTimeout, pool }), {
-    signal: context.signal,
-    budgetMs: flags.waitTimeoutMs,
-    onRetry: reportRetry(context.output),
-  })
+  const { idleTimeout, waitTimeoutMs } = flags
+  const lease = await requestLease(api, { ...flags.request, idleTimeout, waitTimeoutMs, pool, signal: context.signal })
   if ('effective_ttl' in lease && lease.effective_ttl !== undefined)
     context.output.note(`your policy limits the TTL to ${lease.effective_ttl}`)
   return { lease, isNew: true }

@@ -1,7 +1,7 @@
-import { setTimeout as pause } from 'node:timers/promises'
 import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
-import { KobeError } from '../../client/errors.ts'
+import { ignoreError } from '../../client/errors.ts'
+import { poll } from '../../client/poll.ts'
 import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -9,7 +9,6 @@ import { EXIT, UserError } from '../user-error.ts'
 type Member = Answer<'getQuarantine'>
 
 const DEFAULT_TIMEOUT_MS = 60_000
-const POLL_MS = 250
 const MEMBER = { name: 'member', description: 'name of the quarantined member', required: true }
 const TIMEOUT = {
   flags: '--timeout <duration>',
@@ -89,25 +88,25 @@ function printMembers({ output }: CommandContext, members: readonly Member[]): v
   output.table(['MEMBER', 'POOL', 'LEASE', 'AGE', 'REASON', 'LEFT'], rows)
 }
 
-/** Undefined: the member has left the quarantine. */
+/** Returns undefined if the member has left the quarantine. */
 async function waitForOperator(
-  { api, signal }: CommandContext,
+  context: CommandContext,
   name: string,
   timeoutMs = DEFAULT_TIMEOUT_MS,
 ): Promise<Member | undefined> {
-  const deadline = performance.now() + timeoutMs
-  const client = await api()
-  while (performance.now() < deadline) {
-    const member = await client.call('getQuarantine', { params: { name } }, { signal }).catch((error: unknown) => {
-      if (error instanceof KobeError && error.reason === 'quarantine_not_found') return undefined
-      throw error
-    })
-    if (!member?.pending) return member
-    await pause(POLL_MS, undefined, { signal })
-  }
-  throw new UserError(`the operator has not finished with ${name} yet`, {
-    fix: 'the request is stored; check `kobe quarantine list` and `kobe status`',
-    exitCode: EXIT.timeout,
+  const api = await context.api()
+  const ifReleased = ignoreError(({ reason }) => reason === 'quarantine_not_found')
+  return await poll<Member | undefined>(api, {
+    signal: context.signal,
+    timeoutMs,
+    intervalMs: 250,
+    expectServer: true,
+    read: (retries) => api.call('getQuarantine', { params: { name } }, retries).catch(ifReleased),
+    isDone: (member) => !member?.pending,
+    timedOut: () => ({
+      message: `the operator has not finished with ${name} yet`,
+      fix: 'the request is stored; check `kobe quarantine list` and `kobe status`',
+    }),
   })
 }
 

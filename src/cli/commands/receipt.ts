@@ -1,7 +1,7 @@
 import { type CleanupResult, waitForReceipt } from '../../client/wait-for-receipt.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
-import { findLease } from '../find-lease.ts'
+import { findLease, whileWaiting } from '../find-lease.ts'
 import { EXIT } from '../user-error.ts'
 
 export const receiptCommand = defineCommand({
@@ -30,12 +30,12 @@ export const receiptCommand = defineCommand({
     const { output, format, signal } = context
     const timeoutMs = durationOption(input, 'timeout')
     const api = await context.api()
-    const id = await findLease(context, input.args[0], 'ended first')
+    const waits = input.options['wait'] === true || timeoutMs !== undefined
+    const id = await findLease(context, input.args[0], 'ended first', waits ? whileWaiting(timeoutMs) : {})
     const onWaiting = ({ message }: CleanupResult) => output.progress(`${id}: ${message}`)
-    const result =
-      input.options['wait'] === true || timeoutMs !== undefined
-        ? await waitForReceipt(api, id, { signal, timeoutMs, onWaiting }).finally(output.progressDone)
-        : await api.call('getReceipt', { params: { id } }, { signal })
+    const result = waits
+      ? await waitForReceipt(api, id, { signal, timeoutMs, onWaiting }).finally(output.progressDone)
+      : await api.call('getReceipt', { params: { id } }, { signal })
     if (format === 'json' || format === 'yaml') await output.data(result, format)
     else printReceipt(context, result)
     if (input.options['ack'] === true) {

@@ -1,7 +1,7 @@
 import { waitForLease } from '../../client/wait-for-lease.ts'
 import { type CommandContext, type CommandInput, defineCommand, listOption, stringOption } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
-import { findLease } from '../find-lease.ts'
+import { findLease, whileWaiting } from '../find-lease.ts'
 import { writeLeaseFile } from '../lease-files.ts'
 import { printPools } from '../pool-table.ts'
 import { reportWaiting, showLease } from '../show-lease.ts'
@@ -75,7 +75,7 @@ async function waitLease(
     })
   }
   const api = await context.api()
-  const id = await findLease(context, name, 'active first')
+  const id = await findLease(context, name, 'active first', whileWaiting(timeoutMs))
   if (states.includes('ended')) {
     const { waitForEnd } = await import('../wait-for-end.ts')
     await showLease(context, await waitForEnd(context, api, { id, timeoutMs, orBound: states.includes('bound') }))

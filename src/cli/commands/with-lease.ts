@@ -7,7 +7,6 @@ import { durationOption } from '../duration-option.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
-import { reportRetry } from '../report-retry.ts'
 import { runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
@@ -96,7 +95,6 @@ async function runWithLease(
   const cluster = await leaseWith(api, {
     ...options,
     signal,
-    onRetry: reportRetry(output),
     onWaiting: reportWaiting(context, options.waitTimeoutMs),
     onTrouble: (error) => output.note(`kobe: ${error.message}${error.why === undefined ? '' : ` (${error.why})`}`),
     onEnded: (error) => output.note(errorLines({ message: 'the cluster is gone', why: error.why, fix: undefined })),

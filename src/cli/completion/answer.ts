@@ -36,7 +36,7 @@ function namesFrom(env: Environment, cwd: string): NameLookup {
         Object.entries(targets).map(([value, { endpoint }]) => ({ value, description: endpoint })),
       )
     }
-    const api = createApi(await resolveTarget(flagsOf(given), env, cwd))
+    const api = createApi(await resolveTarget(flagsOf(given), env, cwd), { patienceMs: 0 })
     return await NAMES[kind](api, signal, values[0])
   }
 }

@@ -1,13 +1,11 @@
 /** Asks for an operation, then follows it or says how. */
 
 import { randomUUID } from 'node:crypto'
-import type { CallOptions, Input } from '../../client/api.ts'
-import { retryRequest } from '../../client/retry-request.ts'
+import { type CallOptions, CREATE_OPTIONS, type Input } from '../../client/api.ts'
 import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
 import { durationOption } from '../duration-option.ts'
 import type { ExpectedMs } from '../live/node-pace.ts'
 import { goesOn, watchOperation } from '../live/watch-operation.ts'
-import { reportRetry } from '../report-retry.ts'
 import { EXIT, type ExitCode, UserError } from '../user-error.ts'
 import { aboutCluster } from './about-cluster.ts'
 import type { OperationAnswer } from './find-operation.ts'
@@ -71,24 +69,18 @@ export async function createAndFollow(
   return EXIT.ok
 }
 
-/** The key makes an answer that was lost no second operation. */
+/** The idempotency key keeps a retry from creating a second operation. */
 async function begin(
   { signal, output }: CommandContext,
   cluster: string,
   create: CreateOperation,
 ): Promise<OperationAnswer> {
-  const idempotencyKey = randomUUID()
   try {
-    return await retryRequest((within) => create(idempotencyKey, { signal: within }), {
-      signal,
-      onRetry: reportRetry(output),
-    })
+    return await create(randomUUID(), { ...CREATE_OPTIONS, signal })
   } catch (error) {
     if (signal.aborted)
       output.note(`the operation may already have been created: \`kobe node status ${cluster}\` tells`)
     throw error
-  } finally {
-    output.progressDone()
   }
 }
 
