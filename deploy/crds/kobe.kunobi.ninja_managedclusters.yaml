@@ -2157,6 +2157,47 @@ spec:
                       - ready
                       - outOfDate
                       - unavailable
+                healthChecks:
+                  description: Results of `spec.healthChecks`, for previews. An operation does not rely on them.
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - name
+                  maxItems: 32
+                  type: array
+                  items:
+                    description: The last result of one check.
+                    type: object
+                    properties:
+                      name:
+                        description: Name of the check.
+                        minLength: 1
+                        maxLength: 63
+                        type: string
+                      result:
+                        type: string
+                        enum:
+                          - Passing
+                          - Failing
+                          - Unknown
+                        description: "`Unknown` if the check has no recent result."
+                      message:
+                        description: Why it is not passing.
+                        maxLength: 512
+                        type: string
+                      since:
+                        description: When `result` last changed, or when the current leader first reported it.
+                        format: date-time
+                        type: string
+                      specHash:
+                        description: Hash of the check that gave the result. Previews ignore the result once the check is edited.
+                        minLength: 1
+                        maxLength: 16
+                        type: string
+                    required:
+                      - name
+                      - result
+                      - since
+                      - specHash
                 version:
                   description: Kubernetes version of the oldest kubelet.
                   minLength: 1

@@ -13,6 +13,8 @@ import {
   object,
   optional,
   stringMap,
+  text,
+  timestamp,
   withRules,
 } from '../field.ts'
 
@@ -148,5 +150,16 @@ export const HealthChecksSchema = keyedList(
   { maxItems: 32 },
 )
 
+export const HealthCheckStatusSchema = object('The last result of one check.', {
+  name: name('Name of the check.', { maxLength: 63 }),
+  result: choice(['Passing', 'Failing', 'Unknown'] as const, '`Unknown` if the check has no recent result.'),
+  message: optional(text('Why it is not passing.', { maxLength: 512 })),
+  since: timestamp('When `result` last changed, or when the current leader first reported it.'),
+  specHash: name('Hash of the check that gave the result. Previews ignore the result once the check is edited.', {
+    maxLength: 16,
+  }),
+})
+
+export type HealthCheckStatus = Static<typeof HealthCheckStatusSchema>
 export type NodeHealthCheck = Static<typeof HealthCheckSchema>
 export type HttpAccess = Pick<NonNullable<NodeHealthCheck['http']>, 'bearerTokenSecretRef' | 'caSecretRef'>

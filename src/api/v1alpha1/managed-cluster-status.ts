@@ -5,6 +5,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, count, flag, keyedList, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
 import { ConditionsSchema } from './conditions.ts'
+import { HealthCheckStatusSchema } from './health-check.ts'
 import { NODE_TYPES, NodeSettingsSchema } from './node-group.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES, ROTATIONS } from './node-phases.ts'
 import { ReplacementSchema, SurgeSchema } from './replacement-status.ts'
@@ -218,6 +219,14 @@ export const ManagedClusterStatusSchema = object('Observed state of the cluster.
   freezes: optional(FreezesStatusSchema),
   policy: optional(PolicyStatusSchema),
   groups: optional(keyedList('Observed state of the groups.', GroupStatusSchema, ['name'], { maxItems: 64 })),
+  healthChecks: optional(
+    keyedList(
+      'Results of `spec.healthChecks`, for previews. An operation does not rely on them.',
+      HealthCheckStatusSchema,
+      ['name'],
+      { maxItems: 32 },
+    ),
+  ),
   version: optional(name('Kubernetes version of the oldest kubelet.')),
   upgrade: optional(
     object('An upgrade that is running or unfinished.', {

@@ -84,7 +84,14 @@ export function printCluster(context: CommandContext, cluster: ClusterDetail): v
   output.line()
   if (cluster.nodes.length === 0) output.line('No nodes found.')
   else output.table(['NODE', 'GROUP', 'MACHINE', 'READY', 'CORDON', 'STEP', 'OUT OF DATE'], cluster.nodes.map(nodeRow))
-  const { conditions = [] } = cluster
+  const { conditions = [], healthChecks } = cluster
+  if (healthChecks !== undefined) {
+    output.line()
+    output.table(
+      ['HEALTH CHECK', 'RESULT', 'SINCE', 'MESSAGE'],
+      healthChecks.map((one) => [one.name, one.result, one.since, one.message ?? '-']),
+    )
+  }
   if (format !== 'wide' || conditions.length === 0) return
   output.line()
   output.table(

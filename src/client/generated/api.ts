@@ -2199,6 +2199,29 @@ export interface Operations {
           maxUnavailable: number | string
         }[]
         /**
+         * Last results of the health checks.
+         *
+         * Items: The last result of one check.
+         */
+        healthChecks?: {
+          /**
+           * Name of the check.
+           */
+          name: string
+          /**
+           * `Unknown` if the check has no recent result.
+           */
+          result: 'Passing' | 'Failing' | 'Unknown'
+          /**
+           * Why it is not passing.
+           */
+          message?: string
+          /**
+           * When `result` last changed, or when the current leader first reported it.
+           */
+          since: string
+        }[]
+        /**
          * Kubernetes version of the oldest kubelet.
          */
         version?: string
@@ -2655,6 +2678,29 @@ export interface Operations {
         maxUnavailable: number | string
       }[]
       /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
+      }[]
+      /**
        * Kubernetes version of the oldest kubelet.
        */
       version?: string
@@ -2928,6 +2974,29 @@ export interface Operations {
          * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
+      }[]
+      /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
       }[]
       /**
        * Kubernetes version of the oldest kubelet.
@@ -3281,6 +3350,29 @@ export interface Operations {
          * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
+      }[]
+      /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
       }[]
       /**
        * Kubernetes version of the oldest kubelet.
@@ -4259,6 +4351,29 @@ export interface Operations {
          * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
+      }[]
+      /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
       }[]
       /**
        * Kubernetes version of the oldest kubelet.
@@ -5303,6 +5418,29 @@ export interface Operations {
         maxUnavailable: number | string
       }[]
       /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
+      }[]
+      /**
        * Kubernetes version of the oldest kubelet.
        */
       version?: string
@@ -5582,6 +5720,29 @@ export interface Operations {
          * Maximum number of unavailable nodes.
          */
         maxUnavailable: number | string
+      }[]
+      /**
+       * Last results of the health checks.
+       *
+       * Items: The last result of one check.
+       */
+      healthChecks?: {
+        /**
+         * Name of the check.
+         */
+        name: string
+        /**
+         * `Unknown` if the check has no recent result.
+         */
+        result: 'Passing' | 'Failing' | 'Unknown'
+        /**
+         * Why it is not passing.
+         */
+        message?: string
+        /**
+         * When `result` last changed, or when the current leader first reported it.
+         */
+        since: string
       }[]
       /**
        * Kubernetes version of the oldest kubelet.

@@ -1,4 +1,5 @@
 /** The scanner: counts a managed cluster, and moves it when no operation holds it. It touches nodes only to give them back before a deletion. */
+import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
@@ -10,6 +11,7 @@ import { type Controller, createController, type ReconcileResult } from '../../k
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { withSources } from '../../kube/controller/with-sources.ts'
 import { keyOf, splitKey } from '../../kube/object-key.ts'
+import { prunedFields, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { writeStatus } from '../write-status.ts'
 import { BY_CLUSTER } from './caches.ts'
@@ -27,10 +29,15 @@ const GATHER_MS = 500
 const DELETION_MS = 1_000
 /** Minimum interval between status writes that change only counts. */
 const SHOW_MS = 10_000
+/** A health check that has just begun to fail runs again this soon: after a start, its caches may only have been empty. */
+const RECHECK_MS = 5_000
+/** How long health check results stay out of the status after an older CRD has dropped them. */
+const OLDER_CRD_MS = 60_000
 
 export function createClusterController(deps: NodeDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
   const pace = createStatusThrottle(deps.clock, SHOW_MS)
+  let reportsHealthFrom = 0
   const controller = createController({
     name: 'managedcluster',
     concurrency: 4,
@@ -52,7 +59,8 @@ export function createClusterController(deps: NodeDeps): Controller {
     const cluster = deps.own.clusters.latest(cached)
     const operations = operationsOf(deps, namespace, name)
     const seen = await observeCluster(deps, cluster, { withoutScheduling: true })
-    const observed = { ...seen.facts, cluster, operations }
+    const healthReports = deps.clock.monotonic() < reportsHealthFrom ? [] : deps.health.reports(cluster)
+    const observed = { ...seen.facts, cluster, operations, healthReports }
     const deletion = await reconcileFinalizer(deps, observed, seen)
     if (deletion === 'changed') return {}
     const plan = await planCluster(deps, observed, deletion?.message)
@@ -63,6 +71,7 @@ export function createClusterController(deps: NodeDeps): Controller {
       requeueAfterMs: earliest(
         deletion ? DELETION_MS : SCAN_MS,
         showIn,
+        hasJustFailed(healthReports, deps.clock.now()) ? RECHECK_MS : undefined,
         plan.requeueAfterMs,
         deps.providerLinks.of(cluster)?.pollInMs,
       ),
@@ -75,7 +84,13 @@ export function createClusterController(deps: NodeDeps): Controller {
     const wait = pace.waitMs(key)
     if (wait > 0 && onlyCounts(cluster, plan.status)) return wait
     const { client, own } = deps
-    await writeStatus({ client, type: MANAGED_CLUSTERS, record: own.clusters.record }, cluster, plan.status)
+    try {
+      await writeStatus({ client, type: MANAGED_CLUSTERS, record: own.clusters.record }, cluster, plan.status)
+    } catch (error) {
+      if (!dropsOnlyHealth(error)) throw error
+      reportsHealthFrom = deps.clock.monotonic() + OLDER_CRD_MS
+      deps.log.warn({ ManagedCluster: cluster.metadata.name }, OLDER_CRD)
+    }
     pace.shown(key)
     return undefined
   }
@@ -89,6 +104,17 @@ export function createClusterController(deps: NodeDeps): Controller {
   ])
 }
 
+const hasJustFailed = (reports: readonly HealthCheckStatus[], now: number): boolean =>
+  reports.some(({ result, since }) => result === 'Failing' && now - Date.parse(since) < 2 * RECHECK_MS)
+
+const OLDER_CRD =
+  'the CRD of ManagedCluster has no status.healthChecks, so other replicas cannot preview health checks; run `kubectl apply -k deploy/crds`'
+
+/** No decision depends on that field, so its loss need not pause the controllers. */
+const dropsOnlyHealth = (error: unknown): boolean =>
+  error instanceof StatusPrunedError &&
+  prunedFields(error.status, error.stored).every((field) => field === 'status.healthChecks')
+
 async function forgetCluster({ health, providerLinks, sessions }: NodeDeps, key: string): Promise<void> {
   health.forget(key)
   providerLinks.forget(key)
@@ -101,7 +127,7 @@ async function planCluster(
   observed: ManagedClusterObserved,
   deletionWaits?: string,
 ): Promise<ManagedClusterPlan> {
-  const { cluster, operations } = observed
+  const { cluster, operations, healthReports } = observed
   const cached = planManagedCluster(observed, deps.clock.now(), deletionWaits)
   if (cached.status.state === stateOf(cluster)) return cached
   const { facts } = await observeCluster(deps, cluster, {
@@ -109,7 +135,7 @@ async function planCluster(
     freshControlPlane: true,
     withoutScheduling: true,
   })
-  return planManagedCluster({ ...facts, cluster, operations }, deps.clock.now(), deletionWaits)
+  return planManagedCluster({ ...facts, cluster, operations, healthReports }, deps.clock.now(), deletionWaits)
 }
 
 /** Nothing depends on them: who holds the cluster, and in which state it is, stays the same. */

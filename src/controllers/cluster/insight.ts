@@ -121,6 +121,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
   const observed: RolloutObserved = omitUndefined({
     ...seen.facts,
     ...(await observeUpgrade(seen, request)),
+    health: await deps.health.forPreview(cluster, seen.facts.health),
     cluster,
     operations: operationsOf(deps, cluster),
     capabilities: capabilitiesOf(seen),

@@ -3,6 +3,7 @@
  * `status.operation` of the ManagedCluster and the annotations on the Nodes survive.
  */
 
+import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { BlockCause } from '../drain/model.ts'
@@ -130,8 +131,6 @@ export interface HealthFacts {
   readonly passes: number
   /** It has not produced its first result yet. */
   readonly pending?: boolean
-  /** This replica does not lead, so it cannot run the check. */
-  readonly leaderOnly?: boolean
   readonly message: string
 }
 
@@ -211,4 +210,6 @@ export interface ManagedClusterObserved extends ClusterFacts {
   readonly cluster: ManagedCluster
   /** All operations of the cluster, ended ones included. */
   readonly operations: readonly NodeOperation[]
+  /** What `status.healthChecks` should be. */
+  readonly healthReports?: readonly HealthCheckStatus[] | undefined
 }

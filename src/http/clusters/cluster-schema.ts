@@ -1,5 +1,6 @@
 /** Request and response schemas of the cluster routes (camelCase). */
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
+import { HealthCheckStatusSchema } from '../../api/v1alpha1/health-check.ts'
 import { ManagedClusterSchema, PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
@@ -223,6 +224,9 @@ const clusterFields = {
   ),
   ...RotationFields.properties,
   groups: Type.Array(GroupView, { description: 'The groups, in the order of the ManagedCluster.' }),
+  healthChecks: Type.Optional(
+    Type.Array(Type.Omit(HealthCheckStatusSchema, ['specHash']), { description: 'Last results of the health checks.' }),
+  ),
   version: Type.Optional(text('Kubernetes version of the oldest kubelet.')),
   upgradingTo: Type.Optional(text('Target of an upgrade that is running or unfinished.')),
   capacity: Type.Optional(

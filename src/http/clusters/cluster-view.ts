@@ -24,6 +24,7 @@ export function clusterView(cluster: ManagedCluster, viewer?: Principal): Cluste
     lastOperation: lastOperation(cluster),
     ...rotationFields(cluster),
     groups: spec.nodeGroups.map((group) => groupView(cluster, group)),
+    healthChecks: status.healthChecks?.map(({ specHash: _, ...result }) => result),
     version: status.version,
     upgradingTo: status.upgrade?.version,
     capacity: status.capacity,

@@ -7,9 +7,10 @@
  *   result   counts until it is old; none, or an old one, is unhealthy. Passes in a row begin again when a run begins, when a
  *            batch is done (what was well before says nothing of what the batch has done), and when the check changes
  *
- * A result wakes the run that waits for it. Jobs are made while an operation changes nodes only.
+ * A result wakes the run that waits for it, and a changed one gets into the status. Jobs are made while an operation changes nodes only.
  */
 import { parseDuration } from '../../../api/duration.ts'
+import type { HealthCheckStatus } from '../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { HealthFacts } from '../../../core/nodes/model.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
@@ -26,6 +27,7 @@ import { http } from './http.ts'
 import { inTime } from './in-time.ts'
 import { job } from './job.ts'
 import { prometheus } from './prometheus.ts'
+import { nextReport, readReported, reportedFacts, type Verdict } from './reported.ts'
 import { APART_MS, type CheckState, currentState, recordResult } from './state.ts'
 import { workloads } from './workloads.ts'
 
@@ -37,6 +39,8 @@ const ASYNC_CHECKS: Partial<Record<Type, AsyncCheck>> = { controlPlane, workload
 const LOOK_MS = 1_000
 /** A result is stale once the next one is overdue by this much. */
 const OLD_MS = 15_000
+/** The same for the status. An idle cluster is checked only with each scan, every 30 s. */
+const OLD_REPORT_MS = 60_000
 const TIMEOUT_MS = 10_000
 const JOB_TIMEOUT_MS = 300_000
 const JOB_EVERY_MS = 60_000
@@ -44,11 +48,11 @@ const JOB_EVERY_MS = 60_000
 const STOP_MS = 5_000
 
 interface HealthMonitorOptions {
-  /** Of the host: Secrets and NodeOperations. */
+  /** Of the host: Secrets, NodeOperations and the leader's Lease. */
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
-  /** Called after each result with the `namespace/name` of a cluster that has a running operation. */
+  /** Called with the cluster's `namespace/name` after a changed result, and during an operation after each one. */
   readonly tell: (cluster: string) => void
   /** Called with every result. */
   readonly checked?: (result: CheckResult) => void
@@ -68,6 +72,10 @@ export interface HealthMonitor {
   start(): void
   /** What is known now, of every check of the cluster; begins what is due, once started. Never waits. */
   results(sight: CheckInput): readonly HealthFacts[]
+  /** The last results, for the status. Empty on a follower. */
+  reports(cluster: ManagedCluster): readonly HealthCheckStatus[]
+  /** Replaces the results that only the leader has by its reports, so that all replicas agree. @throws KubeError */
+  forPreview(cluster: ManagedCluster, results: readonly HealthFacts[]): Promise<readonly HealthFacts[]>
   /** By `namespace/name`. */
   forget(cluster: string): void
   /** Ends what is under way, and forgets what was found. It may be started again. */
@@ -116,6 +124,25 @@ class Monitor implements HealthMonitor {
       const state = states.get(check.name)
       return state === undefined ? nothing(check) : this.#result({ check, sight, state })
     })
+  }
+
+  reports(cluster: ManagedCluster): readonly HealthCheckStatus[] {
+    const { clock } = this.#options
+    const states = this.#clusters.get(objectKey(cluster))
+    return cluster.spec.healthChecks.flatMap((check) => {
+      const state = states?.get(check.name)
+      if (state === undefined) return []
+      state.report = nextReport(check, state.report, verdictOf(check, cluster, state, clock.monotonic()), clock.now())
+      return state.report
+    })
+  }
+
+  async forPreview(cluster: ManagedCluster, results: readonly HealthFacts[]): Promise<readonly HealthFacts[]> {
+    const { client, clock } = this.#options
+    const leaderOnly = new Set(cluster.spec.healthChecks.flatMap(({ name, type }) => (type in SYNC_CHECKS ? [] : name)))
+    if (leaderOnly.size === 0) return results
+    const reported = this.#isStarted ? this.reports(cluster) : await readReported(client, cluster, clock.now())
+    return results.map((result) => (leaderOnly.has(result.name) ? reportedFacts(result.name, reported) : result))
   }
 
   forget(cluster: string): void {
@@ -168,6 +195,7 @@ class Monitor implements HealthMonitor {
     const stopping = new AbortController()
     const limits = { clock, log, timeoutMs: timeoutMs(check), signal: stopping.signal }
     const from = clock.monotonic()
+    const { last } = state
     state.begunAt = from
     state.running = stopping
     const { result, ended } = inTime(limits, (signal) =>
@@ -180,7 +208,8 @@ class Monitor implements HealthMonitor {
     const done: Promise<void> = Promise.all([recorded, ended]).then(() => {
       delete state.running
       this.#running.delete(done)
-      if (sight.cluster.status?.operation !== undefined) this.#options.tell(objectKey(sight.cluster))
+      const hasChanged = last === undefined || last.failure !== state.last?.failure
+      if (hasChanged || sight.cluster.status?.operation !== undefined) this.#options.tell(objectKey(sight.cluster))
     })
     this.#running.set(done, stopping)
   }
@@ -202,13 +231,22 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
   return new Monitor(options)
 }
 
-/** For previews. A follower keeps no results and sends no requests. */
+/** A follower keeps no results and sends no requests. */
 function onFollower(check: NodeHealthCheck, sight: CheckInput): HealthFacts {
   const { name, type } = check
   const look = SYNC_CHECKS[type]
-  if (look === undefined) return { name, passes: 0, leaderOnly: true, message: 'only the leader runs it' }
+  if (look === undefined) return { name, passes: 0, message: 'only the leader runs it' }
   const failure = look(check, sight)
   return { name, passes: failure === undefined ? 1 : 0, message: failure ?? 'well' }
+}
+
+function verdictOf(check: NodeHealthCheck, cluster: ManagedCluster, { last }: CheckState, now: number): Verdict {
+  if (check.type === 'job' && !changesNodes(cluster))
+    return { result: 'Unknown', message: 'its Job runs only while an operation changes nodes' }
+  if (last === undefined) return { result: 'Unknown', message: 'no result yet' }
+  if (now - last.at > everyMs(check) + timeoutMs(check) + OLD_REPORT_MS)
+    return { result: 'Unknown', message: 'no recent result' }
+  return last.failure === undefined ? { result: 'Passing' } : { result: 'Failing', message: last.failure }
 }
 
 const nothing = ({ name }: NodeHealthCheck): HealthFacts => ({

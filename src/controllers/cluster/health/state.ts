@@ -1,4 +1,5 @@
 /** The state of one health check for one cluster. */
+import type { HealthCheckStatus } from '../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { CheckFailure } from './check.ts'
 
@@ -22,6 +23,10 @@ export interface CheckState {
   begunAt?: number
   /** The try that is under way. */
   running?: AbortController
+  /** The last result, also from an earlier epoch, so that the status does not change with every batch. */
+  last?: { readonly failure: CheckFailure; readonly at: number } | undefined
+  /** What was last reported for the status. */
+  report?: HealthCheckStatus | undefined
 }
 
 /** The previous state, unless something has invalidated its results. */
@@ -35,7 +40,8 @@ export function currentState(
   // An object that was read earlier than the last one takes nothing back.
   if (before?.of === of && epoch <= before.epoch) return before
   before?.running?.abort()
-  return { of, epoch, passes: 0, message: '' }
+  const { last, report } = before?.of === of ? before : {}
+  return { of, epoch, passes: 0, message: '', last, report }
 }
 
 /** Grows when a run begins, and when one of its batches is done. */
@@ -46,6 +52,7 @@ function epochOf({ status }: ManagedCluster): string {
 
 export function recordResult(state: CheckState, wrong: CheckFailure, now: number): void {
   state.at = now
+  state.last = { failure: wrong, at: now }
   state.message = wrong ?? 'well'
   if (wrong !== undefined) {
     state.passes = 0

@@ -150,7 +150,7 @@ interface Findings {
 }
 
 function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Findings): ManagedClusterStatus {
-  const { cluster, ungrouped } = observed
+  const { cluster, ungrouped, healthReports = [] } = observed
   const { operation: holder, sameClusterAs, ungrouped: _recounted, ...before } = cluster.status ?? {}
 
   const operation = move?.drops ? undefined : holder
@@ -160,6 +160,7 @@ function statusOf(observed: ManagedClusterObserved, { move, problem, now }: Find
     ...counted(observed),
     ...(holder === undefined && settledLedger(observed)),
     upgrade: unfinishedUpgrade(observed),
+    healthChecks: healthReports.length === 0 ? undefined : [...healthReports],
     sameClusterAs: observed.nodesKnown ? firstFew(duplicateNames(observed)) : sameClusterAs,
     operation,
     observedGeneration: cluster.metadata.generation ?? before.observedGeneration,

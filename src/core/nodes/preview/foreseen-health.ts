@@ -10,19 +10,14 @@ export function foreseenHealth({
   health,
 }: Pick<NodesObserved, 'cluster' | 'health'>): NodesObserved['health'] {
   const jobs = new Set(cluster.spec.healthChecks.filter(({ type }) => type === 'job').map(({ name }) => name))
-  const known = health.map((one) =>
-    one.passes > 0 || one.leaderOnly ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one,
-  )
+  const known = health.map((one) => (one.passes > 0 ? { ...one, passes: Number.MAX_SAFE_INTEGER } : one))
   const foreseen = [...jobs].map((name) => ({ name, passes: Number.MAX_SAFE_INTEGER, message: 'not run yet' }))
   return [...known.filter(({ name }) => !jobs.has(name)), ...foreseen]
 }
 
-export const assumedHealthNotes = (health: NodesObserved['health']): Note[] =>
-  health
-    .filter(({ leaderOnly }) => leaderOnly)
-    .map(({ name, message }) =>
-      note(
-        NodeReason.NoData,
-        `health check ${name} is assumed to pass: ${message}, and another replica made this preview`,
-      ),
+export const jobCheckNotes = ({ spec }: NodesObserved['cluster']): Note[] =>
+  spec.healthChecks
+    .filter(({ type }) => type === 'job')
+    .map(({ name }) =>
+      note(NodeReason.NoData, `health check ${name} is not part of this plan: its Job runs only during the operation`),
     )

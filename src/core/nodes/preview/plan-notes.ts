@@ -14,7 +14,7 @@ import { aboutNode, foreignCordonNotes, note } from '../run/step.ts'
 import { describeUnreported, settingsDrift } from '../settings/out-of-date.ts'
 import { describeInheritance } from '../successors/inheritance.ts'
 import type { PlannedBatch } from './cluster-insight.ts'
-import { assumedHealthNotes } from './foreseen-health.ts'
+import { jobCheckNotes } from './foreseen-health.ts'
 
 export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, batches: readonly PlannedBatch[]): Note[] {
   const planned = batches.flatMap(({ nodes }) => nodes.flatMap(({ name }) => facts.byName.get(name) ?? []))
@@ -27,7 +27,7 @@ export function planNotes(observed: ManagedClusterObserved, facts: RunFacts, bat
     ...imageNotes(facts),
     ...unreportedNotes(facts),
     ...inheritanceNotes(facts, planned),
-    ...assumedHealthNotes(facts.observed.health),
+    ...jobCheckNotes(observed.cluster),
     ...back.map(({ name, node }) => {
       const message = `${name} was left behind by an earlier run and is put back in use first`
       return note(NodeReason.LeftoverReleased, message, 'Info', aboutNode(name, node?.uid))
