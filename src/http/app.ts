@@ -77,7 +77,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     closing.abort()
     stopReporting()
     await app.connectProxy.close()
-    leases.close()
+    await leases.close()
     clusters.close()
   })
   // Registered as a plugin, so that the OpenAPI plugin, which comes first, sees every route.

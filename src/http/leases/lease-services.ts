@@ -15,7 +15,7 @@ export interface LeaseServices extends RouteDeps {
   readonly admission: Admission
   readonly writes: LeaseWrites
   readonly outlooks: Outlooks
-  close(): void
+  close(): Promise<void>
 }
 
 export function createLeaseServices(route: RouteDeps): LeaseServices {
@@ -25,12 +25,13 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
   const tokens = createConnectTokens({ ...deps, cache: caches.secrets })
   const waitTimes = createWaitTimes(caches, namespace)
   const findPolicy = (name: string) => caches.policies.get(namespace, name)
+  const admission = createAdmission({ ...deps, store, findPolicy })
   return {
     ...route,
     store,
     tokens,
     access: createLeaseAccess({ ...deps, cache: caches.instances }),
-    admission: createAdmission({ ...deps, store, findPolicy }),
+    admission,
     writes: createLeaseWrites({
       client,
       clock,
@@ -44,7 +45,8 @@ export function createLeaseServices(route: RouteDeps): LeaseServices {
       times: waitTimes.of(pool),
       leases: store.ofPool(pool),
     })),
-    close() {
+    async close() {
+      await admission.close()
       tokens.close()
       store.close()
       waitTimes.close()

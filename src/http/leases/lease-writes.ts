@@ -14,9 +14,9 @@ import { isOver } from '../../core/lease/lease-state.ts'
 import { endedStatus, releasedStatus } from '../../core/lease/lease-status.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import { assertStatusStored, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { ApiError } from '../errors.ts'
+import { updateWithRetry } from '../server/update-with-retry.ts'
 import { decideExtension } from './extension.ts'
 import type { LeaseStore } from './lease-store.ts'
 
@@ -47,8 +47,6 @@ interface LeaseWritesDeps {
 
 /** Status fields to set; `undefined`: leave the lease as it is. */
 type Change = (lease: ClusterLease) => Partial<LeaseStatus> | undefined
-
-const ATTEMPTS = 8
 
 export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   const { clock, findPolicy } = deps
@@ -87,49 +85,28 @@ export function createLeaseWrites(deps: LeaseWritesDeps): LeaseWrites {
   }
 }
 
-async function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change): Promise<ClusterLease> {
-  const name = lease.metadata.name
-  let current: ClusterLease | undefined = lease
-  for (let attempt = 0; attempt < ATTEMPTS; attempt += 1) {
-    // A different UID means a different lease.
-    if (current === undefined || current.metadata.uid !== lease.metadata.uid) throw new ApiError('lease_not_found')
+function change(deps: LeaseWritesDeps, lease: ClusterLease, decide: Change): Promise<ClusterLease> {
+  return updateWithRetry({ read: deps.store.refresh, notFound: 'lease_not_found' }, lease, async (current) => {
     const status = decide(current)
-    if (status === undefined) return current
-    const written = await tryWrite(deps, current, status)
-    if (written !== undefined) return written
-    current = await deps.store.refresh(name)
-  }
-  throw new ApiError('conflict_retryable', {
-    detail: `${ATTEMPTS} attempts conflicted with other writers; retry the request`,
+    return status === undefined ? current : await writeStatus(deps, current, status)
   })
 }
 
-/** Undefined on a write conflict. */
-async function tryWrite(
-  deps: LeaseWritesDeps,
-  lease: ClusterLease,
-  status: Partial<LeaseStatus>,
-): Promise<ClusterLease | undefined> {
-  try {
-    const written = await writeStatus(deps, lease, status)
-    deps.store.wrote(written)
-    assertStatusStored(CLUSTER_LEASES, { ...lease.status, ...status }, written)
-    return written
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) throw new ApiError('lease_not_found')
-    if (isKubeError(error, 'Conflict')) return undefined
-    if (!(error instanceof StatusPrunedError)) throw error
-    deps.onStatusPruned?.(error)
-    throw new ApiError('kubernetes_unavailable', { detail: error.message })
-  }
-}
-
-function writeStatus(
-  { client, namespace }: LeaseWritesDeps,
+async function writeStatus(
+  { client, namespace, store, onStatusPruned }: LeaseWritesDeps,
   lease: ClusterLease,
   status: Partial<LeaseStatus>,
 ): Promise<ClusterLease> {
   const { name, uid, resourceVersion } = lease.metadata
-  const body = { metadata: { uid, resourceVersion }, status }
-  return client.patch(CLUSTER_LEASES, { name, namespace }, { type: 'merge', body }, { subresource: 'status' })
+  const patch = { type: 'merge', body: { metadata: { uid, resourceVersion }, status } } as const
+  const written = await client.patch(CLUSTER_LEASES, { name, namespace }, patch, { subresource: 'status' })
+  store.wrote(written)
+  try {
+    assertStatusStored(CLUSTER_LEASES, { ...lease.status, ...status }, written)
+    return written
+  } catch (error) {
+    if (!(error instanceof StatusPrunedError)) throw error
+    onStatusPruned?.(error)
+    throw new ApiError('kubernetes_unavailable', { detail: error.message })
+  }
 }

@@ -1,4 +1,5 @@
 /** Caches the outlook of each pool briefly. */
+import { LRUCache } from 'lru-cache'
 import { type Outlook, type OutlookInput, outlookOf } from '../../core/lease/estimate.ts'
 import type { Clock } from '../../kube/clock.ts'
 
@@ -15,13 +16,12 @@ export function createOutlooks(
   clock: Pick<Clock, 'now'>,
   partsOf: (pool: string) => Omit<OutlookInput, 'now'>,
 ): Outlooks {
-  const made = new Map<string, { readonly at: number; readonly outlook: Outlook }>()
+  const made = new LRUCache<string, { readonly at: number; readonly outlook: Outlook }>({ max: MANY_POOLS })
   return {
     of(pool) {
       const now = clock.now()
       const known = made.get(pool)
       if (known !== undefined && now - known.at < OUTLOOK_MS) return known.outlook
-      if (made.size > MANY_POOLS) made.clear()
       const outlook = outlookOf({ ...partsOf(pool), now })
       made.set(pool, { at: now, outlook })
       return outlook

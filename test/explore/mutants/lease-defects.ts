@@ -220,9 +220,9 @@ const ADMISSION_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'the leases are listed before the record is read',
     breaks: 'I11',
-    file: `${HTTP}/admission/admission.ts`,
-    find: 'const found = await records.read(key)\n  const list = await leasesOf(deps, key, batch)',
-    replace: 'const list = (line.seen ??= await leasesOf(deps, key, batch))\n  const found = await records.read(key)',
+    file: `${HTTP}/admission/reserve.ts`,
+    find: 'const found = await records.read(key)\n  const list = await leasesOf(deps, key)',
+    replace: 'const list = (line.seen ??= await leasesOf(deps, key))\n  const found = await records.read(key)',
     worlds: ['lease-cap-again'],
   },
 

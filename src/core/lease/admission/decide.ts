@@ -18,7 +18,7 @@ import { isRefusal, type LeaseRefusal } from './request.ts'
 
 export interface AdmissionEntry {
   readonly id: string
-  /** Name of the lease to be created. */
+  /** Name of the lease to be created. Empty for a slot that a replica has reserved in advance. */
   readonly lease: string
   readonly alias?: string
   /** Epoch milliseconds. */

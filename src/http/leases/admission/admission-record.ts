@@ -1,6 +1,6 @@
 /**
  * The admission record of a principal: a ConfigMap that lists the leases that were admitted and may not exist yet. Every
- * admission replaces it under its resourceVersion, so of two replicas that both saw the last free place only one gets it.
+ * admission without a spare slot (`spare-slots.ts`) replaces it under its resourceVersion, so of two replicas that both saw the last free place only one gets it.
  *
  * Why that is exact: a replica reads the record, then lists the leases, then replaces the record. Nothing else was admitted
  * in between, or the replace fails. A lease admitted earlier is in the record until somebody has seen it in a list that was
@@ -10,7 +10,8 @@
  * if another replica has written since, the replace fails. And while it does not fail nobody else has admitted anything, so
  * a cache that has caught up with the last list shows every lease that is not in the record. See `admission-line.ts`.
  */
-import { createHash } from 'node:crypto'
+
+import { hash } from 'node:crypto'
 import { CONFIG_MAPS, type ConfigMap } from '../../../api/builtin/core.ts'
 import { ownerReference } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
@@ -78,7 +79,7 @@ export function createAdmissionRecords(
 }
 
 function recordName(principalKey: string): string {
-  return `${RECORD_PREFIX}${createHash('sha256').update(principalKey).digest('hex').slice(0, 16)}`
+  return `${RECORD_PREFIX}${hash('sha256', principalKey).slice(0, 16)}`
 }
 
 function metadataOf(principalKey: string, namespace: string) {

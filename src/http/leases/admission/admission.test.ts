@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest'
 import { createHttpWorld, type HttpWorld, NAMESPACE, TOKEN } from '../../../../test/support/http-world.ts'
 import { withClusterLeaseDefaults } from '../../../api/v1alpha1/defaults.ts'
-import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
+import { ACCESS_POLICIES, CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 import { ownerKey } from '../../../core/access/owner.ts'
 import { createAdmissionRecords } from './admission-record.ts'
 
@@ -84,5 +84,73 @@ describe('admission with nobody else about', () => {
     }
     const answers = [await ask(), await ask(), await ask(), await ask()]
     expect(answers.map(({ statusCode }) => statusCode)).toEqual([202, 202, 202, 429])
+  })
+})
+
+describe('a principal that sends many requests', () => {
+  const CAP = 60
+  const ask = async (via = world.app, payload: object = {}) => {
+    const headers = { authorization: 'Bearer token-of-busy' }
+    return await via.inject({
+      method: 'POST',
+      url: '/v1/leases',
+      headers,
+      payload: { profile: 'ci-small', ...payload },
+    })
+  }
+  const askInTurn = async (count: number, via = world.app): Promise<number[]> => {
+    const codes: number[] = []
+    while (codes.length < count) codes.push((await ask(via)).statusCode)
+    return codes
+  }
+  const spareSlots = async (): Promise<number> => {
+    const { entries } = await createAdmissionRecords(world.kube, NAMESPACE).read('busy/busy')
+    return entries.filter(({ lease }) => lease === '').length
+  }
+  beforeEach(async () => {
+    await world.policy('busy', 'token-of-busy', { maxConcurrentLeases: CAP })
+    await world.synced()
+  })
+
+  it('shares one write of the record between several leases', async () => {
+    await askInTurn(20)
+    expect(world.kube.calls.filter(({ verb }) => verb === 'replace').length).toBeLessThan(10)
+  })
+
+  it('gets exactly its quota, also if another replica has reserved slots that it does not use', async () => {
+    const other = await world.replica()
+    await askInTurn(6)
+    expect(await spareSlots()).toBeGreaterThan(2)
+    const answers = await Promise.all(Array.from({ length: CAP }, () => ask(other)))
+    expect(answers.filter(({ statusCode }) => statusCode === 202)).toHaveLength(CAP - 6)
+    expect(await askInTurn(1)).toEqual([429])
+    expect((await world.kube.list(CLUSTER_LEASES)).items).toHaveLength(CAP)
+  })
+
+  it('cannot use one alias twice, and gets the same lease for the same key', async () => {
+    await askInTurn(6)
+    const same = await Promise.all([1, 2].map(() => ask(world.app, { idempotencyKey: 'build-7' })))
+    expect(same.map(({ statusCode }) => statusCode)).toEqual([202, 202])
+    expect(same[0]?.json().id).toBe(same[1]?.json().id)
+    const named = await Promise.all([1, 2].map(() => ask(world.app, { alias: 'mine' })))
+    expect(named.map(({ statusCode }) => statusCode).sort()).toEqual([202, 409])
+  })
+
+  it('is held to a quota that was lowered after slots were reserved', async () => {
+    await askInTurn(6)
+    const ref = { name: 'busy', namespace: NAMESPACE }
+    const { spec } = await world.kube.get(ACCESS_POLICIES, ref)
+    const rules = spec.rules.map((rule) => ({ ...rule, maxConcurrentLeases: 6 }))
+    await world.kube.patch(ACCESS_POLICIES, ref, { type: 'merge', body: { spec: { rules } } })
+    await world.synced()
+    expect(await askInTurn(1)).toEqual([429])
+  })
+
+  it('gets its unused slots back when the replica stops', async () => {
+    const other = await world.replica()
+    await askInTurn(6, other)
+    await world.synced()
+    await other.close()
+    expect(await spareSlots()).toBe(0)
   })
 })

@@ -1,25 +1,24 @@
 /**
  * Admits new leases, with exact quotas across replicas. Concurrent requests of one principal are batched: a burst costs one
- * write of the admission record plus one per lease, and rejections cost none.
+ * write of the admission record plus one per lease, and rejections cost none. A steady stream of requests uses spare slots.
  */
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
-import { Label } from '../../../api/v1alpha1/labels.ts'
-import { CLUSTER_LEASES } from '../../../api/v1alpha1/resources.ts'
 import type { PolicyFinder } from '../../../core/access/lease-grant.ts'
-import { ownerKey, ownerOf } from '../../../core/access/owner.ts'
+import { ownerKey } from '../../../core/access/owner.ts'
 import type { AdmissionEntry } from '../../../core/lease/admission/decide.ts'
-import { type Candidate, type Decision, decide } from '../../../core/lease/admission/decide.ts'
+import { type Candidate, type Decision, nameFor } from '../../../core/lease/admission/decide.ts'
 import { checkPool } from '../../../core/lease/admission/preflight.ts'
 import type { LeaseRequest } from '../../../core/lease/admission/request.ts'
 import { isRefusal } from '../../../core/lease/admission/request.ts'
-import { requesterHash } from '../../../core/lease/admission/requester-hash.ts'
 import type { HttpDeps } from '../../deps.ts'
 import { ApiError, toApiError } from '../../errors.ts'
 import type { LeaseStore } from '../lease-store.ts'
-import { type AdmissionLine, type AdmissionReading, createAdmissionLine } from './admission-line.ts'
+import { type AdmissionLine, createAdmissionLine } from './admission-line.ts'
 import { type AdmissionRecords, createAdmissionRecords } from './admission-record.ts'
 import { createLeaseWriter, type LeaseWriter } from './create-lease.ts'
+import { reserve } from './reserve.ts'
+import { SPARE_SLOT_MS, SpareSlots } from './spare-slots.ts'
 
 export interface Admitted {
   readonly lease: ClusterLease
@@ -30,6 +29,8 @@ export interface Admitted {
 export interface Admission {
   /** Rejects with `ApiError`. */
   admit(request: LeaseRequest, pool: ClusterPool | undefined): Promise<Admitted>
+  /** Returns the unused spare slots, and waits at most a second for that. */
+  close(): Promise<void>
 }
 
 interface QueuedRequest {
@@ -41,6 +42,10 @@ interface QueuedRequest {
 interface Line {
   waiting: QueuedRequest[]
   readonly memory: AdmissionLine
+  readonly spares: SpareSlots
+  /** The record lists spare slots that this replica has given up. */
+  hasSlotsToReturn: boolean
+  cancelReturn?: () => void
   running: boolean
 }
 
@@ -53,6 +58,7 @@ interface Round {
   readonly deps: Deps
   readonly records: AdmissionRecords
   readonly writer: LeaseWriter
+  readonly key: string
   readonly line: Line
 }
 
@@ -66,40 +72,84 @@ function sweep(lines: Map<string, Line>, now: number): void {
   }
 }
 
-/** Write conflicts to tolerate before asking the client to retry. */
-const CONTENTION_LIMIT = 8
-
 export function createAdmission(deps: Deps): Admission {
   const records = createAdmissionRecords(deps.client, deps.namespace, deps.findPolicy)
   const writer = createLeaseWriter(deps)
   const lines = new Map<string, Line>()
 
-  const run = async (key: string, line: Line): Promise<void> => {
-    line.running = true
-    while (line.waiting.length > 0) {
-      const batch = line.waiting
-      line.waiting = []
-      try {
-        await admitBatch({ deps, records, writer, line }, key, batch)
-      } catch (error) {
-        const refusal = new ApiError('admission_busy', { retryAfterSeconds: 1, cause: error })
-        for (const waiting of batch) waiting.reject(refusal)
-      }
-    }
-    line.running = false
-  }
-
   return {
     admit(request, pool) {
       const key = ownerKey(request.principal)
       if (lines.size > MAX_IDLE_PRINCIPALS) sweep(lines, deps.clock.now())
-      const line: Line = lines.get(key) ?? { waiting: [], memory: createAdmissionLine(), running: false }
+      const line = lines.get(key) ?? newLine()
       lines.set(key, line)
+      line.spares.countRequest(deps.clock.now())
       const candidate = candidateOf(deps, request, pool)
       const answer = new Promise<Admitted>((resolve, reject) => line.waiting.push({ candidate, resolve, reject }))
-      if (!line.running) run(key, line).catch((error: unknown) => deps.log.error({ err: error }, 'admission stopped'))
+      inBackground(deps, run({ deps, records, writer, key, line }))
       return answer
     },
+    async close() {
+      const done = new AbortController()
+      const returned = Promise.all([...lines].map(([key, line]) => returnSlots({ deps, records, writer, key, line })))
+      await Promise.race([returned, deps.clock.after(1_000, done.signal)])
+      done.abort()
+    },
+  }
+}
+
+function newLine(): Line {
+  const memory = createAdmissionLine()
+  return { waiting: [], memory, spares: new SpareSlots(), hasSlotsToReturn: false, running: false }
+}
+
+async function returnSlots(round: Round): Promise<void> {
+  releaseSpareSlots(round)
+  await run(round)
+}
+
+async function run(round: Round): Promise<void> {
+  const { deps, line } = round
+  if (line.running) return
+  line.running = true
+  while (line.waiting.length > 0 || line.hasSlotsToReturn) {
+    const batch = line.waiting.splice(0).filter((waiting) => !admitToSpareSlot(round, waiting))
+    if (batch.length === 0 && !line.hasSlotsToReturn) break
+    releaseSpareSlots(round)
+    await admitBatch(round, batch).catch((cause: unknown) => {
+      if (batch.length === 0) deps.log.warn({ err: cause }, 'cannot return unused quota; it is free again in a minute')
+      for (const waiting of batch) waiting.reject(new ApiError('admission_busy', { retryAfterSeconds: 1, cause }))
+    })
+    line.hasSlotsToReturn = false
+    if (line.spares.size > 0)
+      line.cancelReturn = deps.clock.setTimer(SPARE_SLOT_MS, () => inBackground(deps, returnSlots(round)))
+  }
+  line.running = false
+}
+
+function inBackground({ log }: Deps, work: Promise<void>): void {
+  work.catch((err: unknown) => log.error({ err }, 'admission stopped'))
+}
+
+/** Returns false for a request that needs more than a quota check, such as one with an alias or a repeated one. */
+function admitToSpareSlot(round: Round, { candidate, resolve, reject }: QueuedRequest): boolean {
+  const { deps, line } = round
+  const { request } = candidate
+  const lease = nameFor(candidate)
+  if (request.alias !== undefined || request.cleanupMode === 'VerifiedDestroy' || deps.store.peek(lease)) return false
+  const pool = candidate.checkPool()
+  if (isRefusal(pool)) return false
+  const slot = line.spares.take(request.principal.rule.maxConcurrentLeases, deps.clock.now())
+  if (slot !== undefined) create(round, request, { entry: { ...slot, lease }, pool }).then(resolve, reject)
+  return slot !== undefined
+}
+
+/** The slots stop counting here at once, and on other replicas after the next write of the record. */
+function releaseSpareSlots({ deps, line }: Round): void {
+  line.cancelReturn?.()
+  for (const { id } of line.spares.release()) {
+    line.memory.settle(id, { at: deps.clock.now() })
+    line.hasSlotsToReturn = true
   }
 }
 
@@ -114,8 +164,11 @@ function candidateOf(deps: Deps, request: LeaseRequest, pool: ClusterPool | unde
 }
 
 /** Eventually settles every request in the batch, or throws before settling any. Does not wait for the leases. */
-async function admitBatch(round: Round, key: string, batch: readonly QueuedRequest[]): Promise<void> {
-  const decisions = await reserve(round, key, batch)
+async function admitBatch(round: Round, batch: readonly QueuedRequest[]): Promise<void> {
+  const decisions = await reserve(
+    round,
+    batch.map(({ candidate }) => candidate),
+  )
   if (decisions === undefined) {
     const error = new ApiError('admission_busy', {
       retryAfterSeconds: 1,
@@ -128,72 +181,6 @@ async function admitBatch(round: Round, key: string, batch: readonly QueuedReque
     const decision = decisions[index]
     if (decision !== undefined) outcomeOf(round, candidate, decision).then(resolve, reject)
   }
-}
-
-/** Decides and writes the record, retrying on conflicts with other replicas. */
-async function reserve(round: Round, key: string, batch: readonly QueuedRequest[]): Promise<Decision[] | undefined> {
-  const { deps, line } = round
-  const { store, clock } = deps
-  const known = line.memory.known({ leases: store.ofRequester(key), upTo: store.knownUpTo() }, clock.now())
-  const decisions = known === undefined ? undefined : decideFrom(round, known, batch)
-  if (known !== undefined && decisions?.every(needsNoReading) && (await record(round, key, known, decisions))) {
-    return decisions
-  }
-  for (let attempt = 0; attempt < CONTENTION_LIMIT; attempt += 1) {
-    const reading = await read(round, key, batch)
-    const exact = decideFrom(round, reading, batch)
-    if (await record(round, key, reading, exact)) return exact
-  }
-  return undefined
-}
-
-/** Any other decision may rest on an ended lease or a stale entry. */
-const needsNoReading = ({ kind }: Decision): boolean => kind === 'admitted' || kind === 'existing'
-
-function decideFrom({ deps }: Round, { leases, open }: AdmissionReading, batch: readonly QueuedRequest[]): Decision[] {
-  const candidates = batch.map(({ candidate }) => candidate)
-  return decide(candidates, { leases, pending: open, now: deps.clock.now() })
-}
-
-/** Records the admissions. False on a conflict with another replica. */
-async function record(
-  round: Round,
-  key: string,
-  reading: AdmissionReading,
-  decisions: readonly Decision[],
-): Promise<boolean> {
-  const { records, line } = round
-  const admitted = decisions.flatMap((decision) => (decision.kind === 'admitted' ? [decision.entry] : []))
-  if (admitted.length === 0) return true
-  const written = await records.write(key, reading.record, [...reading.open, ...admitted])
-  if (written === undefined) line.memory.lost()
-  else line.memory.wrote(written, reading)
-  return written !== undefined
-}
-
-async function read(
-  { deps, records, line }: Round,
-  key: string,
-  batch: readonly QueuedRequest[],
-): Promise<AdmissionReading> {
-  const settledBefore = line.memory.settledNow()
-  // IMPORTANT: the record before the list; the proof in admission-record.ts rests on this order.
-  const found = await records.read(key)
-  const list = await leasesOf(deps, key, batch)
-  return line.memory.fresh(found, list, { settledBefore, now: deps.clock.now() })
-}
-
-async function leasesOf(deps: Deps, key: string, batch: readonly QueuedRequest[]) {
-  const identity = batch[0]?.candidate.request.principal.identity ?? ''
-  const hash = requesterHash(identity)
-  const labelSelector = `${Label.requesterHash}=${hash}`
-  const { items, resourceVersion } = await deps.client.list(CLUSTER_LEASES, {
-    namespace: deps.namespace,
-    labelSelector,
-  })
-  // Leases created with kubectl under a policy's name count too, and lack the label.
-  const others = deps.store.ofRequester(key).filter(({ metadata }) => metadata.labels?.[Label.requesterHash] !== hash)
-  return { items: [...items.filter((lease) => ownerOf(lease) === key), ...others], resourceVersion }
 }
 
 async function outcomeOf(round: Round, candidate: Candidate, decision: Decision): Promise<Admitted> {
