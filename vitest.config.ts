@@ -1,25 +1,33 @@
+import { relative } from 'node:path'
 import { defineConfig } from 'vitest/config'
+import { BaseSequencer, type TestSpecification } from 'vitest/node'
+import { LONGEST_FIRST, patternsOf, QUICK_TIERS, ROOT, TIER_NAMES, TIERS, type Tier } from './scripts/tests/tiers.ts'
 
-const project = (name: string, include: string[], extra: object = {}) => ({
-  test: { name, include, environment: 'node', pool: 'forks' as const, ...extra },
-})
+/** vitest knows the times of files only from an earlier run in the same folder, which a fresh clone lacks. */
+class LongestFirst extends BaseSequencer {
+  override async sort(files: TestSpecification[]): Promise<TestSpecification[]> {
+    const rank = ({ moduleId }: TestSpecification) =>
+      LONGEST_FIRST.indexOf(relative(ROOT, moduleId)) + 1 || LONGEST_FIRST.length + 1
+    return (await super.sort(files)).sort((a, b) => rank(a) - rank(b))
+  }
+}
 
 export default defineConfig({
   test: {
-    maxWorkers: 2,
-    projects: [
-      project('unit', ['src/**/*.test.ts', 'scripts/**/*.test.ts', 'test/{support,simulate}/**/*.test.ts'], {
-        testTimeout: 10_000,
-        // No test mocks a module, so files can share a process: loading the modules once halves the run.
-        isolate: false,
-      }),
-      project('integration', ['test/integration/**/*.test.ts'], { testTimeout: 60_000, hookTimeout: 60_000 }),
-      project('e2e', ['test/e2e/**/*.test.ts'], {
-        testTimeout: 180_000,
-        hookTimeout: 120_000,
-        // Suites that run in full start real clusters and need the machine to themselves.
-        fileParallelism: process.env['KOBE_E2E_LONG'] !== '1',
-      }),
-    ],
+    sequence: { sequencer: LongestFirst },
+    projects: TIER_NAMES.map((name, index) => {
+      const { workers, timeoutMs, sharesProcess }: Tier = TIERS[name]
+      return {
+        test: {
+          name,
+          include: patternsOf(name),
+          isolate: !sharesProcess,
+          maxWorkers: workers,
+          sequence: { groupOrder: QUICK_TIERS.includes(name) ? 1 : 1 + index },
+          testTimeout: timeoutMs,
+          hookTimeout: timeoutMs,
+        },
+      }
+    }),
   },
 })

@@ -6,6 +6,7 @@
  * Both write to disk without fsync and speak JSON over HTTP/1.1. They take turns; a first round warms them up, and the medians
  * of the others are printed as JSON. Fails when a verb takes more than half of the real pair's CPU time. Linux only.
  */
+
 import { mkdtemp, rm } from 'node:fs/promises'
 import { availableParallelism, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -13,7 +14,8 @@ import { parseArgs } from 'node:util'
 import { createPki } from '../src/control-plane/index.ts'
 import { identify } from '../test/conformance/record.ts'
 import { ServerProcess, TOKEN } from '../test/storm/server.ts'
-import { hasRealPair, startRealPair } from '../test/support/real-pair.ts'
+import { needs } from '../test/support/needs.ts'
+import { startRealPair } from '../test/support/real-pair.ts'
 import { type Cost, LOAD, measureVerbs, type Subject, VERBS, type Verb } from './support/api-load.ts'
 import { summarize } from './support/statistics.ts'
 
@@ -76,11 +78,11 @@ async function main(): Promise<number> {
   }
 }
 
-if (hasRealPair && [count, rounds].every((number) => Number.isInteger(number) && number > 0))
+if (needs('kubernetes') && [count, rounds].every((number) => Number.isInteger(number) && number > 0))
   process.exitCode = await main()
 else {
   console.error(
-    hasRealPair
+    needs('kubernetes')
       ? '--count and --rounds take a whole number above 0'
       : 'There is no kube-apiserver and etcd to compare with: run `npm run assets` first.',
   )

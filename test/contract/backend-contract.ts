@@ -2,7 +2,6 @@
  * What every backend keeps to. Run by the tests of each backend with a harness of its own; the parts that need a server
  * that really answers are run when the harness has `servers`.
  */
-
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
 import type { Backend as BackendSpec, ClusterTemplate } from '../../src/api/v1alpha1/cluster-pool.ts'
@@ -29,12 +28,20 @@ export interface ServerHarness {
   leftovers(name: string): Promise<string[]>
 }
 
+export interface BackendTraits {
+  readonly deadlineMs?: number
+  /** False: members are not real servers, and the harness has no `servers`. */
+  readonly hasServers?: boolean
+  /** False: members are not eligible for a verified cleanup. */
+  readonly canInspect?: boolean
+}
+
 let serial = 0
 
 export function backendContract(
   title: string,
   createHarness: () => Promise<BackendHarness>,
-  deadlineMs = 20_000,
+  { deadlineMs = 20_000, hasServers = true, canInspect = true }: BackendTraits = {},
 ): void {
   describe(`contract of a backend: ${title}`, () => {
     let harness: BackendHarness
@@ -122,17 +129,17 @@ export function backendContract(
       })
     })
 
-    test('inspect finds the parts of a running member, and none of them after destroy', async ({ skip }) => {
-      if (harness.spec.embedded?.isolation === 'shared') return skip('not eligible for a verified cleanup')
-      const target = await running()
-      const before = await backend.inspect!(target)
-      expect(new Set(before.map(({ state }) => state))).toEqual(new Set(['present']))
-      await gone(target)
-      const creationManifest = before.map(({ entry }) => entry!)
-      const after = await backend.inspect!({ ...target, creationManifest })
-      expect(after.filter(({ state }) => state !== 'absent')).toEqual([])
-      expect(after.flatMap(({ entry }) => entry ?? [])).toEqual(creationManifest)
-    })
+    if (canInspect)
+      test('inspect finds the parts of a running member, and none of them after destroy', async () => {
+        const target = await running()
+        const before = await backend.inspect!(target)
+        expect(new Set(before.map(({ state }) => state))).toEqual(new Set(['present']))
+        await gone(target)
+        const creationManifest = before.map(({ entry }) => entry!)
+        const after = await backend.inspect!({ ...target, creationManifest })
+        expect(after.filter(({ state }) => state !== 'absent')).toEqual([])
+        expect(after.flatMap(({ entry }) => entry ?? [])).toEqual(creationManifest)
+      })
 
     describe('probe', () => {
       test('a running member is healthy', async () => {
@@ -226,13 +233,14 @@ export function backendContract(
       expect(JSON.stringify(backend.fingerprint(spec, { ...cluster, version: 'v1.30.0' }))).not.toBe(print)
     })
 
+    if (!hasServers) return
+
     describe('a real server', () => {
       const namespace = (name: string) => ({ apiVersion: 'v1', kind: 'Namespace', metadata: { name } })
       const call = async (target: MemberTarget, method: string, path: string, body?: unknown) =>
         harness.servers!.request(await backend.kubeconfig(target), method, path, body)
 
-      test('answers with its kubeconfig, and reports the version asked for', async ({ skip }) => {
-        if (harness.servers === undefined) return skip('members are not servers')
+      test('answers with its kubeconfig, and reports the version asked for', async () => {
         const target = await standing()
         const { status, body } = await call(target, 'GET', '/version')
         expect(status).toBe(200)
@@ -240,32 +248,28 @@ export function backendContract(
         expect(withoutBuild((body as { gitVersion: string }).gitVersion)).toBe(withoutBuild(harness.cluster.version))
       })
 
-      test('sees nothing of another one, and does not trust its keys', async ({ skip }) => {
-        if (harness.servers === undefined) return skip('members are not servers')
+      test('sees nothing of another one, and does not trust its keys', async () => {
         const [one, two] = [await standing(), await running()]
         expect((await call(one, 'POST', '/api/v1/namespaces', namespace('only-in-one'))).status).toBe(201)
         expect((await call(one, 'GET', '/api/v1/namespaces/only-in-one')).status).toBe(200)
         expect((await call(two, 'GET', '/api/v1/namespaces/only-in-one')).status).toBe(404)
         const mixed = mixKubeconfigs(await backend.kubeconfig(one), await backend.kubeconfig(two))
-        const answer = await harness.servers.request(mixed, 'GET', '/api/v1/namespaces').catch(() => ({ status: 401 }))
+        const answer = await harness.servers!.request(mixed, 'GET', '/api/v1/namespaces').catch(() => ({ status: 401 }))
         expect([401, 403]).toContain(answer.status)
       })
 
-      test('leaves no process, file or port', async ({ skip }) => {
-        if (harness.servers === undefined) return skip('members are not servers')
+      test('leaves no process, file or port', async () => {
         const target = await running()
-        expect((await harness.servers.leftovers(target.name)).length).toBeGreaterThan(1)
+        expect((await harness.servers!.leftovers(target.name)).length).toBeGreaterThan(1)
         await gone(target)
-        expect(await harness.servers.leftovers(target.name)).toEqual([])
+        expect(await harness.servers!.leftovers(target.name)).toEqual([])
       })
 
-      test('comes back with its data, address and keys when its process is killed', async ({ skip }) => {
-        if (harness.servers === undefined) return skip('members are not servers')
-        if (harness.spec.embedded?.storage === 'memory') return skip('nothing is kept')
+      test('comes back with its data, address and keys when its process is killed', async () => {
         const target = await standing()
         const before = await backend.kubeconfig(target)
         expect((await call(target, 'POST', '/api/v1/namespaces', namespace('kept'))).status).toBe(201)
-        const pid = await harness.servers.pid(target.name)
+        const pid = await harness.servers!.pid(target.name)
         process.kill(pid, 'SIGKILL')
         await untilTrue(
           async () => (await backend.probe(target)).healthy && (await harness.servers!.pid(target.name)) !== pid,

@@ -8,11 +8,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../support/kobe.ts'
-import { hasKubectl, KUBECTL, type Result, ROOT, type Running, run } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { KUBECTL, type Result, ROOT, type Running, run } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 /** A disk that can be filled: a small tmpfs, which only root may mount. Elsewhere the test is skipped, visibly. */
-const canMount = process.getuid?.() === 0 && process.platform === 'linux' && !ON_REAL_HOST
+const canMount = needs('root') && !ON_REAL_HOST
 
 interface Client {
   endpoint: string
@@ -101,7 +102,7 @@ describe('bad requests', () => {
     expect(result.code).toBe(code)
   })
 
-  test.skipIf(!hasKubectl)('kubectl is told which field of a pool is wrong, and by YAML errors where', async () => {
+  test.runIf(needs('kubectl'))('kubectl is told which field of a pool is wrong, and by YAML errors where', async () => {
     const apply = (text: string) =>
       run(KUBECTL, ['--kubeconfig', kobe.hostKubeconfig, 'apply', '-f', '-'], { env: kobe.env, input: text })
     const pool = (spec: string) =>

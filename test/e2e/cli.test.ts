@@ -4,12 +4,13 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { createApi, type KobeApi } from '../../src/client/api.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, NODE, ok, ROOT, type Running, run, start } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, KUBECTL, NODE, ok, ROOT, type Running, run, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const BIN = join(ROOT, 'bin', 'kobe.js')
 
-describe.skipIf(!hasKubectl)('the command line at work', () => {
+describe.runIf(needs('kubectl'))('the command line at work', () => {
   let kobe: TestKobe
   let api: KobeApi
   let path: string

@@ -4,12 +4,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { findShells } from '../../scripts/assets/shells.ts'
+import { needs } from '../support/needs.ts'
 import { NODE, ok, ROOT } from '../support/run.ts'
-import { say } from '../support/say.ts'
 import { type ScriptedServer, sendJson, startScriptedServer } from '../support/scripted-server.ts'
 
 const SHELLS = findShells()
-if (SHELLS === undefined) say('skipped: zsh and fish are not here; `npm run assets -- shells` fetches them')
 
 const COUNTS = { ready: 2, leased: 0, creating: 0, recycling: 0, unhealthy: 0, quarantined: 0, queueDepth: 0 }
 const pool = (name: string) => ({
@@ -73,7 +72,7 @@ async function typed(shell: string, setup: readonly string[]): Promise<string[]>
 
 const EXPECTED = LINES.map(([, line]) => line)
 
-describe.skipIf(SHELLS === undefined)('the TAB key', () => {
+describe.runIf(needs('shells'))('the TAB key', () => {
   test('completes commands, pools, flags and leases in zsh', { timeout: 120_000 }, async () => {
     const setup = [
       SHELLS!.zshSetup,

@@ -1,10 +1,11 @@
 /** Every command printed in the README and the guides works as it stands there, in that order and in one shell. */
 import { chmodSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { afterAll, beforeAll, describe, test } from 'vitest'
 import { Label } from '../../src/api/v1alpha1/labels.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, NODE, ok, ROOT, run } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, KUBECTL, NODE, ok, ROOT, run } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 /** What a guide is read beside, where that is not what it begins with. */
@@ -12,31 +13,23 @@ const BESIDE: Readonly<Record<string, readonly string[]>> = {
   'docs/guides/runbook-rollout-stopped.md': ['--demo', 'nodes'],
 }
 const UP = /^(npx )?kobe up/
-const ROLLING_GUIDE = 'docs/guides/change-node-settings.md'
-/** A minute of rollouts, and what needs them, is for `npm run e2e -- docs`: test/integration/nodes is their share of every run. */
-const isLong = process.env['KOBE_E2E_LONG'] === '1'
-const waitsForRollouts = (command: string): boolean => / node (rollout|status|explain|cancel) /.test(command)
-const DOCUMENTS = [
-  'README.md',
-  'docs/guides/getting-started.md',
-  'docs/guides/pools.md',
-  ...(isLong
-    ? [
-        'workloads',
-        'ci-and-programs',
-        'access',
-        'verified-destroy',
-        'simulated-nodes',
-        'rotate-nodes',
-        'automatic-mode',
-        'pods-and-data',
-        'scale-a-cluster',
-        'upgrade-a-cluster',
-      ].map((name) => `docs/guides/${name}.md`)
-    : []),
-  ROLLING_GUIDE,
-  'docs/guides/runbook-rollout-stopped.md',
+const GUIDES = [
+  'getting-started',
+  'pools',
+  'workloads',
+  'ci-and-programs',
+  'access',
+  'verified-destroy',
+  'simulated-nodes',
+  'rotate-nodes',
+  'automatic-mode',
+  'pods-and-data',
+  'scale-a-cluster',
+  'upgrade-a-cluster',
+  'change-node-settings',
+  'runbook-rollout-stopped',
 ]
+const DOCUMENTS = ['README.md', ...GUIDES.map((name) => `docs/guides/${name}.md`)]
 const LONGEST_MS = 170_000
 
 /** Lines of the fenced blocks without a language: those are commands; output and manifests have one. */
@@ -50,7 +43,7 @@ function commandsOf(document: string): string[] {
   return commands.filter((line) => line !== '')
 }
 
-describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
+describe.runIf(needs('kubectl')).each(DOCUMENTS)('%s', (document) => {
   let kobe: TestKobe
   let bin: string
 
@@ -75,8 +68,6 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
   })
   afterAll(() => kobe.dispose())
 
-  const scripts: Record<string, string> = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8')).scripts
-
   async function shell(line: string): Promise<string> {
     const env = {
       ...kobe.env,
@@ -98,16 +89,10 @@ describe.skipIf(!hasKubectl).each(DOCUMENTS)('%s', (document) => {
     return result.stdout
   }
 
-  const commands = commandsOf(document).filter(
-    (command) => isLong || document !== ROLLING_GUIDE || !waitsForRollouts(command),
-  )
+  // The hook above runs `kobe up`. `npm run check` verifies that the scripts of npm commands exist.
+  const commands = commandsOf(document).filter((command) => !UP.test(command) && !command.startsWith('npm '))
 
   test.each(commands)('%s', async (command) => {
-    if (command.startsWith('npm ')) {
-      expect(Object.keys(scripts)).toContain(command.split(' ').filter((word) => word !== 'run')[1])
-      return
-    }
-    if (UP.test(command)) return
     await shell(command)
     if (command.includes('patch clusterpool')) await settled()
   })

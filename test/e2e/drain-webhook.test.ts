@@ -1,17 +1,15 @@
-/** Evictions through a real kube-apiserver that calls a real admission webhook. Runs when named: `npm run e2e -- drain-webhook`. */
+/** Evictions through a real kube-apiserver that calls a real admission webhook. */
 import { expect, onTestFinished, test } from 'vitest'
 import { PODS } from '../../src/api/builtin/pod.ts'
 import { createPki } from '../../src/control-plane/index.ts'
 import { endPod, tryEviction } from '../../src/controllers/node-operation/drain/evict.ts'
 import { refOfPod } from '../../src/core/drain/pod.ts'
-import { HOST_KINDS } from '../support/host-under-test.ts'
+import { REAL_HOST } from '../support/host-under-test.ts'
+import { needs } from '../support/needs.ts'
 import { eventually } from '../support/run.ts'
 import { sendJson, startScriptedServer } from '../support/scripted-server.ts'
 
-const real = HOST_KINDS.find(({ isReal }) => isReal)!
-const isSkipped = real.isMissing || process.env['KOBE_E2E_LONG'] !== '1'
-
-test.skipIf(isSkipped)(
+test.runIf(needs('kubernetes'))(
   'a webhook is told of dry runs, and its 403 Forbidden counts as a denial',
   async () => {
     const pki = await createPki({ hosts: ['127.0.0.1'] })
@@ -25,7 +23,7 @@ test.skipIf(isSkipped)(
       },
       { cert: pki.servingCert, key: pki.servingKey },
     )
-    const host = await real.start()
+    const host = await REAL_HOST.start()
     onTestFinished(() => host.stop())
     const client = host.client()
     await client.raw('POST', '/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations', {

@@ -3,7 +3,8 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, type Running } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl, type Running } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const EMBEDDED = 'backend: { type: embedded, embedded: { isolation: shared, storage: memory } }'
@@ -51,7 +52,7 @@ interface Line {
   ClusterPool?: string
 }
 
-describe.skipIf(!hasKubectl)('the sources of drift', () => {
+describe.runIf(needs('kubectl'))('the sources of drift', () => {
   let kobe: TestKobe
   let running: Running
 

@@ -3,7 +3,8 @@ import { statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, kubectl, type Running, run, start } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, KUBECTL, kubectl, type Running, run, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const WIDGETS_CRD = `
@@ -56,7 +57,7 @@ interface Lease {
   cluster_name: string
 }
 
-describe.skipIf(!hasKubectl)('a new user', () => {
+describe.runIf(needs('kubectl'))('a new user', () => {
   let kobe: TestKobe
   let running: Running
   let lease: Lease

@@ -108,7 +108,7 @@ test('one idempotency key, 50 times in parallel, gives one lease; also after a r
 })
 
 test('operators killed at any moment bind no member twice and lose no lease', { timeout: 400_000 }, async () => {
-  const rounds = process.env['KOBE_E2E_LONG'] === '1' ? 10 : 1
+  const rounds = 10
   const random = seededRandom(20_261_130)
   await kobe.makePool('killed', { scaling: { minReady: 20, maxClusters: 60 } })
   await kobe.untilReady('killed', 20, 90_000)

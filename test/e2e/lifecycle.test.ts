@@ -3,7 +3,8 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const SHARED = { type: 'embedded', embedded: { isolation: 'shared', storage: 'memory' } }
@@ -30,7 +31,7 @@ interface PoolStatus {
   lastFailureReason?: string
 }
 
-describe.skipIf(!hasKubectl)('the life of a member', () => {
+describe.runIf(needs('kubectl'))('the life of a member', () => {
   let kobe: TestKobe
 
   beforeAll(async () => {

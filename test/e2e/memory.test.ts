@@ -3,7 +3,8 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, run } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl, run } from '../support/run.ts'
 
 describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
   let kobe: TestKobe
@@ -35,7 +36,7 @@ describe.skipIf(ON_REAL_HOST)('kobe up --memory', () => {
     expect(existsSync(kobe.stateDir)).toBe(true)
   })
 
-  test.skipIf(!hasKubectl)('shared members of a pool are leased and replaced like others', async () => {
+  test.runIf(needs('kubectl'))('shared members of a pool are leased and replaced like others', async () => {
     await kobe.up(['--memory', '--no-pool'])
     const file = join(kobe.dir, 'pool.yaml')
     writeFileSync(

@@ -14,7 +14,6 @@ import { startNodeLaws } from '../support/node-laws.ts'
 import { eventually, NODE, ROOT, run, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
-const isLong = process.env['KOBE_E2E_LONG'] === '1'
 const LONG_MS = 280_000
 const NAMESPACE = 'kobe-system'
 const PODS = { web: 5, api: 2, db: 2 }
@@ -34,7 +33,7 @@ const linesIn = (text: string): Line[] =>
     .split('\n')
     .map((line) => JSON.parse(line))
 
-describe.skipIf(!isLong)('kobe node', { timeout: 300_000 }, () => {
+describe('kobe node', { timeout: 300_000 }, () => {
   let kobe: TestKobe
   let client: ClosableKubeClient
 

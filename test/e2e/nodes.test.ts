@@ -13,17 +13,18 @@ import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { DEMO_SIZE, type DemoSize } from '../../src/up/demo-nodes.ts'
 import { dyingClient } from '../support/dying-client.ts'
 import { HOST_KINDS } from '../support/host-under-test.ts'
+import { ON_REAL_HOST } from '../support/kobe.ts'
+import { needs } from '../support/needs.ts'
 import { startNodeLaws } from '../support/node-laws.ts'
 import { NAMESPACE, type NodesWorld, startNodesWorld } from '../support/nodes-world.ts'
-import { hasKubectl, kubectl } from '../support/run.ts'
+import { kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
-const isLong = process.env['KOBE_E2E_LONG'] === '1'
-const host = HOST_KINDS.find(({ isReal }) => isReal === (process.env['KOBE_TEST_HOST'] === 'real'))!
+const host = HOST_KINDS.find(({ isReal }) => isReal === ON_REAL_HOST)!
 const PODS = { web: 5, api: 2, db: 2 }
 const SMALL: DemoSize = { control: 3, workers: 3, etcd: 0 }
 
-describe.skipIf(!isLong || !hasKubectl || host.isMissing)(`rollouts of node settings on ${host.name}`, () => {
+describe.runIf(needs('kubectl'))(`rollouts of node settings on ${host.name}`, () => {
   let world: NodesWorld
   afterEach(() => world?.[Symbol.asyncDispose]())
 

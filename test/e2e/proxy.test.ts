@@ -3,12 +3,12 @@ import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, kubectl, type Running, run, start } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, KUBECTL, kubectl, type Running, run, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 import { startStubGuest } from '../support/stub-guest.ts'
 
-/** A minute under `npm run e2e -- proxy`; in the suite of everything the events alone, without a wait. */
-const WATCH_SECONDS = process.env['KOBE_E2E_LONG'] === '1' ? 60 : 0
+const WATCH_SECONDS = 60
 
 interface Lease {
   id: string
@@ -16,7 +16,7 @@ interface Lease {
   cluster_name: string
 }
 
-describe.skipIf(!hasKubectl)('kubectl through /connect', () => {
+describe.runIf(needs('kubectl'))('kubectl through /connect', () => {
   let kobe: TestKobe
   let lease: Lease
 

@@ -1,7 +1,8 @@
 /** The operator is killed, started again, and doubled; clusters and leases go on. */
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, NODE, ROOT, type Running, start } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl, NODE, ROOT, type Running, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 interface Lease {
@@ -10,7 +11,7 @@ interface Lease {
   cluster_name: string
 }
 
-describe.skipIf(!hasKubectl)('kill -9 of the operator', () => {
+describe.runIf(needs('kubectl'))('kill -9 of the operator', () => {
   let kobe: TestKobe
   let running: Running
 

@@ -4,7 +4,8 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { type InstanceWatch, recycleCause, type WatchedInstance, watchInstances } from '../support/instance-watch.ts'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 const POOL = 'rolling'
@@ -30,7 +31,7 @@ interface PoolStatus {
   currentSpecHash: string
 }
 
-describe.skipIf(!hasKubectl)('an upgrade of a pool of 4', () => {
+describe.runIf(needs('kubectl'))('an upgrade of a pool of 4', () => {
   let kobe: TestKobe
   let leases: { id: string; cluster_name: string }[] = []
 

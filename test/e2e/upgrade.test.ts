@@ -1,7 +1,8 @@
 /** A changed pool rolls its members: Ready never under the floor, leased members untouched. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, kubectl, start } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, KUBECTL, kubectl, start } from '../support/run.ts'
 import { say } from '../support/say.ts'
 
 interface Instance {
@@ -9,7 +10,7 @@ interface Instance {
   status?: { phase?: string; specHash?: string }
 }
 
-describe.skipIf(!hasKubectl)('a changed version', () => {
+describe.runIf(needs('kubectl'))('a changed version', () => {
   let kobe: TestKobe
 
   beforeAll(async () => {

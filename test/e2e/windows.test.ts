@@ -38,7 +38,7 @@ const OPEN = [
 const isUpToDate = ({ metadata, status }: ManagedCluster) =>
   status?.policy?.reason === 'UpToDate' && status.policy.observedGeneration === metadata.generation
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('automatic mode', { timeout: 600_000 }, () => {
+describe('automatic mode', { timeout: 600_000 }, () => {
   test('R3: four weeks, two time zones, two changes to daylight saving: no cordon outside of a window', async () => {
     await using world = await startVirtualWorld('2027-03-08T00:00Z', 4)
     // The bake time makes the work outlast each window, and it ends in the last half hour of the two-hour ones.

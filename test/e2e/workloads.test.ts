@@ -1,11 +1,10 @@
 /** `spec.backend.embedded.workloads` under `kobe up`. How the workloads themselves behave: `npm run conformance -- leased`. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, type Running } from '../support/run.ts'
+import { needs } from '../support/needs.ts'
+import { eventually, kubectl, type Running } from '../support/run.ts'
 
-const isLong = process.env['KOBE_E2E_LONG'] === '1'
-
-describe.skipIf(!hasKubectl)('workloads in embedded members', () => {
+describe.runIf(needs('kubectl'))('workloads in embedded members', () => {
   let kobe: TestKobe
   let running: Running
 
@@ -69,7 +68,7 @@ describe.skipIf(!hasKubectl)('workloads in embedded members', () => {
     expect(hashes.map((hash) => hashes.indexOf(hash))).toEqual([0, 0, 2, 3])
   })
 
-  test.runIf(isLong)('pass readiness gates, on as many nodes as asked for, and go on after a restart', async () => {
+  test('pass readiness gates, on as many nodes as asked for, and go on after a restart', async () => {
     const readinessGates = [{ type: 'SchedulingProbe' }, { type: 'InClusterToken' }]
     const { guest } = await leaseFrom('gated', { isolation: 'process', nodes: 3 }, { readinessGates })
     await guest('create', 'deployment', 'web', '--image=web')
@@ -82,7 +81,7 @@ describe.skipIf(!hasKubectl)('workloads in embedded members', () => {
     expect(nodes.split(' ').sort()).toEqual(['simulated-1', 'simulated-2', 'simulated-3'])
   })
 
-  test.runIf(isLong)('stop at the limit of pods, with an Event', async () => {
+  test('stop at the limit of pods, with an Event', async () => {
     const { guest, event } = await leaseFrom('flood', { isolation: 'process', storage: 'memory' })
     await guest('create', 'deployment', 'web', '--image=web', '--replicas=2000000000')
     expect(await event('FailedCreate')).toContain('no more pods once the cluster has 1000')

@@ -90,7 +90,7 @@ export const RULES: readonly Rule[] = [
   {
     number: 'C30',
     says: 'a simulated cluster drives it all',
-    home: { test: 'test/integration/explore/nodes.test.ts' },
+    home: { test: 'test/proofs/explore/nodes.test.ts' },
   },
   { number: 'P1', says: 'of two operations one gets the cluster', home: here('run/plan-node-operation') },
   {

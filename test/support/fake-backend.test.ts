@@ -7,15 +7,19 @@ import { createFakeBackend, type FakeWorld } from './fake-backend.ts'
 const spec: MemberTarget['backend'] = { type: 'embedded' }
 const cluster: MemberTarget['cluster'] = { version: 'v1.36.0', servers: 1, serverArgs: [] }
 
-backendContract('fake', async () => {
-  const world: FakeWorld = new Map()
-  return {
-    spec,
-    cluster,
-    open: async () => createFakeBackend({ clock: systemClock, world, provisionMs: 20, destroyMs: 20 }),
-    close: async () => expect([...world.keys()]).toEqual([]),
-  }
-})
+backendContract(
+  'fake',
+  async () => {
+    const world: FakeWorld = new Map()
+    return {
+      spec,
+      cluster,
+      open: async () => createFakeBackend({ clock: systemClock, world, provisionMs: 20, destroyMs: 20 }),
+      close: async () => expect([...world.keys()]).toEqual([]),
+    }
+  },
+  { hasServers: false },
+)
 
 describe('the fake backend', () => {
   const target: MemberTarget = { namespace: 'kobe-system', name: 'pool-a-1', uid: 'u1', backend: spec, cluster }

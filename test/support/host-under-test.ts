@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises'
 import { createPki, renderKubeconfig, startControlPlane } from '../../src/control-plane/index.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client/kube-client.ts'
 import { type CuttingProxy, startCuttingProxy } from './cutting-proxy.ts'
-import { hasRealPair, startRealPair } from './real-pair.ts'
+import { startRealPair } from './real-pair.ts'
 import { WatchLaw } from './watch-law.ts'
 
 export interface HostUnderTest {
@@ -22,19 +22,13 @@ export interface HostUnderTest {
 export interface HostKind {
   readonly name: string
   readonly isReal: boolean
-  readonly isMissing: boolean
   start(): Promise<HostUnderTest>
 }
 
-export const HOST_KINDS: readonly HostKind[] = [
-  { name: 'the embedded control plane', isReal: false, isMissing: false, start: startEmbedded },
-  {
-    name: `a real kube-apiserver${hasRealPair ? '' : ' (skipped: run `npm run assets`)'}`,
-    isReal: true,
-    isMissing: !hasRealPair,
-    start: startReal,
-  },
-]
+export const EMBEDDED_HOST: HostKind = { name: 'the embedded control plane', isReal: false, start: startEmbedded }
+/** Its tests need the tool `kubernetes`. */
+export const REAL_HOST: HostKind = { name: 'a real kube-apiserver', isReal: true, start: startReal }
+export const HOST_KINDS: readonly HostKind[] = [EMBEDDED_HOST, REAL_HOST]
 
 async function startEmbedded(): Promise<HostUnderTest> {
   const pki = await createPki({ hosts: ['127.0.0.1'] })

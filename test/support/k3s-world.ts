@@ -10,8 +10,8 @@ import { type ClosableKubeClient, createKubeClient } from '../../src/kube/client
 import { untilTrue } from '../contract/until.ts'
 import { createTestKobe, type TestKobe } from './kobe.ts'
 import { createPoolHistory } from './pool-history.ts'
-import { type RealCluster, type RealClusterOptions, startRealCluster, whyNoRealCluster } from './real-cluster.ts'
-import { hasKubectl, kubectl, type Running, type RunOptions } from './run.ts'
+import { type RealCluster, type RealClusterOptions, startRealCluster } from './real-cluster.ts'
+import { kubectl, type Running, type RunOptions } from './run.ts'
 
 export const NAMESPACE = 'kobe-system'
 /** For one step. A member starts in 20 s on a quiet machine and takes ten times that on a busy one. */
@@ -19,19 +19,8 @@ export const K3S_STEP_MS = 360_000
 /** For a test or a hook. */
 export const K3S_TEST_MS = 1_200_000
 
-function findImage(): K3sImage | { readonly skipped: string } {
-  if (whyNoRealCluster !== undefined) return { skipped: whyNoRealCluster }
-  return hasKubectl ? ensureK3sImage() : { skipped: 'kubectl for tests is not here' }
-}
-
-const found = process.env['KOBE_E2E_LONG'] === '1' ? findImage() : { skipped: 'run `npm run e2e -- cluster`' }
-
-/** Why suites with k3s members are skipped; undefined when they can run. */
-export const whyNoK3s = 'skipped' in found ? found.skipped : undefined
-export const k3sTitle = (title: string): string => (whyNoK3s ? `${title} (skipped: ${whyNoK3s})` : title)
-
 export function k3sImage(): K3sImage {
-  const image = findImage()
+  const image = ensureK3sImage()
   if ('skipped' in image) throw new Error(image.skipped)
   return image
 }

@@ -18,7 +18,6 @@ const AWS_ENV = {
   AWS_EC2_METADATA_DISABLED: 'true',
 }
 const command = judgeCommand('moto')
-export const hasMoto = command !== undefined && process.env['KOBE_E2E_LONG'] === '1'
 
 const policy = JSON.parse(readFileSync(join(ROOT, 'examples/aws/iam-policy.json'), 'utf8'))
 const ALLOWED: string[] = policy.Statement.flatMap(({ Action }: { Action: string[] }) => Action)

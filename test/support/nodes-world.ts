@@ -34,7 +34,7 @@ import {
   demoNodes,
   seedDemo,
 } from '../../src/up/demo-nodes.ts'
-import { HOST_KINDS, type HostKind } from './host-under-test.ts'
+import { EMBEDDED_HOST, type HostKind } from './host-under-test.ts'
 import { eventually } from './run.ts'
 
 export const NAMESPACE = 'kobe-system'
@@ -92,7 +92,7 @@ export interface NodesWorldOptions {
 
 export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<NodesWorld> {
   const size = options.size ?? DEMO_SIZE
-  const host = await (options.host ?? HOST_KINDS[0]!).start()
+  const host = await (options.host ?? EMBEDDED_HOST).start()
   const client = host.client()
   const log: string[] = []
   await installCustomResources(client, customResourceDefinitions(), systemClock)

@@ -17,7 +17,7 @@ import { issueServingCertificate } from '../../src/control-plane/index.ts'
 import { parseGuest } from '../../src/http/connect/guest.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { getIfPresent } from '../../src/kube/get-if-present.ts'
-import { HOST_KINDS } from './host-under-test.ts'
+import { EMBEDDED_HOST } from './host-under-test.ts'
 import { eventually } from './run.ts'
 
 export const namespace = 'kobe-system'
@@ -40,7 +40,7 @@ export interface PlayedHost {
 }
 
 export async function startPlayedHost(): Promise<PlayedHost> {
-  const host = await HOST_KINDS.find(({ isReal }) => !isReal)!.start()
+  const host = await EMBEDDED_HOST.start()
   const client = host.client()
   const { hostname, port, tls } = parseGuest(host.kubeconfig)
   const front = createHttpServer((incoming, outgoing) => {

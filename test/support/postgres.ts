@@ -1,17 +1,16 @@
 /** A PostgreSQL server of a test's own, from Debian's package `postgresql`. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { chownSync, globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import postgres from 'postgres'
+import { findInitdb } from '../../scripts/assets/tools.ts'
 import { eventually } from './run.ts'
 
-const INITDB = globSync('/usr/lib/postgresql/*/bin/initdb').sort().at(-1)
+const INITDB = findInitdb()
 const NOBODY = 65_534
-
-export const hasPostgres = INITDB !== undefined
 
 export interface TestPostgres {
   /** `host:port` */

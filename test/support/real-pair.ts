@@ -1,9 +1,9 @@
 /**
  * Starts a real etcd and kube-apiserver for a test: the judge of what a Kubernetes API server does. Needs the programs of
- * `npm run assets` or KUBEBUILDER_ASSETS; see `hasRealPair`.
+ * `npm run assets` or KUBEBUILDER_ASSETS; its tests say `needs('kubernetes')`.
  */
 import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto'
-import { createReadStream, existsSync } from 'node:fs'
+import { createReadStream } from 'node:fs'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get } from 'node:https'
 import { type AddressInfo, createServer } from 'node:net'
@@ -18,14 +18,8 @@ import { eventually, type Running, start } from './run.ts'
 const ASSETS = assetsDir()
 const RECORDED = recordedKubernetesDir()
 
-/** False: tests that need the programs are to be skipped. */
-export const hasRealPair = ASSETS !== undefined
-
 /** False: the option `recorded` cannot be used. */
 export const hasRecordedPair = RECORDED !== undefined
-
-/** False: the option `controllers` cannot be used. */
-export const hasControllerManager = ASSETS !== undefined && existsSync(join(ASSETS, 'kube-controller-manager'))
 
 export interface RealPairOptions {
   /** Also starts a kube-controller-manager with these `--controllers`, such as `*`; resolves when it leads. */

@@ -5,7 +5,7 @@ import { expect, test } from 'vitest'
 const REPLACE = 'src/core/nodes/replace/replace.test.ts'
 const TRIGGERS = 'src/core/nodes/rotation/plan-rotation.test.ts'
 const POLICY = 'src/core/nodes/rotation/plan-policy.test.ts'
-const EXPLORED = 'test/integration/explore/rotation.test.ts'
+const EXPLORED = 'test/proofs/explore/rotation.test.ts'
 
 test.for([
   ['L1', 'images are immutable; the group launches the new machines', REPLACE],

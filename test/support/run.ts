@@ -1,12 +1,10 @@
 /** Runs real programs and waits for conditions; what tests use instead of sleeping. */
 import { type ChildProcess, spawn } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 
 export const ROOT = join(import.meta.dirname, '..', '..')
 export const NODE = join(ROOT, 'node_modules', 'node', 'bin', 'node')
 export const KUBECTL = join(ROOT, '.cache', 'tools', 'kubectl')
-export const hasKubectl = existsSync(KUBECTL)
 
 export interface Result {
   readonly code: number

@@ -1,11 +1,10 @@
 /** `kobe up` beside a managed cluster of simulated kubelets, whose Nodes the test adds as its machines appear. */
-
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { NODES } from '../../src/api/builtin/node.ts'
 import { startSimulatedWorld } from '../../src/simulated-world/world.ts'
 import { FAST } from '../integration/simulated-world/sim.ts'
-import { HOST_KINDS } from './host-under-test.ts'
+import { EMBEDDED_HOST } from './host-under-test.ts'
 import { createTestKobe } from './kobe.ts'
 import { kubectl, NODE, ROOT, run } from './run.ts'
 import { say } from './say.ts'
@@ -14,7 +13,7 @@ export type SimulatedGuest = Awaited<ReturnType<typeof startSimulatedGuest>>
 
 /** Its kubeconfig is ./prod.yaml for the CLI. */
 export async function startSimulatedGuest(cleanup: AsyncDisposableStack) {
-  const server = cleanup.adopt(await HOST_KINDS[0]!.start(), (it) => it.stop())
+  const server = cleanup.adopt(await EMBEDDED_HOST.start(), (it) => it.stop())
   const client = server.client()
   const timings = { ...FAST, nodeGraceMs: 120_000 }
   const world = cleanup.adopt(await startSimulatedWorld({ client, nodes: 0, timings }), (it) => it.stop())

@@ -1,4 +1,5 @@
 /** What kubectl takes from its surroundings: proxies, the system's CAs, lists of kubeconfigs, renewed credentials. */
+
 import { once } from 'node:events'
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
@@ -10,7 +11,8 @@ import { afterAll, expect, it, onTestFinished } from 'vitest'
 import { parse } from 'yaml'
 import { createTestCertificates } from '../../../test/support/certificates.ts'
 import { kubeconfigText } from '../../../test/support/kubeconfig.ts'
-import { hasKubectl, KUBECTL, NODE, ok, run } from '../../../test/support/run.ts'
+import { needs } from '../../../test/support/needs.ts'
+import { KUBECTL, NODE, ok, run } from '../../../test/support/run.ts'
 import { sendJson, startScriptedServer } from '../../../test/support/scripted-server.ts'
 import { PODS } from '../../api/builtin/pod.ts'
 import { inClusterServer } from './in-cluster.ts'
@@ -111,7 +113,7 @@ it('runs an exec plugin once for many requests, and again after a 401', { timeou
   expect(JSON.parse(infos[0]!)).toEqual({ apiVersion, kind: 'ExecCredential', spec: { interactive: false } })
 })
 
-it.skipIf(!hasKubectl)('merges a list of kubeconfigs as kubectl does', { timeout: 60_000 }, async () => {
+it.runIf(needs('kubectl'))('merges a list of kubeconfigs as kubectl does', { timeout: 60_000 }, async () => {
   const server = await apiServer()
   file('b/ca.pem', certificates.ca)
   const paths = [

@@ -7,9 +7,10 @@ import { createAwsProvider } from '../../../src/providers/aws-autoscaling/aws-pr
 import type { ClusterTarget, Provider } from '../../../src/providers/provider.ts'
 import { scalingGroupContract } from '../../contract/scaling-group-contract.ts'
 import { createMemoryKube } from '../../support/memory-kube.ts'
-import { actionOf, hasMoto, type Moto, REGION, startMoto } from '../../support/moto.ts'
+import { actionOf, type Moto, REGION, startMoto } from '../../support/moto.ts'
+import { needs } from '../../support/needs.ts'
 
-describe.runIf(hasMoto)('provider awsAutoScaling (npm run e2e -- aws)', () => {
+describe.runIf(needs('moto'))('provider awsAutoScaling', () => {
   const cleanup = new AsyncDisposableStack()
   const client = createMemoryKube()
   const open = (clock = systemClock) => createAwsProvider({ client, clock }) as Required<Provider>

@@ -2,9 +2,10 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
-import { actionOf, hasMoto, type Moto, REGION, startMoto } from '../../support/moto.ts'
+import { actionOf, type Moto, REGION, startMoto } from '../../support/moto.ts'
+import { needs } from '../../support/needs.ts'
 import { repeat } from '../../support/real-nodes/machines.ts'
-import { eventually, hasKubectl, kubectl, ROOT } from '../../support/run.ts'
+import { eventually, kubectl, ROOT } from '../../support/run.ts'
 import { type SimulatedGuest, startSimulatedGuest } from '../../support/simulated-guest.ts'
 
 const GROUP = 'prod-workers'
@@ -13,7 +14,7 @@ const commands = (prefix: string) =>
   GUIDE.split('\n').flatMap((line) => (line.startsWith(prefix) ? line.replace(/^\w+ /, '') : []))
 const until = (what: string, check: () => unknown) => eventually(what, 120_000, async () => Boolean(await check()))
 
-describe.runIf(hasMoto && hasKubectl)('an Auto Scaling group (npm run e2e -- aws)', { timeout: 300_000 }, () => {
+describe.runIf(needs('kubectl', 'moto'))('an Auto Scaling group', { timeout: 300_000 }, () => {
   const cleanup = new AsyncDisposableStack()
   const joined = new Set<string>()
   let mayJoin = true

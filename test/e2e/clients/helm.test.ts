@@ -1,14 +1,14 @@
 /** The life of a release with an unmodified helm and its default flags: version 4 writes with server-side apply. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { hasKubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
 import { SERVER_KINDS, type Server } from '../kubectl/servers.ts'
-import { hasHelm, openWorkspace, succeed, type Workspace } from './workspace.ts'
+import { openWorkspace, succeed, type Workspace } from './workspace.ts'
 
 const NAMES = 'get deployment,service,configmap,secret,order -n shop -o name'
 const jsonPath = (of: string, path: string) => `get ${of} -n shop -o jsonpath={${path}}`
 
-describe.each(SERVER_KINDS)('helm against $name', ({ isMissing, start }) => {
-  describe.skipIf(isMissing || !hasHelm || !hasKubectl)('keeps a release', () => {
+describe.each(SERVER_KINDS)('helm against $name', ({ isReal, start }) => {
+  describe.runIf(needs('kubectl') && (!isReal || needs('controller-manager')))('keeps a release', () => {
     let server: Server
     let space: Workspace
     beforeAll(async () => {

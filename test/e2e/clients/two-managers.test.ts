@@ -1,6 +1,6 @@
 /** Two managers that write one object with `kubectl apply --server-side`: who owns what, who may change it, what goes with whom. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { hasKubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
 import { SERVER_KINDS, type Server } from '../kubectl/servers.ts'
 import { openWorkspace, succeed, type Workspace } from './workspace.ts'
 
@@ -38,8 +38,8 @@ interface Manager {
   readonly fieldsV1: { readonly 'f:spec': Record<string, unknown> }
 }
 
-describe.each(SERVER_KINDS)('two managers on $name', ({ isMissing, start }) => {
-  describe.skipIf(isMissing || !hasKubectl)('of one Deployment', () => {
+describe.each(SERVER_KINDS)('two managers on $name', ({ isReal, start }) => {
+  describe.runIf(needs('kubectl') && (!isReal || needs('controller-manager')))('of one Deployment', () => {
     let server: Server
     let space: Workspace
     beforeAll(async () => {

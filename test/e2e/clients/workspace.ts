@@ -1,12 +1,9 @@
-/** A directory with the kubeconfig of a server, and programs that are run with it as a user would. */
-import { existsSync } from 'node:fs'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { KUBECTL, type Result, ROOT, run } from '../../support/run.ts'
 
 const HELM = join(ROOT, '.cache', 'tools', 'helm')
-export const hasHelm = existsSync(HELM)
 
 export interface Workspace {
   kubectl(args: string, input?: string): Promise<Result>

@@ -3,10 +3,10 @@ import { createHmac } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, test } from 'vitest'
-import { assetsDir } from '../../../scripts/assets/kubernetes.ts'
 import { createTestCertificates } from '../../support/certificates.ts'
 import { createGuests, ETCD_ADDRESSES, sshKey } from '../../support/cloudstack-server/guests.ts'
 import { startFixture, testCleanup } from '../../support/cloudstack-server/provider-fixture.ts'
+import { needs } from '../../support/needs.ts'
 
 const PATIENT = { timeout: 50_000 }
 
@@ -28,7 +28,7 @@ async function setUp(count: number) {
   return { ...fixture, guests, cluster, vms, hosts, sshWith, members }
 }
 
-describe.skipIf(assetsDir() === undefined || !process.env['KOBE_E2E_LONG'])('a real etcd', () => {
+describe.runIf(needs('kubernetes'))('a real etcd', () => {
   test('C17: each member is asked, with a client certificate or over SSH', async () => {
     const { guests, vms, cluster, secret, sshWith, members } = await setUp(3)
     const etcd = await guests.startEtcd(vms)

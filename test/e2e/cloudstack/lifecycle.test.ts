@@ -2,10 +2,11 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { needs } from '../../support/needs.ts'
 import { KUBECTL, ROOT } from '../../support/run.ts'
-import { type CloudStackWorld, canRun, PATIENCE_MS, startWorld } from './world.ts'
+import { type CloudStackWorld, PATIENCE_MS, startWorld } from './world.ts'
 
-describe.runIf(canRun)('an ExternalManaged cluster', { timeout: 300_000 }, () => {
+describe.runIf(needs('kubectl', 'kubernetes', 'cs'))('an ExternalManaged cluster', { timeout: 300_000 }, () => {
   const cleanup = new AsyncDisposableStack()
   let world: CloudStackWorld
   beforeAll(async () => {

@@ -1,12 +1,12 @@
 /** The provider is only as well tested as the test CloudStack is faithful, so an outside client judges it. */
 import { expect, test } from 'vitest'
-import { CS, cs } from '../../support/cloudstack-server/cs.ts'
+import { cs } from '../../support/cloudstack-server/cs.ts'
 import { testCleanup } from '../../support/cloudstack-server/provider-fixture.ts'
 import { startCloudStack } from '../../support/cloudstack-server/server.ts'
 import { KEYS } from '../../support/cloudstack-server/signature.ts'
-import { isNamedRun } from '../first-hour/shell.ts'
+import { needs } from '../../support/needs.ts'
 
-test.runIf(CS && isNamedRun)('cs accepts the signature check, envelopes and jobs of the test CloudStack', async () => {
+test.runIf(needs('cs'))('cs accepts the signature check, envelopes and jobs of the test CloudStack', async () => {
   const { cloud, url } = await startCloudStack(testCleanup())
   const { id, name } = cloud.addVm(undefined, "a b*!'()+é/=")
   const call = async (...args: string[]) => (await cs({ url, ...KEYS }, ...args)).body

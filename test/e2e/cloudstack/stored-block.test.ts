@@ -6,6 +6,7 @@ import { installCustomResources } from '../../../src/kube/install-custom-resourc
 import { createCloudStackProvider } from '../../../src/providers/cloudstack/cloudstack-provider.ts'
 import { testCleanup } from '../../support/cloudstack-server/provider-fixture.ts'
 import { HOST_KINDS } from '../../support/host-under-test.ts'
+import { needs } from '../../support/needs.ts'
 
 const FREE_FORM = { type: 'object', 'x-kubernetes-preserve-unknown-fields': true }
 const cloudstack = {
@@ -16,33 +17,36 @@ const cloudstack = {
   ssh: 'yes',
 }
 
-describe.each(HOST_KINDS)('on $name', ({ start, isMissing, isReal }) => {
-  const isSkipped = isMissing || (isReal && !process.env['KOBE_E2E_LONG'])
-  test.skipIf(isSkipped)('a block stored under the free-form schema opens whole and stays writable', async () => {
-    const client = testCleanup()
-      .adopt(await start(), (host) => host.stop())
-      .client()
-    const current = customResourceDefinitions().filter(({ spec }) => spec.names.kind === 'ManagedCluster')
-    const older = JSON.parse(JSON.stringify(current, (key, value) => (key === 'cloudstack' ? FREE_FORM : value)))
-    await installCustomResources(client, older, systemClock)
-    const ref = { name: 'old', namespace: 'default' }
-    const nodeGroups = [{ name: 'workers', type: 'worker' }]
-    const spec = { connection: { inCluster: true }, provider: { type: 'cloudstack', cloudstack }, nodeGroups }
-    const object = { apiVersion: API_VERSION, kind: 'ManagedCluster', metadata: ref, spec }
-    await client.raw('POST', `/apis/${API_VERSION}/namespaces/default/managedclusters`, object)
-    await installCustomResources(client, current, systemClock)
-    const patch = (body: object, options = {}) => client.patch(MANAGED_CLUSTERS, ref, { type: 'merge', body }, options)
-    const badEdit = { spec: { provider: { cloudstack: { url: 1 } } } }
-    await expect.poll(() => patch(badEdit, { dryRun: true }).catch(String), { timeout: 20_000 }).toMatch(/url/)
+describe.each(HOST_KINDS)('on $name', ({ start, isReal }) => {
+  test.runIf(!isReal || needs('kubernetes'))(
+    'a block stored under the free-form schema opens whole and stays writable',
+    async () => {
+      const client = testCleanup()
+        .adopt(await start(), (host) => host.stop())
+        .client()
+      const current = customResourceDefinitions().filter(({ spec }) => spec.names.kind === 'ManagedCluster')
+      const older = JSON.parse(JSON.stringify(current, (key, value) => (key === 'cloudstack' ? FREE_FORM : value)))
+      await installCustomResources(client, older, systemClock)
+      const ref = { name: 'old', namespace: 'default' }
+      const nodeGroups = [{ name: 'workers', type: 'worker' }]
+      const spec = { connection: { inCluster: true }, provider: { type: 'cloudstack', cloudstack }, nodeGroups }
+      const object = { apiVersion: API_VERSION, kind: 'ManagedCluster', metadata: ref, spec }
+      await client.raw('POST', `/apis/${API_VERSION}/namespaces/default/managedclusters`, object)
+      await installCustomResources(client, current, systemClock)
+      const patch = (body: object, options = {}) =>
+        client.patch(MANAGED_CLUSTERS, ref, { type: 'merge', body }, options)
+      const badEdit = { spec: { provider: { cloudstack: { url: 1 } } } }
+      await expect.poll(() => patch(badEdit, { dryRun: true }).catch(String), { timeout: 20_000 }).toMatch(/url/)
 
-    await patch({ status: { state: 'Created' } }, { subresource: 'status' })
-    const { provider } = (await patch({ spec: { nodeTimeout: '1h' } })).spec
-    expect(provider.cloudstack).toMatchObject(cloudstack)
-    const listing = createCloudStackProvider({ client, clock: systemClock }).listMachines({
-      ...ref,
-      uid: '',
-      config: provider,
-    })
-    await expect(listing).rejects.toThrow(/url is required.*endpoint is not a known field/)
-  })
+      await patch({ status: { state: 'Created' } }, { subresource: 'status' })
+      const { provider } = (await patch({ spec: { nodeTimeout: '1h' } })).spec
+      expect(provider.cloudstack).toMatchObject(cloudstack)
+      const listing = createCloudStackProvider({ client, clock: systemClock }).listMachines({
+        ...ref,
+        uid: '',
+        config: provider,
+      })
+      await expect(listing).rejects.toThrow(/url is required.*endpoint is not a known field/)
+    },
+  )
 })

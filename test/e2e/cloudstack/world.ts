@@ -4,7 +4,6 @@
  */
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import { assetsDir } from '../../../scripts/assets/kubernetes.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { createKubeClient } from '../../../src/kube/client/kube-client.ts'
 import { newRecord } from '../../../src/providers/simulated/machine-life.ts'
@@ -15,14 +14,13 @@ import { CS, cs } from '../../support/cloudstack-server/cs.ts'
 import { createGuests, ETCD_ADDRESSES } from '../../support/cloudstack-server/guests.ts'
 import { startCloudStack } from '../../support/cloudstack-server/server.ts'
 import { KEYS } from '../../support/cloudstack-server/signature.ts'
-import { HOST_KINDS } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
 import { createTestKobe } from '../../support/kobe.ts'
 import type { RealCluster } from '../../support/real-cluster.ts'
-import { eventually, hasKubectl, kubectl, ROOT } from '../../support/run.ts'
+import { eventually, kubectl, ROOT } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
-import { isNamedRun, shellOk } from '../first-hour/shell.ts'
+import { shellOk } from '../first-hour/shell.ts'
 
-export const canRun = isNamedRun && hasKubectl && CS !== undefined && assetsDir() !== undefined
 export const PATIENCE_MS = 600_000
 export const WORKERS = ['node1', 'node2', 'node3']
 export type CloudStackWorld = Awaited<ReturnType<typeof startWorld>>
@@ -31,7 +29,7 @@ async function startVms(cleanup: AsyncDisposableStack, type: TestCluster['cluste
   const { cloud, url } = await startCloudStack(cleanup)
   const guests = await createGuests(cleanup)
   const kubeconfigPath = real?.kubeconfigPath ?? join(guests.dir, 'kubeconfig')
-  if (!real) writeFileSync(kubeconfigPath, cleanup.adopt(await HOST_KINDS[0]!.start(), (it) => it.stop()).kubeconfig)
+  if (!real) writeFileSync(kubeconfigPath, cleanup.adopt(await EMBEDDED_HOST.start(), (it) => it.stop()).kubeconfig)
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath }), (it) => it.close())
   const timings = { bootDelayMs: 100, nodeReadyDelayMs: 50 }
   cleanup.adopt(await startSimulatedWorld({ client, nodes: 0, controllers: ['machine'], timings }), (it) => it.stop())

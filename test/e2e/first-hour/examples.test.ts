@@ -3,8 +3,9 @@ import { readdirSync, readFileSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { hasKubectl, NODE, ok, ROOT } from '../../support/run.ts'
-import { isNamedRun, shellOk } from './shell.ts'
+import { needs } from '../../support/needs.ts'
+import { NODE, ok, ROOT } from '../../support/run.ts'
+import { shellOk } from './shell.ts'
 
 const EXAMPLES = join(ROOT, 'examples')
 const read = (name: string) => readFileSync(join(EXAMPLES, name), 'utf8')
@@ -16,7 +17,7 @@ test.each(PROGRAMS)('the libraries guide prints %s unchanged', (name) => {
   expect(readFileSync(join(ROOT, 'docs/guides/libraries.md'), 'utf8')).toContain(read(name))
 })
 
-describe.runIf(hasKubectl && isNamedRun)('examples', { timeout: 400_000 }, () => {
+describe.runIf(needs('kubectl'))('examples', { timeout: 400_000 }, () => {
   let kobe: TestKobe
   beforeAll(async () => {
     kobe = createTestKobe()

@@ -2,10 +2,11 @@ import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { eventually, NODE, ROOT, run, start } from '../../support/run.ts'
-import { isNamedRun, shell, shellOk } from './shell.ts'
+import { shell, shellOk } from './shell.ts'
 
-const canMount = process.getuid?.() === 0 && process.platform === 'linux' && !ON_REAL_HOST
+const canMount = needs('root') && !ON_REAL_HOST
 
 let kobe: TestKobe
 beforeEach(() => {
@@ -38,7 +39,7 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await expectNoProcess()
   })
 
-  test.runIf(isNamedRun)('filled later: kobe up reports it, stops cleanly and keeps the lease', async () => {
+  test('filled later: kobe up reports it, stops cleanly and keeps the lease', async () => {
     await mount('32m')
     const running = await kobe.up()
     await shellOk(kobe, 'kobe lease ci-small --kubeconfig k; kubectl --kubeconfig k create namespace kept')
@@ -53,7 +54,7 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await eventually('the cluster is back', 30_000, () => shellOk(kobe, 'kubectl --kubeconfig k get namespace kept'))
   })
 
-  test.runIf(isNamedRun)('filled during the start: kobe up ends with the cause', async () => {
+  test('filled during the start: kobe up ends with the cause', async () => {
     await mount('32m')
     // The log is as good as full from its first line, so unwritten lines are pending at the end.
     await shellOk(kobe, 'ln -s /dev/full .kobe/operator.log')
@@ -66,7 +67,7 @@ describe.skipIf(!canMount)('a tmpfs as the state directory', () => {
     await expectNoProcess()
   })
 
-  test.runIf(isNamedRun)('full after a crash: kobe down stops every process', async () => {
+  test('full after a crash: kobe down stops every process', async () => {
     await mount('32m')
     const running = await kobe.up()
     running.child.kill('SIGKILL')

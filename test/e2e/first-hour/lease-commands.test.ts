@@ -2,10 +2,11 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, NODE, ROOT, start } from '../../support/run.ts'
-import { isNamedRun, shell, shellOk } from './shell.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl, NODE, ROOT, start } from '../../support/run.ts'
+import { shell, shellOk } from './shell.ts'
 
-describe.skipIf(!hasKubectl)('lease commands', () => {
+describe.runIf(needs('kubectl'))('lease commands', () => {
   let kobe: TestKobe
   beforeAll(async () => {
     kobe = createTestKobe()
@@ -54,7 +55,7 @@ describe.skipIf(!hasKubectl)('lease commands', () => {
     await noLeases()
   })
 
-  test.runIf(isNamedRun)('a stalled pool ends lease and with-lease, and no request is left', async () => {
+  test('a stalled pool ends lease and with-lease, and no request is left', async () => {
     await applyPool('no-dns', { size: 1, readinessGates: [{ type: 'DNSHealthy' }] })
     const stderr = expect.stringMatching(/pool no-dns is stalled.*\n.*DNSHealthy/)
     expect(await shell(kobe, 'kobe lease no-dns --wait-timeout 30s')).toMatchObject({ code: 8, stderr })
@@ -62,7 +63,7 @@ describe.skipIf(!hasKubectl)('lease commands', () => {
     await noLeases()
   })
 
-  test.runIf(isNamedRun)('a wait in a log is one line, in minutes, with the deadline and a way to resume', async () => {
+  test('a wait in a log is one line, in minutes, with the deadline and a way to resume', async () => {
     await applyPool('single', { ttl: '55m', scaling: { minReady: 1, maxClusters: 1, queueTimeout: '5m' } })
     await shellOk(kobe, 'kobe lease single --name first')
     const { code, stderr } = await shell(kobe, 'kobe lease single --wait-timeout 7s')

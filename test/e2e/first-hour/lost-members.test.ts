@@ -1,13 +1,13 @@
 /** Members that hang, or whose state folder is lost, under an operator whose objects live in another cluster. */
-
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { probeTimeoutMs } from '../../../src/backends/embedded/lifecycle/health-probe.ts'
 import { PROBE_FRESH_MS } from '../../../src/core/lease/queue-view.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { startWorldHost, type WorldHost } from '../../support/operator-world.ts'
-import { eventually, hasKubectl, kubectl, type Running } from '../../support/run.ts'
+import { eventually, kubectl, type Running } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 interface Lease {
@@ -15,7 +15,7 @@ interface Lease {
   kubeconfigPath: string
 }
 
-describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('embedded members', () => {
+describe.runIf(needs('kubectl'))('embedded members', () => {
   let server: WorldHost
   let kobe: TestKobe
   /** Another operator with its own state folder. Its folder also holds the kubeconfig of the host. */

@@ -4,7 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { hasKubectl, kubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { kubectl } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 let kobe: TestKobe
@@ -143,7 +144,7 @@ const CAUSES: readonly Cause[] = [
   },
 ]
 
-describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('a pool that waits or fails', () => {
+describe.runIf(needs('kubectl'))('a pool that waits or fails', () => {
   beforeAll(async () => {
     kobe = createTestKobe()
     await kobe.up()

@@ -8,13 +8,13 @@ import { pipeline } from 'node:stream'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { createPki } from '../../../src/control-plane/index.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { hasKubectl } from '../../support/run.ts'
-import { isNamedRun, shell, shellOk } from './shell.ts'
+import { needs } from '../../support/needs.ts'
+import { shell, shellOk } from './shell.ts'
 
 const PUBLIC_URL = 'https://kobe.test'
 const USE = 'kobe with-lease ci-small -- kubectl get namespace default'
 
-describe.runIf(hasKubectl && isNamedRun)('a public URL', () => {
+describe.runIf(needs('kubectl'))('a public URL', () => {
   let kobe: TestKobe
   const state = (file: string) => JSON.parse(readFileSync(join(kobe.stateDir, file), 'utf8'))
   const proxy = createServer(({ url }, response) => response.end(JSON.stringify({ version: `proxied ${url}` })))

@@ -4,9 +4,6 @@ import type { TestKobe } from '../../support/kobe.ts'
 import { KUBECTL, type Result, ROOT, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
-/** The slow tests run only by name: `npm run e2e -- first-hour`. */
-export const isNamedRun = process.env['KOBE_E2E_LONG'] === '1'
-
 export const TOOL_PATH = [join(ROOT, 'node_modules', '.bin'), dirname(KUBECTL), process.env['PATH']].join(delimiter)
 
 export async function shell(kobe: TestKobe, script: string, env: Record<string, string> = {}): Promise<Result> {

@@ -8,10 +8,11 @@ import { ADMIN_RULE } from '../../../src/up/seed.ts'
 import { KOBE_VERSION } from '../../../src/version.ts'
 import { CHART, deployChart, helm, NAMESPACE } from '../../support/helm.ts'
 import { createTestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { eventually, kubectl, ROOT } from '../../support/run.ts'
 import { shellOk } from '../first-hour/shell.ts'
-import { canInstall, commandsUnder, guideEnvironment, openCrd } from './support.ts'
+import { commandsUnder, guideEnvironment, openCrd } from './support.ts'
 
 const read = (file: string) => parse(readFileSync(join(CHART, file), 'utf8'))
 const DEFAULTS = read('values.yaml')
@@ -36,7 +37,7 @@ test('the chart has the version of Kobe, and its admin the rights of the local o
   expect(DEFAULTS.admin.rules).toEqual([ADMIN_RULE])
 })
 
-describe.runIf(canInstall)('the chart on a real API server', () => {
+describe.runIf(needs('kubectl', 'kubernetes'))('the chart on a real API server', () => {
   let host: RealPair
   const ask = (line: string, input = '') => kubectl(host.kubeconfigPath, line.split(' '), input ? { input } : {})
   const render = (...args: string[]) => helm(host.kubeconfigPath, 'template', 'kobe', CHART, ...args)

@@ -1,5 +1,4 @@
 /** The shared storages of diagnostics: Secrets on a real API server, and S3 on MinIO. */
-
 import { randomBytes } from 'node:crypto'
 import { text } from 'node:stream/consumers'
 import type { S3 } from '@aws-sdk/client-s3'
@@ -10,13 +9,13 @@ import { silentLog } from '../../../src/kube/log.ts'
 import { openDiagnostics } from '../../../src/operator/diagnostics/open-diagnostics.ts'
 import { readServing } from '../../../src/operator/start/serving-config.ts'
 import { FakeClock } from '../../support/fake-clock.ts'
+import { needs } from '../../support/needs.ts'
 import { startRealPair } from '../../support/real-pair.ts'
 import { BUCKET as Bucket, S3_ENVIRONMENT, startMinio } from './neighbors.ts'
-import { canInstall } from './support.ts'
 
 const namespace = 'default'
 
-describe.runIf(canInstall)('diagnostics that replicas share', () => {
+describe.runIf(needs('kubectl', 'kubernetes'))('diagnostics that replicas share', () => {
   let client: ClosableKubeClient
   let endpoint: string
   let s3: S3

@@ -8,13 +8,14 @@ import { type ClosableKubeClient, createKubeClient } from '../../../src/kube/cli
 import { secretText } from '../../../src/kube/secret-data.ts'
 import { issueFrom, isUsable } from '../../../src/operator/tls/serving-certificate.ts'
 import { deployChart, NAMESPACE, startReplica } from '../../support/helm.ts'
+import { needs } from '../../support/needs.ts'
 import { type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { eventually } from '../../support/run.ts'
-import { type AdminTarget, callApi, canInstall } from './support.ts'
+import { type AdminTarget, callApi } from './support.ts'
 
 const PUBLIC = 'kobe.example.com'
 
-describe.runIf(canInstall)('stateless replicas', () => {
+describe.runIf(needs('kubectl', 'kubernetes'))('stateless replicas', () => {
   let host: RealPair
   let client: ClosableKubeClient
   beforeAll(async () => {

@@ -2,12 +2,7 @@ import { readFileSync } from 'node:fs'
 import { type RequestOptions, request } from 'node:https'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
-import { hasRealPair } from '../../support/real-pair.ts'
-import { hasKubectl, ROOT } from '../../support/run.ts'
-import { isNamedRun } from '../first-hour/shell.ts'
-
-/** These suites run by name (`npm run e2e -- install`). */
-export const canInstall = isNamedRun && hasRealPair && hasKubectl
+import { ROOT } from '../../support/run.ts'
 
 /** The commands under a heading of a guide. */
 export function commandsUnder(guide: string, heading: string): string {

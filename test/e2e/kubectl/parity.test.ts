@@ -4,7 +4,8 @@
  */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { ON_REAL_HOST } from '../../support/kobe.ts'
-import { hasKubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { hasRecordedPair } from '../../support/real-pair.ts'
 import { type Outcome, openStage, type Stage } from './play.ts'
 import { readRecording } from './recording.ts'
 import { RECORDED_KIND, SERVER_KINDS, type Server } from './servers.ts'
@@ -16,8 +17,8 @@ const PLAY_TIMEOUT_MS = 600_000
 /** All commands against the real server too only where it is asked for (`npm run e2e -- --host real`): they take a minute. */
 const KINDS = [...SERVER_KINDS.filter(({ isReal }) => !isReal), ...(ON_REAL_HOST ? [RECORDED_KIND] : [])]
 
-describe.each(KINDS)('kubectl against $name', ({ isReal, isMissing, start }) => {
-  describe.skipIf(isMissing || !hasKubectl)('prints what it prints against a real one', () => {
+describe.each(KINDS)('kubectl against $name', ({ isReal, start }) => {
+  describe.runIf(needs('kubectl') && (!isReal || hasRecordedPair))('prints what it prints against a real one', () => {
     let server: Server
     let stage: Stage
     let outcomes: ReadonlyMap<string, readonly Outcome[]>
@@ -53,7 +54,6 @@ interface Answers {
 function judge(step: Step, { isReal, outcome, recorded }: Answers): void {
   expect(outcome).toBeDefined()
   expect(recorded?.run).toBe(step.run)
-  if (!isReal && step.waiting !== undefined) return
   if (!isReal && step.differs !== undefined) expect(outcome, `no longer differs: ${step.differs}`).not.toEqual(recorded)
   else expect(outcome).toEqual(recorded)
 }

@@ -3,7 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'
-import { hasRealPair, hasRecordedPair, type RealPairOptions, startRealPair } from '../../support/real-pair.ts'
+import { type RealPairOptions, startRealPair } from '../../support/real-pair.ts'
 import { kubectl, start } from '../../support/run.ts'
 
 export interface Server {
@@ -15,25 +15,18 @@ export interface Server {
 export interface ServerKind {
   readonly name: string
   readonly isReal: boolean
-  readonly isMissing: boolean
   start(): Promise<Server>
 }
 
 export const SERVER_KINDS: readonly ServerKind[] = [
-  { name: 'the embedded control plane', isReal: false, isMissing: false, start: startEmbedded },
-  {
-    name: `a real kube-apiserver${hasRealPair ? '' : ' (skipped: run `npm run assets`)'}`,
-    isReal: true,
-    isMissing: !hasRealPair,
-    start: () => startReal(),
-  },
+  { name: 'the embedded control plane', isReal: false, start: startEmbedded },
+  { name: 'a real kube-apiserver', isReal: true, start: () => startReal() },
 ]
 
 /** The version whose answers are recorded. */
 export const RECORDED_KIND: ServerKind = {
-  name: `the recorded kube-apiserver${hasRecordedPair ? '' : ' (skipped: run `npm run assets -- source`)'}`,
+  name: 'the recorded kube-apiserver',
   isReal: true,
-  isMissing: !hasRecordedPair,
   start: () => startReal({ recorded: true }),
 }
 

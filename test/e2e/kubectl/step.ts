@@ -16,8 +16,6 @@ export interface Step {
   readonly unordered?: boolean
   /** Why our answer is another one, as the reference of differences tells. A test sees that it still is. */
   readonly differs?: string
-  /** What is missing before the answer can be compared; until then the command is only run. */
-  readonly waiting?: string
 }
 
 export type StepOptions = Omit<Step, 'run'>

@@ -6,10 +6,10 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestCertificates } from '../../support/certificates.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
 import { kubeconfigText } from '../../support/kubeconfig.ts'
-import { eventually, hasKubectl, kubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl } from '../../support/run.ts'
 import { type ScriptedServer, sendStatus, startScriptedServer } from '../../support/scripted-server.ts'
 
-const LONG = process.env['KOBE_E2E_LONG'] === '1'
 const API_VERSION = 'kobe.kunobi.ninja/v1alpha1'
 const GROUPS = [{ name: 'workers', type: 'worker' }]
 
@@ -37,7 +37,7 @@ const TEAM_POLICY = {
   },
 }
 
-describe.skipIf(!hasKubectl || !LONG)("the caller's authority", () => {
+describe.runIf(needs('kubectl'))("the caller's authority", () => {
   let kobe: TestKobe
   let secure: ScriptedServer
   let plain: ScriptedServer

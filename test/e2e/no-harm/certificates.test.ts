@@ -11,10 +11,11 @@ import { certificatesIn } from '../../../src/operator/tls/authority/authority.ts
 import { issueFrom, isUsable } from '../../../src/operator/tls/serving-certificate.ts'
 import { deployChart, NAMESPACE, startReplica } from '../../support/helm.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { startRealPair } from '../../support/real-pair.ts'
-import { eventually, hasKubectl, kubectl } from '../../support/run.ts'
-import { isNamedRun, shellOk } from '../first-hour/shell.ts'
-import { callApi, canInstall, commandsUnder } from '../install/support.ts'
+import { eventually, kubectl } from '../../support/run.ts'
+import { shellOk } from '../first-hour/shell.ts'
+import { callApi, commandsUnder } from '../install/support.ts'
 
 const DAY_MS = 86_400_000
 const soon = <T>(what: string, check: () => Promise<T | false>) => eventually(what, 60_000, check)
@@ -37,7 +38,7 @@ function get(kobe: TestKobe, path: string, ca: string): Promise<string> {
 const daysLeft = (metrics: string, certificate: string): number =>
   Math.round(Number(metrics.split(`remaining_seconds{certificate="${certificate}"} `)[1]?.split('\n')[0]) / 86_400)
 
-describe.runIf(isNamedRun && hasKubectl)('kobe up', { timeout: 240_000 }, () => {
+describe.runIf(needs('kubectl'))('kobe up', { timeout: 240_000 }, () => {
   test('a serving certificate that ends is renewed without a restart, from the same CA', async () => {
     const kobe = newKobe()
     // The clock of `kobe up` is a year and a day behind until it gets the signal.
@@ -96,50 +97,54 @@ describe.runIf(isNamedRun && hasKubectl)('kobe up', { timeout: 240_000 }, () => 
   })
 })
 
-test.runIf(canInstall)('two stateless replicas replace their CA together', { timeout: 400_000 }, async () => {
-  const host = await startRealPair()
-  const client = createKubeClient({ kubeconfigPath: host.kubeconfigPath })
-  onTestFinished(() => host.stop().finally(() => client.close()))
-  const name = 'kobe.example.com'
-  await deployChart(host.kubeconfigPath, `publicUrl=https://${name}`, 'ingress.enabled=true')
-  const replicas = await Promise.all([1, 2].map(() => startReplica(host)))
-  for (const { stop } of replicas) onTestFinished(stop)
-  const ports = await Promise.all(replicas.map((replica) => replica.serving()))
-  const ref = (name: string) => ({ namespace: NAMESPACE, name })
-  const value = async (name: string, key: string) => secretText(await client.get(SECRETS, ref(name)), key) ?? ''
-  const edit = (stringData: object) => client.patch(SECRETS, ref('kobe-ca'), { type: 'merge', body: { stringData } })
-  const connect = (ca: string) =>
-    Promise.all(ports.map((port) => callApi({ host: '127.0.0.1', port, name, path: '/metrics', token: '', ca })))
-  const log = () => replicas.map((replica) => replica.output()).join('')
-  const published = (ca: string) =>
-    soon('every copy follows the Secret', async () => {
-      const [cert, key] = [await value('kobe-ingress-tls', 'tls.crt'), await value('kobe-ingress-tls', 'tls.key')]
-      const copies = [
-        (await client.get(CONFIG_MAPS, ref('kobe-client'))).data?.['ca.crt'],
-        JSON.parse(await value('kobe-admin', 'config.json')).targets.kobe.ca_data,
-        await value('kobe-ingress-tls', 'ca.crt'),
-      ]
-      return copies.every((copy) => copy === ca) && isUsable({ ca, cert, key }, [name], Date.now())
+test.runIf(needs('kubectl', 'kubernetes'))(
+  'two stateless replicas replace their CA together',
+  { timeout: 400_000 },
+  async () => {
+    const host = await startRealPair()
+    const client = createKubeClient({ kubeconfigPath: host.kubeconfigPath })
+    onTestFinished(() => host.stop().finally(() => client.close()))
+    const name = 'kobe.example.com'
+    await deployChart(host.kubeconfigPath, `publicUrl=https://${name}`, 'ingress.enabled=true')
+    const replicas = await Promise.all([1, 2].map(() => startReplica(host)))
+    for (const { stop } of replicas) onTestFinished(stop)
+    const ports = await Promise.all(replicas.map((replica) => replica.serving()))
+    const ref = (name: string) => ({ namespace: NAMESPACE, name })
+    const value = async (name: string, key: string) => secretText(await client.get(SECRETS, ref(name)), key) ?? ''
+    const edit = (stringData: object) => client.patch(SECRETS, ref('kobe-ca'), { type: 'merge', body: { stringData } })
+    const connect = (ca: string) =>
+      Promise.all(ports.map((port) => callApi({ host: '127.0.0.1', port, name, path: '/metrics', token: '', ca })))
+    const log = () => replicas.map((replica) => replica.output()).join('')
+    const published = (ca: string) =>
+      soon('every copy follows the Secret', async () => {
+        const [cert, key] = [await value('kobe-ingress-tls', 'tls.crt'), await value('kobe-ingress-tls', 'tls.key')]
+        const copies = [
+          (await client.get(CONFIG_MAPS, ref('kobe-client'))).data?.['ca.crt'],
+          JSON.parse(await value('kobe-admin', 'config.json')).targets.kobe.ca_data,
+          await value('kobe-ingress-tls', 'ca.crt'),
+        ]
+        return copies.every((copy) => copy === ca) && isUsable({ ca, cert, key }, [name], Date.now())
+      })
+
+    const old = await value('kobe-ca', 'ca.crt')
+    await shellOk(newKobe(), commandsUnder('certificates.md', 'Replace the CA under'), {
+      KUBECONFIG: host.kubeconfigPath,
     })
+    await soon('the replacement is logged', async () => log().includes('Both CAs are trusted until'))
+    const [, next = ''] = certificatesIn(await value('kobe-ca', 'ca.crt'))
+    await published(old + next)
+    await soon('both count down', async () => (await connect(old)).every((metrics) => daysLeft(metrics, 'ca') === 30))
 
-  const old = await value('kobe-ca', 'ca.crt')
-  await shellOk(newKobe(), commandsUnder('certificates.md', 'Replace the CA under'), {
-    KUBECONFIG: host.kubeconfigPath,
-  })
-  await soon('the replacement is logged', async () => log().includes('Both CAs are trusted until'))
-  const [, next = ''] = certificatesIn(await value('kobe-ca', 'ca.crt'))
-  await published(old + next)
-  await soon('both count down', async () => (await connect(old)).every((metrics) => daysLeft(metrics, 'ca') === 30))
+    await edit({ rotate: '1s' })
+    await soon('both serve from the successor', async () => (await connect(old + next)) && connect(next))
+    await published(next)
 
-  await edit({ rotate: '1s' })
-  await soon('both serve from the successor', async () => (await connect(old + next)) && connect(next))
-  await published(next)
-
-  const expired = await createPki({ hosts: [], validDays: 0 })
-  await edit({ 'ca.crt': expired.caCert, 'ca.key': expired.caKey })
-  await soon('the expired CA is reported', async () => log().includes('because it has expired'))
-  const fresh = await value('kobe-ca', 'ca.crt')
-  await soon('both serve from a new CA', () => connect(fresh))
-  await client.delete(SECRETS, ref('kobe-ca'))
-  expect(await soon('the Secret is restored', () => value('kobe-ca', 'ca.crt'))).toBe(fresh)
-})
+    const expired = await createPki({ hosts: [], validDays: 0 })
+    await edit({ 'ca.crt': expired.caCert, 'ca.key': expired.caKey })
+    await soon('the expired CA is reported', async () => log().includes('because it has expired'))
+    const fresh = await value('kobe-ca', 'ca.crt')
+    await soon('both serve from a new CA', () => connect(fresh))
+    await client.delete(SECRETS, ref('kobe-ca'))
+    expect(await soon('the Secret is restored', () => value('kobe-ca', 'ca.crt'))).toBe(fresh)
+  },
+)

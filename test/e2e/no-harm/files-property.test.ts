@@ -8,7 +8,6 @@ import { decodeText } from '../../../src/base/text-encoding.ts'
 import { renderLeaseKubeconfig } from '../../../src/http/leases/lease-kubeconfig.ts'
 import { type CliBench, json, startCliBench } from '../../support/cli-bench.ts'
 import { OWN_KUBECONFIGS } from '../../support/own-kubeconfigs.ts'
-import { isNamedRun } from '../first-hour/shell.ts'
 
 const SEED = 20_261_225
 const USERS = ['ann', 'bob'] as const
@@ -91,7 +90,7 @@ function expectContent(now: Buffer, original: Buffer): void {
   expect(config.contexts.map(({ name }: { name: string }) => name)).toContain(config['current-context'])
 }
 
-test.runIf(isNamedRun)(`other content survives any sequence of commands (seed ${SEED})`, async () => {
+test(`other content survives any sequence of commands (seed ${SEED})`, async () => {
   const content = fc.constantFrom(...Object.values(OWN_KUBECONFIGS))
   const property = fc.asyncProperty(
     content,

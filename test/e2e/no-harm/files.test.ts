@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest'
 import { parse } from 'yaml'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { OWN_KUBECONFIGS } from '../../support/own-kubeconfigs.ts'
-import { eventually, hasKubectl, run } from '../../support/run.ts'
-import { isNamedRun, shell, shellOk } from '../first-hour/shell.ts'
+import { eventually, run } from '../../support/run.ts'
+import { shell, shellOk } from '../first-hour/shell.ts'
 
-const isRoot = process.getuid?.() === 0 && process.platform === 'linux'
 const OWN = OWN_KUBECONFIGS['by kubectl']
 const RUNNER = { KOBE_TOKEN: 'token-of-runner' }
 const OBJECTS = `
@@ -40,7 +40,7 @@ const write = (path: string, content: Buffer | string) => fs.writeFileSync(at(pa
 const sh = (script: string, env?: Record<string, string>) => shellOk(kobe, script, env)
 const utf16 = (text: string) => Buffer.from(`\ufeff${text.replaceAll('\n', '\r\n')}`, 'utf16le')
 
-describe.runIf(hasKubectl && isNamedRun)("users' files", () => {
+describe.runIf(needs('kubectl'))("users' files", () => {
   beforeAll(async () => {
     kobe = createTestKobe()
     await kobe.up(['--no-pool', '--memory', '--demo', 'nodes'])
@@ -150,7 +150,7 @@ describe.runIf(hasKubectl && isNamedRun)("users' files", () => {
     expect(await sh(script)).toContain('kube-system')
   })
 
-  test.runIf(isRoot)("links, owner, mode and bytes of someone else's files stay", async () => {
+  test.runIf(needs('root'))("links, owner, mode and bytes of someone else's files stay", async () => {
     const latin1 = Buffer.from('NAME=Zoë\n', 'latin1')
     write('real.env', latin1)
     write('real.kc', OWN)
@@ -162,21 +162,24 @@ describe.runIf(hasKubectl && isNamedRun)("users' files", () => {
     expect(read('real.kc')).toEqual(OWN)
   })
 
-  test.runIf(isRoot)('on a full disk a lease fails and changes nothing, and a release still cleans up', async () => {
-    await sh('mkdir small; mount -t tmpfs -o size=64k tmpfs small')
-    onTestFinished(async () => {
-      await run('umount', ['-l', at('small')])
-    })
-    const fullPage = `${OWN}${'#'.repeat(4000 - OWN.length)}\n`
-    write('small/full', fullPage)
-    write('small/early', OWN)
-    await sh('kobe lease p --name early --kubeconfig small/early; cat /dev/zero > small/filler || true')
-    const { code, stderr } = await shell(kobe, 'kobe lease p --kubeconfig small/full')
-    expect([code, stderr]).toEqual([1, expect.stringMatching(/cancelled.*ENOSPC.*free some disk space/s)])
-    await sh('kobe release early')
-    expect([read('small/full').toString(), read('small/early')]).toEqual([fullPage, OWN])
-    expect(fs.readdirSync(at('small'))).toEqual(['early', 'filler', 'full'])
-  })
+  test.runIf(needs('root'))(
+    'on a full disk a lease fails and changes nothing, and a release still cleans up',
+    async () => {
+      await sh('mkdir small; mount -t tmpfs -o size=64k tmpfs small')
+      onTestFinished(async () => {
+        await run('umount', ['-l', at('small')])
+      })
+      const fullPage = `${OWN}${'#'.repeat(4000 - OWN.length)}\n`
+      write('small/full', fullPage)
+      write('small/early', OWN)
+      await sh('kobe lease p --name early --kubeconfig small/early; cat /dev/zero > small/filler || true')
+      const { code, stderr } = await shell(kobe, 'kobe lease p --kubeconfig small/full')
+      expect([code, stderr]).toEqual([1, expect.stringMatching(/cancelled.*ENOSPC.*free some disk space/s)])
+      await sh('kobe release early')
+      expect([read('small/full').toString(), read('small/early')]).toEqual([fullPage, OWN])
+      expect(fs.readdirSync(at('small'))).toEqual(['early', 'filler', 'full'])
+    },
+  )
 
   test('control characters in a stored value do not reach the terminal', async () => {
     await eventually('the cluster is known', 60_000, () =>

@@ -4,12 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { leaseCluster } from '../../../src/client/index.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, NODE, ROOT, start } from '../../support/run.ts'
-import { isNamedRun, shell } from '../first-hour/shell.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, NODE, ROOT, start } from '../../support/run.ts'
+import { shell } from '../first-hour/shell.ts'
 
 const LOST = /why: .*is lost: its files are gone/
 
-describe.runIf(hasKubectl && isNamedRun)('the verdict of a job', () => {
+describe.runIf(needs('kubectl'))('the verdict of a job', () => {
   let kobe: TestKobe
   beforeAll(async () => {
     kobe = createTestKobe()

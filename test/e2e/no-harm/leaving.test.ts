@@ -2,10 +2,11 @@
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
+import { needs } from '../../support/needs.ts'
 import { eventually, KUBECTL, kubectl, NODE, ROOT, run, start } from '../../support/run.ts'
-import { type SharedServer, SKIPPED, startSharedServer } from './shared-server.ts'
+import { type SharedServer, startSharedServer } from './shared-server.ts'
 
-describe.skipIf(SKIPPED)("somebody else's lease", { timeout: 120_000 }, () => {
+describe.runIf(needs('kubectl'))("somebody else's lease", { timeout: 120_000 }, () => {
   let server: SharedServer
   beforeAll(async () => {
     server = await startSharedServer()

@@ -9,8 +9,9 @@ import { findCondition } from '../../../src/api/v1alpha1/conditions.ts'
 import { CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { namespace, type PlayedHost, startPlayedHost } from '../../support/played-k3s-host.ts'
-import { eventually, hasKubectl, KUBECTL, kubectl, run } from '../../support/run.ts'
+import { eventually, KUBECTL, kubectl, run } from '../../support/run.ts'
 
 interface Lease {
   id: string
@@ -22,7 +23,7 @@ const POLL = { timeout: 60_000, interval: 250 }
 const EMBEDDED = { backend: { type: 'embedded' } }
 const K3S = { backend: { type: 'k3s' }, readinessGates: [{ type: 'AddonsReady' }] }
 
-describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('a lease', { timeout: 180_000 }, () => {
+describe.runIf(needs('kubectl'))('a lease', { timeout: 180_000 }, () => {
   let played: PlayedHost
   let kobe: TestKobe
   let files: TestKobe

@@ -4,11 +4,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http'
 import { request } from 'node:https'
 import { join } from 'node:path'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, type Result } from '../../support/run.ts'
-import { say } from '../../support/say.ts'
-
-export const SKIPPED = !hasKubectl || process.env['KOBE_E2E_LONG'] === undefined
-if (SKIPPED) say('skipped: run `npm run e2e -- no-harm`, with kubectl in .cache/tools')
+import { eventually, kubectl, type Result } from '../../support/run.ts'
 
 export interface Lease {
   readonly id: string

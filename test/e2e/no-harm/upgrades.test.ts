@@ -6,12 +6,13 @@ import { parseAllDocuments } from 'yaml'
 import { ADMIN_RULE } from '../../../src/up/seed.ts'
 import { CHART, deployChart, helm, NAMESPACE, startReplica } from '../../support/helm.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { hasControllerManager, startRealPair } from '../../support/real-pair.ts'
-import { eventually, hasKubectl, kubectl, ROOT } from '../../support/run.ts'
-import { isNamedRun, shellOk } from '../first-hour/shell.ts'
-import { canInstall, commandsUnder, guideEnvironment } from '../install/support.ts'
+import { needs } from '../../support/needs.ts'
+import { startRealPair } from '../../support/real-pair.ts'
+import { eventually, kubectl, ROOT } from '../../support/run.ts'
+import { shellOk } from '../first-hour/shell.ts'
+import { commandsUnder, guideEnvironment } from '../install/support.ts'
 
-describe.runIf(isNamedRun && hasKubectl)('a running Kobe', () => {
+describe.runIf(needs('kubectl'))('a running Kobe', () => {
   let kobe: TestKobe
   beforeAll(async () => {
     kobe = createTestKobe()
@@ -48,7 +49,7 @@ describe.runIf(isNamedRun && hasKubectl)('a running Kobe', () => {
   })
 })
 
-describe.runIf(canInstall)('the chart', () => {
+describe.runIf(needs('kubectl', 'kubernetes'))('the chart', () => {
   test('everything that Helm keeps is also kept from pruning by Argo CD', async () => {
     const kept = async (values: string): Promise<string[]> => {
       const rendered = await helm('/dev/null', 'template', 'kobe', CHART, `--set=image.repository=kobe,${values}`)
@@ -83,7 +84,7 @@ describe.runIf(canInstall)('the chart', () => {
     expect(await rendered({ ...previous, pools: ['ci'] })).not.toHaveProperty('leases')
   })
 
-  test.runIf(hasControllerManager)(
+  test.runIf(needs('controller-manager'))(
     'after its namespace was deleted, the recovery removes the members and allows a new install',
     { timeout: 500_000 },
     async () => {

@@ -4,10 +4,9 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, kubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
-
-if (!hasKubectl) say('skipped: there is no kubectl in .cache/tools')
 
 const TEAM = `
     - match: { claim: sub, value: web }
@@ -42,7 +41,7 @@ spec:
   cluster: { version: v1.36.3 }
 `
 
-describe.skipIf(!hasKubectl)('a policy that changes', () => {
+describe.runIf(needs('kubectl'))('a policy that changes', () => {
   let kobe: TestKobe
   beforeAll(async () => {
     kobe = createTestKobe()

@@ -5,11 +5,9 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { renderAdminKubeconfig } from '../../../src/backends/embedded/admin-kubeconfig.ts'
 import { startTestServer } from '../../integration/control-plane/harness.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, NODE, ROOT, type Running, start } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl, NODE, ROOT, type Running, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
-
-const LONG = process.env['KOBE_E2E_LONG'] !== undefined
-if (!LONG) say('skipped: run `npm run e2e -- no-loss` for damaged storage')
 
 /** Flips one bit wherever the text is stored. */
 function flip(stateDir: string, text: string): void {
@@ -32,7 +30,7 @@ function interrupt({ child, exited }: Running): Promise<number> {
   return exited
 }
 
-describe.skipIf(!hasKubectl || !LONG || ON_REAL_HOST)('a state folder with damaged bytes', () => {
+describe.runIf(needs('kubectl') && !ON_REAL_HOST)('a state folder with damaged bytes', () => {
   let kobe: TestKobe
   let up: Running
   let damaged: { id: string; kubeconfigPath: string }

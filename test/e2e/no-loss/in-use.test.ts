@@ -1,19 +1,18 @@
 /** Leases with `--idle-timeout`, as people work with them: a cluster that is used stays, one that nobody uses goes. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { eventually, hasKubectl, KUBECTL, kubectl, type Running, start } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, KUBECTL, kubectl, type Running, start } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
-/** Twenty seconds, used for a minute, under `npm run e2e -- no-loss/in-use`; in the suite of everything the shortest story. */
-const LONG = process.env['KOBE_E2E_LONG'] === '1'
-const IDLE_SECONDS = LONG ? 20 : 6
+const IDLE_SECONDS = 20
 
 interface Lease {
   id: string
   kubeconfigPath: string
 }
 
-describe.skipIf(!hasKubectl)('a lease with an idle timeout', () => {
+describe.runIf(needs('kubectl'))('a lease with an idle timeout', () => {
   let kobe: TestKobe
   let running: Running
   beforeAll(async () => {
@@ -59,14 +58,14 @@ describe.skipIf(!hasKubectl)('a lease with an idle timeout', () => {
 
   test('lives while kubectl is run, and while a watch is open; without use it ends', async () => {
     const used = await lease()
-    const stop = working(used, LONG ? 5 : 0.5)
+    const stop = working(used, 5)
     const watched = await lease()
     const watch = watching(watched)
     // It is younger than the two, so when it goes they have lived for longer than their idle timeout.
     const unused = await lease()
     expect(await kobe.cliOk('list')).toMatch(new RegExp(`${unused.id} .*, ${IDLE_SECONDS}s unused`))
     await untilIdle(unused)
-    if (LONG) await seconds(40)
+    await seconds(40)
     say(
       `${unused.id} went; kubectl was run ${(await stop()).count} times on ${used.id}, the watch of ${watched.id} is open`,
     )
@@ -76,23 +75,20 @@ describe.skipIf(!hasKubectl)('a lease with an idle timeout', () => {
     await watch.exited
   })
 
-  test.runIf(LONG)(
-    'outlives an operator that is killed and away for longer, and ends when its work is done',
-    async () => {
-      const used = await lease()
-      await namespaces(used)
-      running.child.kill('SIGKILL')
-      await running.exited
-      await seconds(IDLE_SECONDS + 5)
-      running = await kobe.up()
-      const stop = working(used, 5)
-      await seconds(IDLE_SECONDS * 1.5)
-      const { count, last } = await stop()
-      await untilIdle(used)
-      const after = Math.round((performance.now() - last) / 1000)
-      say(`kubectl was run ${count} times after the new start; the lease ended ${after} s after the last time`)
-      // Moments are stored in whole seconds.
-      expect(after).toBeGreaterThanOrEqual(IDLE_SECONDS - 1)
-    },
-  )
+  test('outlives an operator that is killed and away for longer, and ends when its work is done', async () => {
+    const used = await lease()
+    await namespaces(used)
+    running.child.kill('SIGKILL')
+    await running.exited
+    await seconds(IDLE_SECONDS + 5)
+    running = await kobe.up()
+    const stop = working(used, 5)
+    await seconds(IDLE_SECONDS * 1.5)
+    const { count, last } = await stop()
+    await untilIdle(used)
+    const after = Math.round((performance.now() - last) / 1000)
+    say(`kubectl was run ${count} times after the new start; the lease ended ${after} s after the last time`)
+    // Moments are stored in whole seconds.
+    expect(after).toBeGreaterThanOrEqual(IDLE_SECONDS - 1)
+  })
 })

@@ -1,10 +1,9 @@
 /** Manifests as people write them, on a leased cluster with the real kubectl: what is in them is kept, and nothing changes by itself. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
-import { hasKubectl, KUBECTL, type Result, run } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { KUBECTL, type Result, run } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
-
-if (!hasKubectl) say('skipped: there is no kubectl in .cache/tools')
 
 /** Everything that a template engine leaves empty. */
 const ZEROS = `
@@ -67,7 +66,7 @@ metadata: { name: m }
 spec: { host: a.example }
 `
 
-describe.skipIf(!hasKubectl)('manifests on a leased cluster', () => {
+describe.runIf(needs('kubectl'))('manifests on a leased cluster', () => {
   let kobe: TestKobe
   let kubeconfig: string
   beforeAll(async () => {

@@ -1,5 +1,4 @@
 /** What earlier releases left in a state folder, and the kubeconfigs that they wrote, work with this one. */
-import { spawnSync } from 'node:child_process'
 import { copyFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, onTestFinished, test } from 'vitest'
@@ -7,18 +6,15 @@ import { openBaseline } from '../../../bench/support/baseline.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { createTestKobe, ON_REAL_HOST } from '../../support/kobe.ts'
-import { eventually, hasKubectl, kubectl, NODE, ok, ROOT, start } from '../../support/run.ts'
-import { isNamedRun, shellOk } from '../first-hour/shell.ts'
+import { needs } from '../../support/needs.ts'
+import { eventually, kubectl, NODE, ok, start } from '../../support/run.ts'
+import { shellOk } from '../first-hour/shell.ts'
 import { commandsUnder } from '../install/support.ts'
 
 const RELEASES = [
   { commit: '2a887e5', simulates: false },
   { commit: '3a7d871', simulates: true },
 ]
-/** A shallow clone does not have them. */
-const hasReleases = RELEASES.every(
-  ({ commit }) => spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status === 0,
-)
 
 /** Waits until the cluster has either simulated a failing Job, or has said that nothing runs it. */
 async function isSimulated(guest: (...args: string[]) => Promise<string>): Promise<boolean> {
@@ -31,7 +27,7 @@ async function isSimulated(guest: (...args: string[]) => Promise<string>): Promi
   return (await guest('get', 'nodes,pods', '-o=name')) !== ''
 }
 
-test.runIf(hasKubectl && hasReleases && !ON_REAL_HOST && isNamedRun).each(RELEASES)(
+test.runIf(needs('kubectl', 'git-history') && !ON_REAL_HOST).each(RELEASES)(
   'a state folder and kubeconfigs made by $commit keep working, and no pool rolls',
   { timeout: 400_000 },
   async ({ commit, simulates }) => {

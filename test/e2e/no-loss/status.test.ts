@@ -1,7 +1,8 @@
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { createTestKobe, type TestKobe } from '../../support/kobe.ts'
+import { needs } from '../../support/needs.ts'
 import { withoutStatusField } from '../../support/older-crd.ts'
-import { eventually, hasKubectl, kubectl, ROOT } from '../../support/run.ts'
+import { eventually, kubectl, ROOT } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 interface Lease {
@@ -9,7 +10,7 @@ interface Lease {
   kubeconfigPath: string
 }
 
-describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('a leased cluster', () => {
+describe.runIf(needs('kubectl'))('a leased cluster', () => {
   let kobe: TestKobe
   let mine: Lease
   let readyz: string

@@ -7,7 +7,7 @@ import { bindLocalVolume, nodeNames, podOf, runApp, wasCordoned } from '../../su
 
 const ONLY_COPY = 'holds the only copy of volume ledger (claim default/ledger, pod default/ledger-0)'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('local data', { timeout: 2 * PATIENCE_MS }, () => {
+describe('local data', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
   let demo: BriskDemo
   beforeAll(async () => {

@@ -18,7 +18,7 @@ const isExcluded = ({ metadata }: Node) => metadata.labels?.[EXCLUDED] !== undef
 const isProtected = ({ metadata }: Node) => metadata.annotations?.[NO_SCALE_DOWN] === 'true'
 const isOff = ({ metadata }: Node) => metadata.annotations?.[NODE_ANNOTATIONS.power] === 'off'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
+describe('good neighbours', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
   let demo: BriskDemo
   beforeAll(async () => {

@@ -10,7 +10,7 @@ import { say } from '../../support/say.ts'
 
 const HOSTNAME = 'kubernetes.io/hostname'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('a plan', () => {
+describe('a plan', () => {
   let kobe: TestKobe
   const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, args, { env: kobe.env })
   const cli = (command: string) => kobe.cliOk(...command.split(' '))

@@ -5,7 +5,7 @@ import { json } from '../../support/cli-bench.ts'
 import { breakNodes, nodeNames } from '../../support/demo-workloads.ts'
 import { startScriptedServer } from '../../support/scripted-server.ts'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('repair', { timeout: 2 * PATIENCE_MS }, () => {
+describe('repair', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
   let demo: BriskDemo
   beforeAll(async () => {

@@ -5,7 +5,7 @@ import { POD_ANNOTATIONS } from '../../../src/simulated-world/annotations.ts'
 import { type BriskDemo, PATIENCE_MS, startBriskDemo } from '../../support/brisk-demo.ts'
 import { HOSTNAME, nodeNames, runApp, untilReady, wasCordoned } from '../../support/demo-workloads.ts'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
+describe('room for pods', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
   let demo: BriskDemo
   let removePinned: () => Promise<void>

@@ -66,7 +66,7 @@ function withoutTaintNames(reason = ''): string {
   return `${head}: ${[...other, ...counted].toSorted().join(', ')}`
 }
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('beside the real scheduler', () => {
+describe('beside the real scheduler', () => {
   let pair: RealPair
   let scheduler: Running | undefined
   let facts: SchedulingFacts

@@ -15,7 +15,7 @@ import { type ScriptedServer, startScriptedServer } from '../../support/scripted
 
 const { namespace } = DEMO
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('unattended', { timeout: 2 * PATIENCE_MS }, () => {
+describe('unattended', { timeout: 2 * PATIENCE_MS }, () => {
   const cleanup = new AsyncDisposableStack()
   let demo: BriskDemo
   let pagerDuty: ScriptedServer

@@ -12,7 +12,7 @@ import { type ScriptedServer, startScriptedServer } from '../../support/scripted
 const AUTO_FREEZE = 'kobe-autofreeze-demo'
 const TO_V2 = { image: 'v2', maxUnavailable: '1' }
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('implicit freezes', { timeout: 300_000 }, () => {
+describe('implicit freezes', { timeout: 300_000 }, () => {
   let world: RotationWorld
   let operator: NodesOperator
   let receiver: ScriptedServer

@@ -83,81 +83,79 @@ async function watchRotation({ client }: RotationWorld, signal: AbortSignal) {
   }
 }
 
-test.runIf(process.env['KOBE_E2E_LONG'] === '1')(
-  'L4, L5, L9, L10, L11, L16, R5: 12 nodes in 3 zones go to v2, freeze, continue and roll back, under kill -9',
-  { timeout: 900_000 },
-  async () => {
-    say(`KOBE_TEST_SEED=${SEED}`)
-    const host = HOST_KINDS.find(({ isReal }) => isReal === ON_REAL_HOST)!
-    await using world = await startRotationWorld({ host, size: { control: 3, workers: 9, etcd: 0 } })
-    await using operator = operatorProcess(world)
-    await using cleanup = new AsyncDisposableStack()
-    await world.settled()
-    const allowed = { workers: 1, control: 1, pods: { web: 5, api: 2, db: 2 } }
-    const laws = cleanup.adopt(await startNodeLaws(world.client, allowed, NAMESPACE), (it) => it.stop())
-    const { signal } = cleanup.adopt(new AbortController(), (it) => it.abort())
-    const { seen, nodes, podUids } = await watchRotation(world, signal)
-    const random = seededRandom(SEED)
-    let changesUntilKill = 20 + random() * 40
-    nodes.on(() => {
-      changesUntilKill -= 1
-      if (changesUntilKill > 0) return undefined
-      changesUntilKill = 10 + random() * 70
-      return operator.killAndRestart()
+test('L4, L5, L9, L10, L11, L16, R5: 12 nodes in 3 zones go to v2, freeze, continue and roll back, under kill -9', {
+  timeout: 900_000,
+}, async () => {
+  say(`KOBE_TEST_SEED=${SEED}`)
+  const host = HOST_KINDS.find(({ isReal }) => isReal === ON_REAL_HOST)!
+  await using world = await startRotationWorld({ host, size: { control: 3, workers: 9, etcd: 0 } })
+  await using operator = operatorProcess(world)
+  await using cleanup = new AsyncDisposableStack()
+  await world.settled()
+  const allowed = { workers: 1, control: 1, pods: { web: 5, api: 2, db: 2 } }
+  const laws = cleanup.adopt(await startNodeLaws(world.client, allowed, NAMESPACE), (it) => it.stop())
+  const { signal } = cleanup.adopt(new AbortController(), (it) => it.abort())
+  const { seen, nodes, podUids } = await watchRotation(world, signal)
+  const random = seededRandom(SEED)
+  let changesUntilKill = 20 + random() * 40
+  nodes.on(() => {
+    changesUntilKill -= 1
+    if (changesUntilKill > 0) return undefined
+    changesUntilKill = 10 + random() * 70
+    return operator.killAndRestart()
+  })
+
+  async function expectRotated(operation: string, image: string, podsBefore: string[]): Promise<string[]> {
+    expect((await world.ended(operation, PATIENCE_MS)).status).toMatchObject({
+      phase: 'Succeeded',
+      counts: { done: 12 },
     })
-
-    async function expectRotated(operation: string, image: string, podsBefore: string[]): Promise<string[]> {
-      expect((await world.ended(operation, PATIENCE_MS)).status).toMatchObject({
-        phase: 'Succeeded',
-        counts: { done: 12 },
-      })
-      await world.settled()
-      const [order, evicted] = [seen.cordoned.splice(0), seen.evicted.splice(0)]
-      say(
-        `to ${image}: ${order.join(', ')}`,
-        `${podsBefore.length} pods, ${evicted.length} evictions, ${operator.kills} kills so far`,
-      )
-      expect(await world.images()).toEqual(allOn(image))
-      expect(evicted.sort(), 'each pod is evicted once, and no successor is').toEqual(podsBefore)
-      // A freeze between cordon and drain returns that node to service, so it is cordoned twice.
-      expect(new Set(order).size).toBe(12)
-      expect(order.length).toBeLessThanOrEqual(13)
-      expect(await world.nodes()).toHaveLength(12)
-      expect(await world.cordoned()).toEqual([])
-      expect((await world.cluster()).status).toMatchObject({ state: 'Running', rotation: 'Freeze' })
-      return order
-    }
-
-    await world.trigger('rotate', 'elsewhere', { clusterName: 'other', image: 'v9' })
-    say(`${(await world.event('TriggerIgnored')).message}`)
-
-    const podsOnV1 = podUids()
-    const forward = await world.rotate('to-v2', { image: 'v2', maxUnavailable: '1', drainTimeout: '5m' })
-    await world.until('the sixth node is cordoned', async () => seen.cordoned.length >= 6, PATIENCE_MS)
-    expect((await world.cluster()).status?.rotation).toBe('Rotate')
-    await world.trigger('freeze', 'hold', { reason: 'latency is up' })
-    const { done = 0, batch } = (await world.cluster()).status!.operation!
-    say(`${(await world.frozen(forward)).message}, after ${seen.cordoned.length} nodes`)
-    const whileFrozen = await world.images()
-    await operator.killAndRestart()
-    await world.trigger('freeze', 'hold', { reason: 'still investigating' })
-    await world.until(
-      'the new operator has planned the operation',
-      async () => (await world.frozen(forward)).message.includes('still'),
-      PATIENCE_MS,
+    await world.settled()
+    const [order, evicted] = [seen.cordoned.splice(0), seen.evicted.splice(0)]
+    say(
+      `to ${image}: ${order.join(', ')}`,
+      `${podsBefore.length} pods, ${evicted.length} evictions, ${operator.kills} kills so far`,
     )
-    // Between two batches, a claim may already be on its way to the API server.
-    expect(seen.cordoned.length).toBeLessThanOrEqual(done + (batch?.nodes.length ?? 1))
-    expect(await world.images()).toEqual(whileFrozen)
-    expect((await world.cluster()).status?.rotation).toBe('Freeze')
-    await world.removeTrigger('hold')
-    expect((await expectRotated(forward, 'v2', podsOnV1)).at(-1)).toBe(OWN_NODE)
+    expect(await world.images()).toEqual(allOn(image))
+    expect(evicted.sort(), 'each pod is evicted once, and no successor is').toEqual(podsBefore)
+    // A freeze between cordon and drain returns that node to service, so it is cordoned twice.
+    expect(new Set(order).size).toBe(12)
+    expect(order.length).toBeLessThanOrEqual(13)
+    expect(await world.nodes()).toHaveLength(12)
+    expect(await world.cordoned()).toEqual([])
+    expect((await world.cluster()).status).toMatchObject({ state: 'Running', rotation: 'Freeze' })
+    return order
+  }
 
-    const podsOnV2 = podUids()
-    await expectRotated(await world.rotate('back-to-v1', { image: 'v1', maxUnavailable: '1' }), 'v1', podsOnV2)
-    say(`${(await world.event('BatchDone')).message}`)
-    expect(laws.violations).toEqual([])
-    expect(seen.mostCordoned).toBe(1)
-    expect(operator.kills).toBeGreaterThan(2)
-  },
-)
+  await world.trigger('rotate', 'elsewhere', { clusterName: 'other', image: 'v9' })
+  say(`${(await world.event('TriggerIgnored')).message}`)
+
+  const podsOnV1 = podUids()
+  const forward = await world.rotate('to-v2', { image: 'v2', maxUnavailable: '1', drainTimeout: '5m' })
+  await world.until('the sixth node is cordoned', async () => seen.cordoned.length >= 6, PATIENCE_MS)
+  expect((await world.cluster()).status?.rotation).toBe('Rotate')
+  await world.trigger('freeze', 'hold', { reason: 'latency is up' })
+  const { done = 0, batch } = (await world.cluster()).status!.operation!
+  say(`${(await world.frozen(forward)).message}, after ${seen.cordoned.length} nodes`)
+  const whileFrozen = await world.images()
+  await operator.killAndRestart()
+  await world.trigger('freeze', 'hold', { reason: 'still investigating' })
+  await world.until(
+    'the new operator has planned the operation',
+    async () => (await world.frozen(forward)).message.includes('still'),
+    PATIENCE_MS,
+  )
+  // Between two batches, a claim may already be on its way to the API server.
+  expect(seen.cordoned.length).toBeLessThanOrEqual(done + (batch?.nodes.length ?? 1))
+  expect(await world.images()).toEqual(whileFrozen)
+  expect((await world.cluster()).status?.rotation).toBe('Freeze')
+  await world.removeTrigger('hold')
+  expect((await expectRotated(forward, 'v2', podsOnV1)).at(-1)).toBe(OWN_NODE)
+
+  const podsOnV2 = podUids()
+  await expectRotated(await world.rotate('back-to-v1', { image: 'v1', maxUnavailable: '1' }), 'v1', podsOnV2)
+  say(`${(await world.event('BatchDone')).message}`)
+  expect(laws.violations).toEqual([])
+  expect(seen.mostCordoned).toBe(1)
+  expect(operator.kills).toBeGreaterThan(2)
+})

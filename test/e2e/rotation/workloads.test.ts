@@ -9,7 +9,7 @@ import { DEMO_SIZE } from '../../../src/up/demo-nodes.ts'
 import type { NodesOperator, NodesWorld } from '../../support/nodes-world.ts'
 import { startNodesWorld } from '../../support/nodes-world.ts'
 
-describe.runIf(process.env['KOBE_E2E_LONG'] === '1')('workloads during a rotation', () => {
+describe('workloads during a rotation', () => {
   let world: NodesWorld
   let operator: NodesOperator
   beforeAll(async () => {

@@ -1,21 +1,20 @@
 /** A real API server that serves networking.k8s.io/v1beta1, which 1.37 removes, under simulated nodes at 1.36. */
 import { readFileSync } from 'node:fs'
 import { expect, onTestFinished, test } from 'vitest'
-import { HOST_KINDS, hostOf } from '../../support/host-under-test.ts'
+import { hostOf, REAL_HOST } from '../../support/host-under-test.ts'
+import { needs } from '../../support/needs.ts'
 import { startNodesWorld } from '../../support/nodes-world.ts'
-import { hasRealPair, startRealPair } from '../../support/real-pair.ts'
-import { hasKubectl, KUBECTL, ok } from '../../support/run.ts'
+import { startRealPair } from '../../support/real-pair.ts'
+import { KUBECTL, ok } from '../../support/run.ts'
 
-const canRun = hasRealPair && hasKubectl && process.env['KOBE_E2E_LONG'] === '1'
-
-test.runIf(canRun)(
+test.runIf(needs('kubectl', 'kubernetes'))(
   'objects in a removed API version block the upgrade until they are migrated',
   { timeout: 300_000 },
   async () => {
     const real = await startRealPair({ flags: ['--runtime-config=networking.k8s.io/v1beta1=true'] })
     onTestFinished(() => real.stop())
     const host = hostOf(real.url, readFileSync(real.kubeconfigPath, 'utf8'), async () => undefined)
-    await using world = await startNodesWorld({ host: { ...HOST_KINDS[1]!, start: async () => host } })
+    await using world = await startNodesWorld({ host: { ...REAL_HOST, start: async () => host } })
     const { insight } = await world.startOperator()
     await world.until('the cluster is Running', async () => (await world.cluster()).status?.state === 'Running')
 

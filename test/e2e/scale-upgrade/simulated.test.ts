@@ -19,7 +19,7 @@ const MACHINES = { name: 'machines', namespace }
 const [USAGE, FAILED, REFUSED] = [2, 9, 11]
 const UP = ['--demo', 'nodes', '--no-pool']
 
-describe.skipIf(process.env['KOBE_E2E_LONG'] !== '1')('simulated nodes', { timeout: 300_000 }, () => {
+describe('simulated nodes', { timeout: 300_000 }, () => {
   let kobe: TestKobe
   let operator: Awaited<ReturnType<TestKobe['up']>>
   let client: ClosableKubeClient

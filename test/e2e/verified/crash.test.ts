@@ -10,7 +10,7 @@ import { createOperatorWorld, startWorldHost } from '../../support/operator-worl
 import { cleanUpWithFaults, provenUids, receiptShape } from '../../support/receipts.ts'
 import { say } from '../../support/say.ts'
 
-test.runIf(process.env['KOBE_E2E_LONG'] === '1').for(['before', 'after'] as const)(
+test.for(['before', 'after'] as const)(
   'the operator dies %s any one write of the destruction: the same receipt',
   async (kind) => {
     const stateDir = mkdtempSync(join(tmpdir(), 'kobe-verified-'))

@@ -4,12 +4,13 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import type { CleanupResult } from '../../../src/client/wait-for-receipt.ts'
 import { createTestKobe } from '../../support/kobe.ts'
-import { hasKubectl, kubectl } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { kubectl } from '../../support/run.ts'
 import { say } from '../../support/say.ts'
 
 const POLL = { timeout: 60_000, interval: 200 }
 
-describe.runIf(hasKubectl && process.env['KOBE_E2E_LONG'] === '1')('VerifiedDestroy with embedded members', () => {
+describe.runIf(needs('kubectl'))('VerifiedDestroy with embedded members', () => {
   let kobe: ReturnType<typeof createTestKobe>
   beforeAll(async () => {
     kobe = createTestKobe()

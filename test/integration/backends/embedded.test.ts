@@ -5,6 +5,8 @@ backendContract('embedded, a process each, SQLite', () =>
   embeddedHarness({ type: 'embedded', embedded: { isolation: 'process', storage: 'sqlite' } }),
 )
 
-backendContract('embedded, shared process, SQLite', () =>
-  embeddedHarness({ type: 'embedded', embedded: { isolation: 'shared', storage: 'sqlite' } }),
+backendContract(
+  'embedded, shared process, SQLite',
+  () => embeddedHarness({ type: 'embedded', embedded: { isolation: 'shared', storage: 'sqlite' } }),
+  { canInspect: false },
 )

@@ -1,78 +1,17 @@
 /** What the k3s backend writes and deletes, on a host without nodes. Members that run are in test/e2e/cluster. */
-import { randomUUID } from 'node:crypto'
-import postgres from 'postgres'
-import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
-import { NAMESPACES, SECRETS, SERVICES } from '../../../src/api/builtin/core.ts'
+import { SERVICES } from '../../../src/api/builtin/core.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
 import { DISRUPTION_BUDGETS } from '../../../src/api/builtin/policy.ts'
 import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../../src/api/builtin/storage.ts'
-import { K3S_DEFAULTS } from '../../../src/api/v1alpha1/backend-k3s.ts'
-import type { Backend, MemberTarget } from '../../../src/backends/backend.ts'
-import { MEMBER_KINDS } from '../../../src/backends/host/kinds.ts'
-import { secretValue } from '../../../src/backends/k3s/credentials.ts'
-import { createK3sBackend } from '../../../src/backends/k3s/k3s-backend.ts'
-import type { KubeClient } from '../../../src/kube/client/client.ts'
-import { systemClock } from '../../../src/kube/clock.ts'
+import type { MemberTarget } from '../../../src/backends/backend.ts'
 import { KubeError } from '../../../src/kube/errors.ts'
 import { getIfPresent } from '../../../src/kube/get-if-present.ts'
-import { silentLog } from '../../../src/kube/log.ts'
-import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
-import { hasPostgres, startPostgres, type TestPostgres } from '../../support/postgres.ts'
-import { eventually } from '../../support/run.ts'
+import { cluster, k3s, namespace, startK3sBackend } from '../../support/k3s-backend.ts'
 
-const namespace = 'members'
-const k3s = { ...K3S_DEFAULTS, namespace }
-const cluster = { version: 'v1.34.3+k3s1', servers: 1, serverArgs: [] }
-
-let host: HostUnderTest
-let client: KubeClient
-let backend: Backend
-const opened: Backend[] = []
-
-function open(overrides: Partial<KubeClient> = {}): Backend {
-  opened.push(
-    createK3sBackend({ client: { ...client, ...overrides }, inCluster: true, clock: systemClock, log: silentLog }),
-  )
-  return opened.at(-1)!
-}
-
-beforeAll(async () => {
-  host = await HOST_KINDS[0]!.start()
-  client = host.client()
-  await client.create(NAMESPACES, { metadata: { name: namespace } })
-  backend = open()
-})
-afterAll(async () => {
-  await Promise.all(opened.map((each) => each.close()))
-  await host.stop()
-})
-
-function member(changes: Partial<MemberTarget> = {}): MemberTarget {
-  const uid = randomUUID()
-  return { namespace: 'default', name: `m${uid.slice(0, 8)}`, uid, backend: { type: 'k3s', k3s }, cluster, ...changes }
-}
-
-/** `Kind uid resourceVersion` of everything named after the member. */
-async function objectsOf({ name }: MemberTarget): Promise<string[]> {
-  const lists = await Promise.all(MEMBER_KINDS.map((type) => client.list(type, { namespace })))
-  const objects = lists.flatMap(({ items }) => items).filter(({ metadata }) => metadata.name.includes(name))
-  return objects.map(({ kind, metadata }) => `${kind} ${metadata.uid} ${metadata.resourceVersion}`)
-}
-
-const destroy = (target: MemberTarget) =>
-  eventually('it is gone', 30_000, async () => (await backend.destroy(target)).gone)
-
-/** A backend whose operator dies after so many writes. */
-function dyingAfter(writes: number): Backend {
-  let left = writes
-  const write = <T>(send: () => Promise<T>) => (left-- > 0 ? send() : Promise.reject(new Error('killed')))
-  return open({
-    create: (...args) => write(() => client.create(...args)),
-    patch: (...args) => write(() => client.patch(...args)),
-    delete: (...args) => write(() => client.delete(...args)),
-  })
-}
+const { client, backend, open, member, objectsOf, destroy, dyingAfter, stop } = await startK3sBackend()
+afterAll(stop)
 
 describe('the k3s backend', () => {
   it.each([1, 2, 3, 4, 5, 6])('finishes what an operator began that died after %i writes', async (writes) => {
@@ -226,70 +165,3 @@ describe('the k3s backend', () => {
     })
   })
 })
-
-describe.skipIf(!hasPostgres)(
-  `a datastore${hasPostgres ? '' : ' (skipped: install the Debian package postgresql)'}`,
-  () => {
-    let server: TestPostgres
-    beforeAll(async () => {
-      server = await startPostgres()
-      await server.sql`create role kobe login createdb createrole password 'SECRET'`
-    })
-    afterAll(() => server?.stop())
-
-    async function withDatastore(url = `postgres://kobe:SECRET@${server.address}/postgres?sslmode=disable`) {
-      const { metadata } = await client.create(SECRETS, {
-        metadata: { namespace: 'default', generateName: 'pg-' },
-        stringData: { url },
-      })
-      const datastore = { secretRef: metadata.name, secretKey: 'url', goldenTemplates: false }
-      return member({ backend: { type: 'k3s', k3s, datastore }, cluster: { ...cluster, servers: 2 } })
-    }
-    const endpointOf = async ({ name }: MemberTarget) =>
-      new URL(secretValue(await client.get(SECRETS, { namespace, name: `${name}-datastore` }), 'endpoint'))
-
-    it('gives each member a database that only it can use, and drops it with the role', async () => {
-      const [one, two] = [await withDatastore(), await withDatastore()]
-      await expect(dyingAfter(4).ensure(one)).rejects.toThrow('killed')
-      for (const target of [one, two]) expect((await backend.ensure(target)).state).toBe('Provisioning')
-      const [own, other] = [await endpointOf(one), await endpointOf(two)]
-      const [session, mixedUp] = [postgres(own.href), postgres(new URL(other.pathname, own).href)]
-      await session`create table kine (id int)`
-      await expect(mixedUp`select 1`).rejects.toThrow('permission denied for database')
-
-      // The session is still open, as that of a pod on a lost node would be.
-      for (const target of [one, two]) await destroy(target)
-      expect(await server.sql`select from pg_database where datname like 'k3s%'`).toHaveLength(0)
-      expect(await server.sql`select from pg_roles where rolname like 'k3s%'`).toHaveLength(0)
-      await Promise.all([session.end(), mixedUp.end()])
-    })
-
-    it('keeps a member until its database can be dropped', async () => {
-      const target = await withDatastore()
-      await backend.ensure(target)
-      await server.sql`alter role kobe nologin`
-      await expect(backend.destroy(target).then(() => backend.destroy(target))).rejects.toThrow(
-        'not permitted to log in',
-      )
-      await server.sql`alter role kobe login`
-      await destroy(target)
-    })
-
-    it.each([
-      ['postgres://kobe:wrong-SECRET@ADDRESS/postgres', 'password authentication failed'],
-      ['mysql://kobe:SECRET@ADDRESS/', 'not a postgres:// URL'],
-      ['kobe SECRET', 'not a postgres:// URL'],
-    ])('holds a member for %s without showing the password, and lets it go', async (url, why) => {
-      const target = await withDatastore(url.replace('ADDRESS', server.address))
-      const state = await backend.ensure(target)
-      expect(state).toMatchObject({
-        state: 'Unschedulable',
-        reason: 'DatastoreUnavailable',
-        message: expect.stringContaining(why),
-      })
-      expect(state.message).not.toContain('SECRET')
-      expect(String(await objectsOf(target))).not.toContain(STATEFUL_SETS.kind)
-      await destroy(target)
-    })
-  },
-)

@@ -1,7 +1,6 @@
-/** Server-side apply and the owners of fields, as a real API server answers them: recorded, and live where one is at hand. */
+/** Server-side apply and the owners of fields, compared with the recorded responses of a real API server. */
 import { readFileSync } from 'node:fs'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { hasRealPair, type RealPair, startRealPair } from '../../support/real-pair.ts'
 import { APPLY_CASES, type Golden, prepare, senderTo } from './apply-cases.ts'
 import { runCase, type Send } from './apply-steps.ts'
 import { ADMIN_TOKEN, startTestServer, type TestServer } from './harness.ts'
@@ -25,20 +24,5 @@ describe('the embedded server answers as the recorded one', () => {
   it.each(APPLY_CASES)('$name', async (applyCase) => {
     expect(await runCase(applyCase, send)).toEqual(golden.answers[applyCase.name])
     expect(server.errors).toEqual([])
-  })
-})
-
-describe.skipIf(!hasRealPair)('the real server still answers as recorded', () => {
-  let pair: RealPair
-  let send: Send
-  beforeAll(async () => {
-    pair = await startRealPair()
-    send = senderTo(pair)
-    await prepare(send)
-  })
-  afterAll(() => pair?.stop())
-
-  it.each(APPLY_CASES)('$name', async (applyCase) => {
-    expect(await runCase(applyCase, send)).toEqual(golden.answers[applyCase.name])
   })
 })

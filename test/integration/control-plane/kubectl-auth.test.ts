@@ -3,10 +3,11 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { renderKubeconfig } from '../../../src/control-plane/index.ts'
-import { hasKubectl, KUBECTL, kubectl, run } from '../../support/run.ts'
+import { needs } from '../../support/needs.ts'
+import { KUBECTL, kubectl, run } from '../../support/run.ts'
 import { ADMIN_TOKEN, startTestServer, type TestServer } from './harness.ts'
 
-describe.skipIf(!hasKubectl)('kubectl, about access', () => {
+describe.runIf(needs('kubectl'))('kubectl, about access', () => {
   let server: TestServer
   let folder: string
   let kubeconfig: string

@@ -78,7 +78,7 @@ type Any = any
 
 const documents = (): Any[] =>
   readdirSync(RBAC)
-    // Members and restarts need a real cluster: test/e2e/cluster/k3s-contract.test.ts and real-nodes.test.ts use those rights.
+    // Members and restarts need a real cluster: test/cluster/k3s-contract.test.ts and real-nodes.test.ts use those rights.
     .filter((name) => !['kustomization.yaml', 'members.yaml', 'reboot.yaml'].includes(name))
     .flatMap((name) => parseAllDocuments(readFileSync(join(RBAC, name), 'utf8')).map((document) => document.toJS()))
 

@@ -11,7 +11,7 @@ import { createEventRecorder } from '../../../src/kube/events/event-recorder.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { createNodeCaches, createNodeDeps } from '../../../src/operator/nodes.ts'
 import { type CuttingProxy, startCuttingProxy } from '../../support/cutting-proxy.ts'
-import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
 
 const NAMESPACE = 'kobe-system'
@@ -27,7 +27,7 @@ describe('a cluster with two API servers', () => {
   let close: () => Promise<void>
 
   beforeAll(async () => {
-    host = await HOST_KINDS[0]!.start()
+    host = await EMBEDDED_HOST.start()
     const client = host.client()
     first = await startCuttingProxy(host.url)
     second = await startCuttingProxy(host.url)

@@ -6,12 +6,12 @@ import { MANAGED_CLUSTERS } from '../../../src/api/v1alpha1/resources.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
 import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
 import { DEMO_SIZE, demoCluster } from '../../../src/up/demo-nodes.ts'
-import { HOST_KINDS } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST } from '../../support/host-under-test.ts'
 
 const VALID = { region: 'us-gov-west-1', groupNames: { workers: 'a' } }
 
 test('a free-form block is kept whole', async () => {
-  const host = await HOST_KINDS[0]!.start()
+  const host = await EMBEDDED_HOST.start()
   onTestFinished(() => host.stop())
   const client = host.client()
   await installCustomResources(client, customResourceDefinitions(), systemClock)

@@ -11,7 +11,7 @@ import { createSimulatedProvider } from '../../../src/providers/simulated/simula
 import { type SimulatedWorld, startSimulatedWorld } from '../../../src/simulated-world/world.ts'
 import { type ProviderHarness, providerContract } from '../../contract/provider-contract.ts'
 import { scalingGroupContract, withScalingGroups } from '../../contract/scaling-group-contract.ts'
-import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
 import { FAST } from '../simulated-world/sim.ts'
 
@@ -23,7 +23,7 @@ interface World {
 }
 
 async function createWorld(): Promise<World> {
-  const host: HostUnderTest = await HOST_KINDS[0]!.start()
+  const host: HostUnderTest = await EMBEDDED_HOST.start()
   const client = host.client()
   const world: SimulatedWorld = await startSimulatedWorld({ client, nodes: 0, timings: FAST })
   const clouds: SimulatedCloud[] = []

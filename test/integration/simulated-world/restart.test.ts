@@ -1,12 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { HOST_KINDS, type HostUnderTest } from '../../support/host-under-test.ts'
-import { hasKubectl } from '../../support/run.ts'
+import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
+import { needs } from '../../support/needs.ts'
 import { deployment } from './manifests.ts'
 import { startSim } from './sim.ts'
 
-const embedded = HOST_KINDS[0]!
+const embedded = EMBEDDED_HOST
 
-describe.skipIf(!hasKubectl)('a simulated world that is stopped and started again', () => {
+describe.runIf(needs('kubectl'))('a simulated world that is stopped and started again', () => {
   let host: HostUnderTest
   beforeAll(async () => {
     host = await embedded.start()

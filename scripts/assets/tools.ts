@@ -1,0 +1,92 @@
+/** What tests may need beyond Node and the npm packages. A test file names its tools with `needs(...)` of test/support/needs.ts. */
+import { spawnSync } from 'node:child_process'
+import { existsSync, globSync } from 'node:fs'
+import { join } from 'node:path'
+import { whyNoCluster, whyNoClusterNow } from '../cluster/clusters.ts'
+import { ensureContainers } from './containers.ts'
+import { buildJudges, type JudgeName, judgeCommand } from './judges.ts'
+import { ensureK3sImage } from './k3s-image.ts'
+import { buildKobectl, kobectlPath } from './kobectl.ts'
+import { ensureKubectl } from './kubectl.ts'
+import { assetsDir, ensureKubernetes } from './kubernetes.ts'
+import { buildKubernetes, recordedKubernetesDir } from './kubernetes-from-source.ts'
+import { installPreviousKubelet, previousKubeletPath } from './previous-kubelet.ts'
+import { ensureShells, findShells } from './shells.ts'
+
+interface Tool {
+  /** Returns undefined if the tool is there. */
+  whyMissing(): string | undefined
+  /** Downloads or builds the tool. It may return `{ skipped }` with the reason why it cannot. */
+  fetch?(): unknown
+}
+
+const ROOT = join(import.meta.dirname, '..', '..')
+
+const unless = (found: unknown, why: string): string | undefined => (found ? undefined : why)
+
+/** The reason in a result of the form `{ skipped }`. */
+export const whySkipped = (result: unknown): string | undefined =>
+  result instanceof Object && 'skipped' in result ? String(result.skipped) : undefined
+
+export const findInitdb = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/initdb').sort().at(-1)
+
+const judge = (name: JudgeName): Tool => ({
+  whyMissing: () => unless(judgeCommand(name), 'it is not built; `npm run assets -- judges` builds it'),
+  fetch: () => buildJudges([name]),
+})
+
+const fetchCluster = (): unknown =>
+  whyNoCluster() ?? [ensureKubernetes(), ensureContainers()].find((result) => whySkipped(result) !== undefined)
+
+export const TOOLS = {
+  /** Also helm. */
+  kubectl: {
+    whyMissing: () => unless(existsSync(join(ROOT, '.cache', 'tools', 'kubectl')), '`npm test` fetches it'),
+    fetch: () => ensureKubectl(ROOT),
+  },
+  /** A real kube-apiserver and etcd. */
+  kubernetes: { whyMissing: () => unless(assetsDir(), '`npm run assets` fetches it'), fetch: ensureKubernetes },
+  'controller-manager': {
+    whyMissing: () =>
+      unless(existsSync(join(assetsDir() ?? ROOT, 'kube-controller-manager')), '`npm run assets` fetches it'),
+    fetch: ensureKubernetes,
+  },
+  /** The version of Kubernetes whose responses are recorded. */
+  'recorded-kubernetes': {
+    whyMissing: () => unless(recordedKubernetesDir(), '`npm run assets -- source` builds it'),
+    fetch: () => buildKubernetes(ROOT),
+  },
+  /** Nodes with real kubelets. */
+  cluster: { whyMissing: whyNoClusterNow, fetch: fetchCluster },
+  /** A cluster, and the k3s image for its nodes. The first check builds the image. */
+  k3s: { whyMissing: () => whyNoClusterNow() ?? whySkipped(ensureK3sImage()), fetch: fetchCluster },
+  'previous-kubelet': {
+    whyMissing: () => unless(existsSync(previousKubeletPath()), '`npm run e2e -- scale-upgrade` fetches it'),
+    fetch: installPreviousKubelet,
+  },
+  kobectl: { whyMissing: () => unless(kobectlPath(), '`npm run assets -- kobectl` builds it'), fetch: buildKobectl },
+  shells: { whyMissing: () => unless(findShells(), 'install zsh and fish'), fetch: ensureShells },
+  postgres: { whyMissing: () => unless(findInitdb(), 'install the Debian package postgresql') },
+  'controller-runtime': judge('controller-runtime'),
+  fabric8: judge('fabric8'),
+  python: judge('python'),
+  moto: judge('moto'),
+  cs: judge('cs'),
+  root: { whyMissing: () => unless(process.platform === 'linux' && process.getuid?.() === 0, 'run as root on Linux') },
+  'git-history': {
+    whyMissing() {
+      const { stdout } = spawnSync('git', ['rev-parse', '--is-shallow-repository'], { cwd: ROOT, encoding: 'utf8' })
+      return unless(stdout?.trim() === 'false', 'this is not a full clone of the repository')
+    },
+  },
+} satisfies Record<string, Tool>
+
+export type ToolName = keyof typeof TOOLS
+
+/** Fetches the tool where that is possible, and returns why it is still missing. */
+export function provideTool(name: ToolName): string | undefined {
+  const tool: Tool = TOOLS[name]
+  const whyNotFetched = whySkipped(tool.fetch?.())
+  const whyMissing = tool.whyMissing()
+  return whyMissing && (whyNotFetched ?? whyMissing)
+}

@@ -1,0 +1,139 @@
+/**
+ * Every test command: `node scripts/tests/index.ts COMMAND [NAME...] [-t PATTERN] [-u] [--host real]`.
+ * It fetches the tools that the chosen files need, goes on after a failure, and ends with a line `N passed, N failed`.
+ * Exit code 1: something failed. Exit code 2: wrong arguments, such as a name that matches no file.
+ */
+import { parseArgs } from 'node:util'
+import { errorMessage } from '../../src/base/error-message.ts'
+import { provideTool, type ToolName } from '../assets/tools.ts'
+import type { Result } from './reporter.ts'
+import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
+import { DECLARATIONS_CHECK, failure, runStaticChecks, runVitest } from './steps.ts'
+import { filesOf, isInSuite, QUICK_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
+
+interface Command {
+  /** Each stage is one run of vitest. */
+  readonly stages: readonly (readonly TierName[])[]
+  /** Runs beside the first stage, unless the user chose tests. */
+  readonly checks?: () => Promise<Result[]>
+  /** Default: the name is a part of the path. */
+  readonly matches?: (file: string, name: string) => boolean
+  readonly failsOnSkips?: boolean
+}
+
+const COMMANDS: Readonly<Record<string, Command>> = {
+  ...Object.fromEntries(TIER_NAMES.map((tier) => [tier, { stages: [[tier]] }])),
+  check: { stages: [['unit']], checks: () => runStaticChecks(DECLARATIONS_CHECK) },
+  test: { stages: [QUICK_TIERS], checks: runStaticChecks },
+  ci: {
+    stages: [QUICK_TIERS, ['proofs'], ['e2e'], ['serial'], ['cluster']],
+    checks: runStaticChecks,
+    failsOnSkips: true,
+  },
+  release: { stages: [['release']], failsOnSkips: true },
+  suites: { stages: [['smoke'], ['e2e'], ['serial'], ['cluster'], ['release']], matches: isInSuite },
+}
+
+const OPTIONS = {
+  testNamePattern: { type: 'string', short: 't' },
+  update: { type: 'boolean', short: 'u' },
+  host: { type: 'string', default: 'embedded' },
+} as const
+
+const missingTools: ToolReasons = {}
+
+function provide(tools: readonly ToolName[]): void {
+  for (const tool of tools) {
+    if (tool in missingTools) continue
+    try {
+      missingTools[tool] = provideTool(tool)
+    } catch (error) {
+      missingTools[tool] = errorMessage(error)
+    }
+    if (missingTools[tool] !== undefined) console.log(`Tests that need ${tool} are skipped: ${missingTools[tool]}`)
+  }
+}
+
+/** @throws Error if the arguments are wrong */
+function parseRequest(args: string[]) {
+  const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true })
+  const [word = '', ...names] = positionals
+  // Without a name, `npm run e2e` is the tier of that name.
+  const command = COMMANDS[word === 'suites' && names.length === 0 ? 'e2e' : word]
+  if (command === undefined) throw new Error(`Unknown command "${word}". Use ${Object.keys(COMMANDS).join(', ')}.`)
+  if (!['embedded', 'real'].includes(values.host)) throw new Error(`--host ${values.host}: use embedded or real.`)
+  const { stages, matches = (file, name) => file.includes(name) } = command
+  for (const name of names) {
+    if (stages.flat().some((tier) => filesOf(tier).some((file) => matches(file, name)))) continue
+    const elsewhere = TIER_NAMES.flatMap(filesOf).find((file) => file.includes(name))
+    const hint =
+      elsewhere === undefined ? '' : ` Did you mean ${elsewhere}? CONTRIBUTING.md lists the command of each tier.`
+    throw new Error(`No test file matches "${name}" in these tiers: ${stages.flat().join(', ')}.${hint}`)
+  }
+  const isChosen = (file: string) => names.length === 0 || names.some((name) => matches(file, name))
+  return { ...values, command, isChosen, hasNames: names.length > 0 }
+}
+
+type Request = ReturnType<typeof parseRequest>
+
+async function runStage(tiers: readonly TierName[], request: Request): Promise<Result[]> {
+  const { command, isChosen, hasNames, testNamePattern, update } = request
+  const files = tiers.flatMap(filesOf).filter(isChosen)
+  if (files.length === 0) return []
+  const began = performance.now()
+  console.log(`\n== ${tiers.join(', ')} (test files: ${files.length})`)
+  provide(files.flatMap(toolsOf))
+  const args = hasNames ? ['--reporter=verbose', ...files] : ['--reporter=default']
+  if (testNamePattern !== undefined) args.push(`--testNamePattern=${testNamePattern}`)
+  if (update) args.push('--update')
+  const hasChecks = tiers === command.stages[0] && !hasNames && testNamePattern === undefined
+  const [tests, checks = []] = await Promise.all([runVitest(tiers, args), hasChecks ? command.checks?.() : []])
+  console.log(`== ${tiers.join(', ')} took ${((performance.now() - began) / 1000).toFixed(0)} s`)
+  return [...tests, ...checks]
+}
+
+/** Prints why tests were skipped, and returns a failure for each file whose skips CI does not accept. */
+function reportSkips(results: readonly Result[]): Result[] {
+  // A hook that fails also skips its tests.
+  const files = results.filter(({ skipped, failures }) => skipped.length > 0 && failures.length === 0)
+  return files.flatMap(({ name, skipped }) => {
+    const { why, isAccepted } = explainSkip(toolsOf(name), missingTools, acceptedSkips())
+    console.log(`SKIPPED ${skipped.length} in ${name} (${why})`)
+    return isAccepted
+      ? []
+      : [failure(name, `skipped "${skipped[0]}" (${why}); scripts/tests/skips.ts does not accept that`)]
+  })
+}
+
+function summarise(results: readonly Result[], { command, testNamePattern }: Request): number {
+  const total = (count: (result: Result) => number) => results.reduce((sum, result) => sum + count(result), 0)
+  const [passed, skipped] = [total(({ passed }) => passed), total(({ skipped }) => skipped.length)]
+  console.log('\nSlowest files and checks:')
+  for (const { name, seconds } of results.toSorted((a, b) => b.seconds - a.seconds).slice(0, 10))
+    console.log(`${seconds.toFixed(1).padStart(8)} s  ${name}`)
+  console.log(`\n${skipped} skipped, ${(performance.now() / 1000).toFixed(0)} s in all`)
+  const refused = testNamePattern === undefined ? reportSkips(results) : []
+  const failures = [...results, ...(command.failsOnSkips ? refused : [])].flatMap((result) => result.failures)
+  if (passed === 0 && failures.length === 0) failures.push('no test ran')
+  for (const text of failures) console.log(`\nFAILED ${text}`)
+  console.log(`\n${passed} passed, ${failures.length} failed`)
+  return failures.length === 0 ? 0 : 1
+}
+
+async function main(args: string[]): Promise<number> {
+  let request: Request
+  try {
+    request = parseRequest(args)
+    const whyNoHost = request.host === 'real' ? provideTool('kubernetes') : undefined
+    if (whyNoHost !== undefined) throw new Error(`--host real needs kube-apiserver and etcd: ${whyNoHost}`)
+  } catch (error) {
+    console.error(errorMessage(error))
+    return 2
+  }
+  process.env['KOBE_TEST_HOST'] = request.host
+  const results: Result[] = []
+  for (const tiers of request.command.stages) results.push(...(await runStage(tiers, request)))
+  return summarise(results, request)
+}
+
+process.exitCode = await main(process.argv.slice(2))

@@ -1,0 +1,43 @@
+/** Which tools a test file needs, and which skips CI accepts. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { TOOLS, type ToolName } from '../assets/tools.ts'
+import { whyNoCluster } from '../cluster/clusters.ts'
+import { ROOT } from './tiers.ts'
+
+export type ToolReasons = Partial<Record<ToolName, string | undefined>>
+
+/**
+ * CI accepts a skip only for want of one of these, and only on a machine that cannot have it. Each has its reason there, and is
+ * undefined elsewhere: a download or a build that fails is never accepted.
+ */
+export const acceptedSkips = (): ToolReasons => ({
+  cluster: whyNoCluster(),
+  k3s: whyNoCluster(),
+  root: TOOLS.root.whyMissing() && 'only root can mount a small disk or change the owner of a file',
+  postgres: TOOLS.root.whyMissing() && 'only root can install PostgreSQL',
+  'git-history': TOOLS['git-history'].whyMissing() && 'earlier releases are built from the history of a full clone',
+})
+
+/** The tools that the calls of `needs(...)` in a test file name. */
+export function toolsOf(file: string): ToolName[] {
+  const calls =
+    readFileSync(join(ROOT, file), 'utf8')
+      .match(/(?<![.\w])needs\([^)]*\)/g)
+      ?.join() ?? ''
+  return (Object.keys(TOOLS) as ToolName[]).filter((tool) => calls.includes(`'${tool}'`))
+}
+
+/** Explains the skips of a file that needs `tools`. */
+export function explainSkip(
+  tools: readonly ToolName[],
+  missing: ToolReasons,
+  accepted: ToolReasons,
+): { why: string; isAccepted: boolean } {
+  const lacking = tools.filter((tool) => missing[tool] !== undefined)
+  const reasons = lacking.map((tool) => `needs ${tool}: ${accepted[tool] ?? missing[tool]}`)
+  return {
+    why: reasons.join('; ') || 'no tool is missing',
+    isAccepted: lacking.length > 0 && lacking.every((tool) => accepted[tool] !== undefined),
+  }
+}

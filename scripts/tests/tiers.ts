@@ -1,0 +1,73 @@
+/** The tiers of tests. The folder of a test file decides its tier; CONTRIBUTING.md says what belongs where. */
+import { globSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const ROOT = join(import.meta.dirname, '..', '..')
+
+export interface Tier {
+  readonly folders: readonly string[]
+  /** How many files run at a time. Most tests wait more than they compute, so this may exceed the number of cores. */
+  readonly workers: number
+  readonly timeoutMs: number
+  /** Files share a process, which then loads the sources only once. No test mocks a module. */
+  readonly sharesProcess?: boolean
+}
+
+export const TIERS = {
+  unit: {
+    folders: ['src', 'scripts', 'test/support', 'test/simulate'],
+    workers: 3,
+    timeoutMs: 30_000,
+    sharesProcess: true,
+  },
+  integration: { folders: ['test/integration'], workers: 3, timeoutMs: 90_000, sharesProcess: true },
+  smoke: { folders: ['test/smoke'], workers: 3, timeoutMs: 180_000 },
+  proofs: { folders: ['test/proofs'], workers: 2, timeoutMs: 120_000 },
+  e2e: { folders: ['test/e2e'], workers: 3, timeoutMs: 240_000 },
+  serial: { folders: ['test/serial'], workers: 1, timeoutMs: 180_000 },
+  cluster: { folders: ['test/cluster'], workers: 1, timeoutMs: 180_000 },
+  release: { folders: ['test/release'], workers: 1, timeoutMs: 180_000 },
+} satisfies Record<string, Tier>
+
+export type TierName = keyof typeof TIERS
+
+export const TIER_NAMES = Object.keys(TIERS) as readonly TierName[]
+
+/** The tiers of `npm test`. They run together; every other tier runs alone. */
+export const QUICK_TIERS: readonly TierName[] = ['unit', 'integration', 'smoke']
+
+/** These files start first, so that no worker is left with a long file when the others have finished. */
+export const LONGEST_FIRST: readonly string[] = [
+  'nodes',
+  'docs',
+  'leases',
+  'no-loss/in-use',
+  'nodes-cli',
+  'no-harm/certificates',
+  'windows',
+  'restart',
+  'proxy',
+  'no-harm/lost-cluster',
+  'simulated-world/drain',
+  'no-harm/job-verdict',
+  'pods-and-data/neighbours',
+  'pods-and-data/room',
+  'install/replicas',
+  'rotation/triggers',
+  'cloudstack/lifecycle',
+  'first-hour/pool-causes',
+  'lifecycle',
+  'no-loss/previous-release',
+  'aws/rotation',
+  'first-hour/examples',
+  'rotation/freezes',
+  'kubectl/parity',
+].map((name) => `test/e2e/${name}.test.ts`)
+
+export const patternsOf = (tier: TierName): string[] => TIERS[tier].folders.map((folder) => `${folder}/**/*.test.ts`)
+
+export const filesOf = (tier: TierName): string[] => globSync(patternsOf(tier), { cwd: ROOT }).sort()
+
+/** A suite is named by the start of a path below `test/` or below a tier's folder, so one name may span several tiers. */
+export const isInSuite = (file: string, name: string): boolean =>
+  [file, file.replace(/^test\//, ''), file.replace(/^test\/[^/]+\//, '')].some((path) => path.startsWith(name))

@@ -1,0 +1,82 @@
+/** The backend contract for k3s, on a real cluster, as the account of deploy/rbac. */
+import { readdirSync, readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe } from 'vitest'
+import { parse, stringify } from 'yaml'
+import { K3S_DEFAULTS } from '../../src/api/v1alpha1/backend-k3s.ts'
+import { createK3sBackend } from '../../src/backends/k3s/k3s-backend.ts'
+import { createKubeClient } from '../../src/kube/client/kube-client.ts'
+import { systemClock } from '../../src/kube/clock.ts'
+import { isKubeError } from '../../src/kube/errors.ts'
+import { silentLog } from '../../src/kube/log.ts'
+import { type BackendHarness, backendContract } from '../contract/backend-contract.ts'
+import { API_ONLY, K3S_STEP_MS, K3S_TEST_MS, k3sImage } from '../support/k3s-world.ts'
+import { needs } from '../support/needs.ts'
+import { startRealCluster } from '../support/real-cluster.ts'
+import { ROOT } from '../support/run.ts'
+
+const namespace = 'kobe-members'
+
+describe.runIf(needs('kubectl', 'k3s'))('k3s', { timeout: K3S_TEST_MS }, () => {
+  backendContract('k3s on a real cluster', createHarness, { deadlineMs: K3S_STEP_MS })
+})
+
+async function createHarness(): Promise<BackendHarness> {
+  const { archive, repository, versions } = k3sImage()
+  const cluster = await startRealCluster({ images: [archive] })
+  const rbac = ['namespace', 'operator', 'members'].map((name) => `-f=${join(ROOT, 'deploy', 'rbac', name)}.yaml`)
+  await cluster.kubectl(['apply', ...rbac])
+  const token = (await cluster.kubectl(['-n', 'kobe-system', 'create', 'token', 'kobe-operator'])).trim()
+  const config = parse(readFileSync(cluster.kubeconfigPath, 'utf8'))
+  config.users[0].user = { token }
+  const client = createKubeClient({ kubeconfig: stringify(config) })
+  const get = (...args: string[]) => cluster.kubectl(['-n', namespace, 'get', '--ignore-not-found', ...args])
+  const podUids = new Map<string, string>()
+  const processes = async (name: string) => {
+    podUids.set(name, podUids.get(name) ?? (await get('pod', `${name}-server-0`, '-o=jsonpath={.metadata.uid}')))
+    return k3sProcesses(podUids.get(name)!)
+  }
+  return {
+    spec: { type: 'k3s', k3s: { ...K3S_DEFAULTS, image: repository, imagePullPolicy: 'Never', namespace } },
+    cluster: { version: versions[0], servers: 1, ...API_ONLY.cluster },
+    open: async () => createK3sBackend({ client, inCluster: true, clock: systemClock, log: silentLog }),
+    servers: {
+      request,
+      pid: async (name) => (await processes(name))[0]!,
+      async leftovers(name) {
+        const objects = (await get('all,cm,secret,pvc,pdb,netpol', '-o=name')).split('\n')
+        return [...objects.filter((object) => object.includes(`${name}-`)), ...(await processes(name)).map(String)]
+      },
+    },
+    async close() {
+      client.close()
+      await cluster.dispose()
+    },
+  }
+}
+
+async function request(kubeconfig: string, method: string, path: string, body?: unknown) {
+  const guest = createKubeClient({ kubeconfig })
+  try {
+    return { body: await guest.raw(method, path, body), status: method === 'POST' ? 201 : 200 }
+  } catch (error) {
+    if (!isKubeError(error) || error.details.status === undefined) throw error
+    return { status: error.details.status, body: error.message }
+  } finally {
+    guest.close()
+  }
+}
+
+/** Nodes of the test cluster share this machine's kernel, so a pod's processes can be found by its cgroup. */
+function k3sProcesses(podUid: string): number[] {
+  if (podUid === '') throw new Error('the member has no server pod')
+  const read = (pid: number, file: string) => readFileSync(`/proc/${pid}/${file}`, 'utf8')
+  const isOfPod = (pid: number): boolean => {
+    try {
+      return read(pid, 'comm').startsWith('k3s') && read(pid, 'cgroup').includes(`/pod${podUid}/`)
+    } catch {
+      return false // It has ended since it was listed.
+    }
+  }
+  return readdirSync('/proc').map(Number).filter(Number.isInteger).filter(isOfPod)
+}

@@ -1,0 +1,71 @@
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { customResourceDefinitions } from '../../../src/api/v1alpha1/crds.ts'
+import { API_VERSION, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
+import type { KubeClient } from '../../../src/kube/client/client.ts'
+import { systemClock } from '../../../src/kube/clock.ts'
+import { installCustomResources } from '../../../src/kube/install-custom-resources.ts'
+import { readHostFeatures } from '../../../src/operator/host-features.ts'
+import { tailoredCrds } from '../../../src/operator/tailored-crds.ts'
+import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
+import { eventually } from '../../support/run.ts'
+
+export function tailoredCrdsContract({ start, isReal }: HostKind): void {
+  describe('over the published ones', () => {
+    let host: HostUnderTest
+    let client: KubeClient
+    const post = (kind: string, spec: object, name: string, query = '?dryRun=All') =>
+      client.raw('POST', `/apis/${API_VERSION}/namespaces/default/${kind.toLowerCase()}s${query}`, {
+        apiVersion: API_VERSION,
+        kind,
+        metadata: { name },
+        spec,
+      })
+    const cluster = { version: 'v1.34.0' }
+    const tryPool = (backend?: object) => post('ClusterPool', { cluster, backend }, 'new')
+    const tryCluster = (type: string) => {
+      const nodeGroups = [{ name: 'workers', type: 'worker' }]
+      return post('ManagedCluster', { connection: { inCluster: true }, provider: { type }, nodeGroups }, 'new')
+    }
+
+    beforeAll(async () => {
+      host = await start()
+      client = host.client()
+      await installCustomResources(client, customResourceDefinitions(), systemClock)
+      await post('ClusterPool', { cluster }, 'stored', '')
+      const available = { backend: ['embedded'], provider: ['simulated'] }
+      await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), systemClock)
+      await eventually('the new schemas are served', 20_000, async () => {
+        const results = await Promise.allSettled([tryPool({ type: 'k0s' }), tryCluster('clusterApi')])
+        return results.every(({ status }) => status === 'rejected')
+      })
+    })
+    afterAll(() => host.stop())
+
+    it('tells a real host from the embedded one', async () => {
+      expect(await readHostFeatures(client)).toEqual({ real: isReal, optionalOldSelf: true })
+    })
+
+    it.each([undefined, {}])('defaults the backend %j to one that runs', async (backend) => {
+      expect(await tryPool(backend)).toMatchObject({ spec: { backend: { type: 'embedded' } } })
+    })
+
+    it('refuses other types and lists those that work', async () => {
+      await expect(tryPool({ type: 'k3s' })).rejects.toThrow('cannot run this backend; it can run: embedded')
+      await expect(tryCluster('cloudstack')).rejects.toThrow('cannot run this provider; it can run: simulated')
+      await expect(tryCluster('simulated')).resolves.toBeDefined()
+    })
+
+    it('keeps a stored pool of another type writable, but lets it change only to a type that works', async () => {
+      const patch = (spec: object) =>
+        client.patch(CLUSTER_POOLS, { name: 'stored', namespace: 'default' }, { type: 'merge', body: { spec } })
+      expect((await patch({ size: 7 })).spec).toMatchObject({ size: 7, backend: { type: 'k3s' } })
+      await expect(patch({ backend: { type: 'k0s' } })).rejects.toThrow('it can run: embedded')
+      await expect(patch({ backend: { type: 'embedded' } })).resolves.toBeDefined()
+    })
+  })
+
+  it('leaves the rule out for a host that would reject the CRD because of it', () => {
+    const definitions = tailoredCrds({ backend: ['k3s'], provider: [] }, { optionalOldSelf: false })
+    expect(definitions).toEqual(customResourceDefinitions())
+  })
+}
