@@ -109,6 +109,7 @@ module.exports = {
       '^src/cli/',
       [
         '^src/api/duration\\.ts$',
+        '^src/api/v1alpha1/(labels|resources)\\.ts$',
         '^src/client/',
         '^src/up/',
         '^src/operator/(operator\\.ts$|start/|tls/)',

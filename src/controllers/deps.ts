@@ -12,6 +12,7 @@ import type { Informer } from '../kube/cache/informer.ts'
 import type { OwnWrites } from '../kube/cache/own-writes.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
+import type { ControllerMetrics } from '../kube/controller/controller.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'
 import type { Log } from '../kube/log.ts'
 import type { CrdGuard } from './crd-guard.ts'
@@ -78,6 +79,7 @@ export interface ControllerDeps {
   readonly log: Log
   readonly recorder: EventRecorder
   readonly metrics: OperatorMetrics
+  readonly controllerMetrics: (name: string) => ControllerMetrics
   readonly operator: OperatorFacts
   /** Fresh UUIDs and secrets; tests give their own. */
   readonly random: { uuid(): string; hex(bytes: number): string }

@@ -2,10 +2,8 @@
 
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
-import { refOf } from '../kube/client/request-path.ts'
 import { isKubeError } from '../kube/errors.ts'
-import { fencedStatusPatch } from '../kube/fenced-patch.ts'
-import { assertStatusStored } from '../kube/pruned-status.ts'
+import { patchStatus as patchCached } from '../kube/write-status.ts'
 
 /** `gone`: the object was deleted, which ends whatever was planned for it. */
 export type WriteResult = 'written' | 'unchanged' | 'gone'
@@ -27,12 +25,7 @@ export async function patchStatus<Status extends object, T extends KubeObject & 
   planned: T,
   status: Status,
 ): Promise<WriteResult> {
-  const patch = fencedStatusPatch(planned, status)
-  if (patch === undefined) return 'unchanged'
-  const stored = await client.patch(type, refOf(planned), patch, { subresource: 'status' })
-  record(stored)
-  assertStatusStored(type, status, stored)
-  return 'written'
+  return (await patchCached(client, { type, record }, planned, status)) === planned ? 'unchanged' : 'written'
 }
 
 /** Like `patchStatus`, but a deleted object is a result instead of an error. */

@@ -26,6 +26,9 @@ interface CacheOptions {
   readonly log: Log
 }
 
+/** Stale references to a deleted object resolve within seconds. */
+const TOMBSTONES = 10_000
+
 export function createCaches({ client, namespace, clock, log }: CacheOptions): ControllerCaches {
   const common = { namespace, clock, log }
   const poolOfInstance = ({ spec }: Readonly<ClusterInstance>) =>
@@ -38,6 +41,7 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     pools: createInformer(client, CLUSTER_POOLS, common),
     instances: createInformer(client, CLUSTER_INSTANCES, {
       ...common,
+      tombstones: TOMBSTONES,
       indexes: {
         [BY_POOL]: poolOfInstance,
         [BY_NAME]: ({ metadata }) => [metadata.name],
@@ -46,6 +50,7 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     }),
     leases: createInformer(client, CLUSTER_LEASES, {
       ...common,
+      tombstones: TOMBSTONES,
       indexes: { [BY_POOL]: ({ spec }) => [spec.poolRef], [BY_INSTANCE]: instanceOfLease },
     }),
     bootstraps: createInformer(client, BOOTSTRAP_CONFIGS, common),
@@ -69,9 +74,9 @@ export function unsyncedCaches(
 
 export function createOwnObjects(caches: ControllerCaches): OwnObjects {
   return {
-    pools: ownWritesOf(caches.pools),
-    instances: ownWritesOf(caches.instances),
-    leases: ownWritesOf(caches.leases),
+    pools: viewOf(caches.pools),
+    instances: viewOf(caches.instances),
+    leases: viewOf(caches.leases),
     tokens: createOwnTokens(caches.secrets, caches.leases),
   }
 }
@@ -82,4 +87,17 @@ export function ownWritesOf<T extends KubeObject>(informer: Informer<T>): OwnWri
     if (type === 'DELETED') own.forget(object.metadata)
   })
   return own
+}
+
+function viewOf<T extends KubeObject>(informer: Informer<T>): OwnWrites<T> {
+  return {
+    record: (written) => informer.record(written),
+    latest(object) {
+      const newest = informer.get(object.metadata.namespace, object.metadata.name)
+      return newest?.metadata.uid === object.metadata.uid ? newest : object
+    },
+    recorded: () => informer.ownWrites(),
+    forget: () => undefined,
+    isGone: (uid) => informer.isGone(uid),
+  }
 }

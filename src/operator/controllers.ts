@@ -6,6 +6,7 @@ import type { Backend, BackendRenderer } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
+import { engineMetrics } from '../controllers/engine-metrics.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
 import { createLeaseController } from '../controllers/lease/controller.ts'
 import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
@@ -40,6 +41,7 @@ interface ControllerDepsOptions {
 export function createControllerDeps(options: ControllerDepsOptions): ControllerDeps {
   const { client, caches, clock, log, random, registry, identity, syncImage } = options
   const recorder = createEventRecorder({ client, component: OPERATOR_NAME, instance: identity, clock, log })
+  const metrics = createOperatorMetrics(registry)
   return omitUndefined({
     client,
     caches,
@@ -58,7 +60,8 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     recorder,
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
     createRefusals: new Map(),
-    metrics: createOperatorMetrics(registry),
+    metrics,
+    controllerMetrics: (name) => engineMetrics(metrics, name),
     diagnostics: options.diagnostics,
     operator: omitUndefined({ version: KOBE_VERSION, syncImage }),
   })

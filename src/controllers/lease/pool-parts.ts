@@ -6,7 +6,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { takenBy } from '../../core/instance/holder.ts'
-import { type Candidate, chosenBy, compareCandidates, isFree, toCandidate } from '../../core/lease/candidates.ts'
+import { type Candidate, chosenBy, compareCandidates, toCandidate } from '../../core/lease/candidates.ts'
 import { BY_INSTANCE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { isPending } from './changes.ts'
 import { createSortedCandidates, type SortedCandidates } from './sorted-candidates.ts'
@@ -43,11 +43,15 @@ export function createPoolParts({ caches, own }: Deps): PoolParts {
     pending: (pool) => Array.from(leasesOf(pool), (lease) => own.leases.latest(lease)).filter(isPending),
     candidates(pool, pending) {
       const chosen = chosenBy(pending)
-      const ahead = aheadOf({ caches, own }, pool).sort(compareCandidates)
+      // The sorted list follows the watch, which may be behind the writes of this process.
+      const written = [...own.instances.recorded()].filter(({ spec }) => spec.poolRef?.name === pool.metadata.name)
+      const ahead = written.flatMap((instance) => toCandidate(pool, instance) ?? []).sort(compareCandidates)
+      const uids = new Set(written.map(({ metadata }) => metadata.uid))
+      const watched = without(({ uid }) => uids.has(uid), freeOf(pool).all())
       const isTaken = ({ uid, instance }: Candidate): boolean =>
         chosen.has(uid) ||
         caches.leases.byIndex(BY_INSTANCE, instance.metadata.name).some((lease) => takenBy(lease) === uid)
-      return without(isTaken, merged(asWritten(own, pool, freeOf(pool).all()), ahead))
+      return without(isTaken, merged(watched, ahead))
     },
     instances: (pool) => caches.instances.byIndex(BY_POOL, pool).map((item) => own.instances.latest(item)),
     follow() {
@@ -73,15 +77,6 @@ export function createPoolParts({ caches, own }: Deps): PoolParts {
   }
 }
 
-/** The cache may be behind a reservation of ours. */
-function* asWritten(own: Deps['own'], pool: ClusterPool, candidates: Iterable<Candidate>): Iterable<Candidate> {
-  for (const candidate of candidates) {
-    const latest = own.instances.latest(candidate.instance)
-    const now = latest === candidate.instance ? candidate : toCandidate(pool, latest)
-    if (now !== undefined) yield now
-  }
-}
-
 /** Lazily merges two sorted sequences, so that a large pool is not scanned. */
 function* merged(candidates: Iterable<Candidate>, few: readonly Candidate[]): Iterable<Candidate> {
   const rest = [...few]
@@ -97,19 +92,6 @@ function* merged(candidates: Iterable<Candidate>, few: readonly Candidate[]): It
 
 function* without(isTaken: (candidate: Candidate) => boolean, candidates: Iterable<Candidate>): Iterable<Candidate> {
   for (const candidate of candidates) if (!isTaken(candidate)) yield candidate
-}
-
-/** Members that became free by a write of ours which the cache does not show yet. */
-function aheadOf({ caches, own }: Deps, pool: ClusterPool): Candidate[] {
-  const ahead: Candidate[] = []
-  for (const { metadata, spec } of own.instances.recorded()) {
-    if (spec.poolRef?.name !== pool.metadata.name) continue
-    const cached = caches.instances.get(metadata.namespace, metadata.name)
-    if (cached === undefined || cached.metadata.uid !== metadata.uid || isFree(cached)) continue
-    const candidate = toCandidate(pool, own.instances.latest(cached))
-    if (candidate !== undefined) ahead.push(candidate)
-  }
-  return ahead
 }
 
 type ByPool = Map<string, Map<string, ClusterLease>>

@@ -3,7 +3,7 @@
  */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
-import type { PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
 import { Finalizer, instanceIndex } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import { assertNever } from '../../base/assert-never.ts'
@@ -17,7 +17,7 @@ import { type PoolWrite, writeOrder } from '../../core/pool/write-order.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { patchStatus, writeStatus } from '../write-status.ts'
+import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { createdWith } from './created-with.ts'
 import type { PoolPass } from './pool-pass.ts'
 import { stillPlanned } from './recheck.ts'
@@ -26,37 +26,29 @@ import { sha256Hex } from './spec-inputs.ts'
 /** @throws KubeError: `Conflict` means that somebody wrote in between; the engine tries again soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
   if (pass.observed.crdProblem === undefined) await repeatLostCreates(pass)
+  // The finalizer is fenced with the version that the status was written at.
+  let pool: ClusterPool | undefined = pass.observed.pool
+  const act = async (write: PoolWrite, current: ClusterPool): Promise<void> => {
+    if (write.kind !== 'WriteStatus') return await carryOut(pass, write, current)
+    pool = await writeStatus(pass.deps.client, pass.deps.caches.pools, current, write.status)
+  }
   for (const step of writeOrder(plan)) {
-    const going = await allSent(step.map((write) => act(pass, write)))
-    if (!going) return
+    const current = pool
+    if (current === undefined) return
+    // No write may go on after the pass, so all of them settle before the first error is thrown.
+    const results = await Promise.allSettled(step.map((write) => act(write, current)))
+    const failed = results.find((result) => result.status === 'rejected')
+    if (failed !== undefined) throw failed.reason
   }
 }
 
-/** Waits for all of them, so that none goes on after the pass. @throws what the first failed one threw */
-async function allSent(writes: readonly Promise<boolean>[]): Promise<boolean> {
-  const results = await Promise.allSettled(writes)
-  const failed = results.find(({ status }) => status === 'rejected')
-  if (failed?.status === 'rejected') throw failed.reason
-  return results.every((result) => result.status === 'fulfilled' && result.value)
-}
-
-/** False: the pool is gone, and nothing more is to be done for it. */
-async function act(pass: PoolPass, write: PoolWrite): Promise<boolean> {
-  if (write.kind === 'WriteStatus') {
-    const { client, own } = pass.deps
-    const target = { client, type: CLUSTER_POOLS, record: own.pools.record }
-    return (await writeStatus(target, pass.observed.pool, write.status)) !== 'gone'
-  }
-  await carryOut(pass, write)
-  return true
-}
-
-async function carryOut(pass: PoolPass, action: PoolAction): Promise<void> {
+async function carryOut(pass: PoolPass, action: PoolAction, pool: ClusterPool): Promise<void> {
+  const { client, caches } = pass.deps
   switch (action.kind) {
     case 'AddFinalizer':
-      return finalizer(pass, 'add')
+      return caches.pools.record(await addFinalizer(client, CLUSTER_POOLS, pool, Finalizer.poolCleanup))
     case 'RemoveFinalizer':
-      return finalizer(pass, 'remove')
+      return removeFinalizer(client, CLUSTER_POOLS, pool, Finalizer.poolCleanup)
     case 'CreateInstance':
       return createInstance(pass, action)
     case 'StampInstance':
@@ -66,13 +58,6 @@ async function carryOut(pass: PoolPass, action: PoolAction): Promise<void> {
     default:
       return assertNever(action)
   }
-}
-
-async function finalizer({ deps, observed }: PoolPass, change: 'add' | 'remove'): Promise<void> {
-  // With the version that the status was just written at.
-  const pool = deps.own.pools.latest(observed.pool)
-  if (change === 'remove') await removeFinalizer(deps.client, CLUSTER_POOLS, pool, Finalizer.poolCleanup)
-  else deps.own.pools.record(await addFinalizer(deps.client, CLUSTER_POOLS, pool, Finalizer.poolCleanup))
 }
 
 type Create = Extract<PoolAction, { kind: 'CreateInstance' }>
@@ -161,11 +146,7 @@ async function writeInstance(
   instance: ClusterInstance,
   status: NonNullable<ClusterInstance['status']>,
 ): Promise<void> {
-  await patchStatus(
-    { client: deps.client, type: CLUSTER_INSTANCES, record: deps.own.instances.record },
-    instance,
-    status,
-  )
+  await patchStatus(deps.client, deps.caches.instances, instance, status)
 }
 
 /** True when the write landed. The member changed or vanished: the next pass sees it as it is. */

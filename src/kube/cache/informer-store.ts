@@ -1,4 +1,9 @@
-/** The indexed cache of one kind. Applies the reflector's events, ignores stale ones, and returns the actual changes. */
+/**
+ * The indexed objects of one kind: what the watch has delivered, overlaid with the writes of this process that it has not
+ * delivered yet. Reads and indexes include those writes; the returned changes are only those of the watch.
+ *
+ * An own write needs no timer. It is newer than the watch's position, so an event for its object or a new list must follow.
+ */
 import type { KubeObject } from '../../api/resource.ts'
 import { objectKey } from '../object-key.ts'
 import { compareResourceVersions, isNewer } from './resource-version.ts'
@@ -7,20 +12,17 @@ export interface Change<T> {
   readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
   /** For `DELETED` the last state that was seen. */
   readonly object: Readonly<T>
-  /** The state before; absent for `ADDED`. */
+  /** The state that was reported before, if any. */
   readonly old?: Readonly<T>
 }
 
 export type IndexFunction<T> = (object: Readonly<T>) => readonly string[]
 
-export interface InformerStore<T> {
-  get(key: string): Readonly<T> | undefined
-  list(): Readonly<T>[]
-  byIndex(index: string, value: string): Readonly<T>[]
-  /** One event of a watch. */
-  apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): Change<T>[]
-  /** Applies a full list; objects missing from it were deleted. */
-  replaceAll(objects: readonly T[]): Change<T>[]
+interface OwnWrite<T> {
+  readonly object: T
+  readonly isDeleted: boolean
+  /** How many lists had been requested when it was recorded. */
+  readonly lists: number
 }
 
 /** Cached objects are shared, so mutating one must fail immediately. */
@@ -39,101 +41,164 @@ function slim<T extends KubeObject>(object: T): T {
   return object
 }
 
-class Index<T extends KubeObject> {
-  readonly #keys = new Map<string, Set<string>>()
+class Index<T> {
+  readonly #objects = new Map<string, Map<string, T>>()
   readonly #valuesOf: IndexFunction<T>
 
   constructor(valuesOf: IndexFunction<T>) {
     this.#valuesOf = valuesOf
   }
 
-  add(key: string, object: T): void {
-    for (const value of this.#valuesOf(object)) {
-      const keys = this.#keys.get(value)
-      if (keys === undefined) this.#keys.set(value, new Set([key]))
-      else keys.add(key)
+  update(key: string, before: T | undefined, after: T | undefined): void {
+    for (const value of before === undefined ? [] : this.#valuesOf(before)) {
+      const objects = this.#objects.get(value)
+      objects?.delete(key)
+      if (objects?.size === 0) this.#objects.delete(value)
+    }
+    if (after === undefined) return
+    for (const value of this.#valuesOf(after)) {
+      this.#objects.set(value, (this.#objects.get(value) ?? new Map<string, T>()).set(key, after))
     }
   }
 
-  remove(key: string, object: T): void {
-    for (const value of this.#valuesOf(object)) {
-      const keys = this.#keys.get(value)
-      keys?.delete(key)
-      if (keys?.size === 0) this.#keys.delete(value)
-    }
-  }
-
-  keys(value: string): Iterable<string> {
-    return this.#keys.get(value) ?? []
+  get(value: string): T[] {
+    return [...(this.#objects.get(value)?.values() ?? [])]
   }
 }
 
-class Store<T extends KubeObject> implements InformerStore<T> {
-  readonly #objects = new Map<string, T>()
+export class InformerStore<T extends KubeObject> {
+  readonly #watched = new Map<string, T>()
+  readonly #own = new Map<string, OwnWrite<T>>()
   readonly #indexes = new Map<string, Index<T>>()
-
-  constructor(indexes: Readonly<Record<string, IndexFunction<T>>>) {
-    for (const [name, valuesOf] of Object.entries(indexes)) this.#indexes.set(name, new Index(valuesOf))
-  }
+  #lists = 0
 
   get(key: string): T | undefined {
-    return this.#objects.get(key)
+    const own = this.#own.get(key)
+    if (own === undefined) return this.#watched.get(key)
+    return own.isDeleted ? undefined : own.object
   }
 
   list(): T[] {
-    return [...this.#objects.values()]
+    if (this.#own.size === 0) return this.watched()
+    const objects: T[] = []
+    for (const [key, object] of this.#watched) if (!this.#own.has(key)) objects.push(object)
+    return objects.concat(this.ownWrites())
+  }
+
+  watched(): T[] {
+    return [...this.#watched.values()]
+  }
+
+  ownWrites(): T[] {
+    return [...this.#own.values()].filter(({ isDeleted }) => !isDeleted).map(({ object }) => object)
   }
 
   byIndex(name: string, value: string): T[] {
     const index = this.#indexes.get(name)
     if (index === undefined) throw new RangeError(`the informer has no index ${JSON.stringify(name)}`)
-    return [...index.keys(value)].flatMap((key) => this.#objects.get(key) ?? [])
+    return index.get(value)
   }
 
-  apply(type: 'ADDED' | 'MODIFIED' | 'DELETED', object: T): Change<T>[] {
-    const held = this.#objects.get(objectKey(object))
-    if (type === 'DELETED') return this.#applyDelete(held, object)
-    // Not newer than the cached object: a duplicate or late event, whatever its UID.
-    if (held !== undefined && !isNewerOrUnordered(object, held)) return []
-    return this.#put(held, object)
+  addIndex(name: string, valuesOf: IndexFunction<T>): void {
+    const index = new Index(valuesOf)
+    for (const object of this.list()) index.update(objectKey(object), undefined, object)
+    this.#indexes.set(name, index)
   }
 
-  replaceAll(objects: readonly T[]): Change<T>[] {
-    const present = new Set(objects.map(objectKey))
-    const gone = [...this.#objects].filter(([key]) => !present.has(key)).map(([, object]) => this.#drop(object, object))
-    const changed = objects.flatMap((object) => {
-      const held = this.#objects.get(objectKey(object))
-      return isSame(held, object) ? [] : this.#put(held, object)
+  /** `position` is the resourceVersion up to which the watch has delivered every change, or empty before the first list. */
+  record(object: T, position: string): void {
+    const key = objectKey(object)
+    const own = this.#own.get(key)
+    const { uid, resourceVersion } = object.metadata
+    // Responses can arrive out of order, after their event, and even after the object's deletion.
+    if (own?.isDeleted && own.object.metadata.uid === uid) return
+    const known = (own?.object ?? this.#watched.get(key))?.metadata.resourceVersion ?? ''
+    if ([position, known].some((version) => version !== '' && !isNewer(resourceVersion, version))) return
+    this.#update(key, () => this.#own.set(key, { object, isDeleted: false, lists: this.#lists }))
+  }
+
+  recordDeletion(deleted: KubeObject): void {
+    const key = objectKey(deleted)
+    const object = this.get(key)
+    if (object === undefined || object.metadata.uid !== deleted.metadata.uid) return
+    this.#update(key, () => this.#own.set(key, { object, isDeleted: true, lists: this.#lists }))
+  }
+
+  /** Applies one event of a watch. Duplicate and late events change nothing. */
+  apply(type: Change<T>['type'], object: T): Change<T>[] {
+    const key = objectKey(object)
+    return this.#update(key, () => {
+      const own = this.#own.get(key)
+      if (own !== undefined && supersedes({ type, object }, own)) this.#own.delete(key)
+      return this.#applyEvent(key, type, object)
     })
-    return [...gone, ...changed]
   }
 
-  #applyDelete(held: T | undefined, object: T): Change<T>[] {
+  #applyEvent(key: string, type: Change<T>['type'], object: T): Change<T>[] {
+    const held = this.#watched.get(key)
+    if (type !== 'DELETED') return held === undefined || isNewerOrUnordered(object, held) ? this.#put(key, object) : []
     if (held === undefined || isNewer(held.metadata.resourceVersion, object.metadata.resourceVersion)) return []
-    return [this.#drop(held, freeze(object))]
+    return [this.#drop(key, held, freeze(object))]
+  }
+
+  /** Call before a list is requested. Its result replaces every earlier write, even if a restore has undone that write. */
+  beginList(): void {
+    this.#lists += 1
+  }
+
+  /** Applies a full list; objects missing from it were deleted. */
+  replaceAll(objects: readonly T[], resourceVersion: string): Change<T>[] {
+    const listed = new Map(objects.map((object) => [objectKey(object), object]))
+    const ended = [...this.#own].flatMap(([key, own]) => this.#endOwnWrite(own, listed.get(key), resourceVersion))
+    const gone = [...this.#watched]
+      .filter(([key]) => !listed.has(key))
+      .map(([key, held]) => this.#update(key, () => this.#drop(key, held, held)))
+    const changed = [...listed]
+      .filter(([key, object]) => !isSame(this.#watched.get(key), object))
+      .flatMap(([key, object]) => this.#update(key, () => this.#put(key, object)))
+    return [...ended, ...gone, ...changed]
+  }
+
+  /** Reports the deletion of an object that readers have seen only as an own write, so that they forget it. */
+  #endOwnWrite({ object, isDeleted, lists }: OwnWrite<T>, listed: T | undefined, listedAt: string): Change<T>[] {
+    const key = objectKey(object)
+    const { uid, resourceVersion } = object.metadata
+    const isListed = listed?.metadata.uid === uid
+    if (lists === this.#lists && (isNewer(resourceVersion, listedAt) || (isDeleted && isListed))) return []
+    this.#update(key, () => this.#own.delete(key))
+    return isListed || this.#watched.get(key)?.metadata.uid === uid ? [] : [{ type: 'DELETED', object }]
+  }
+
+  /** Runs a change of one key, and keeps the indexes in step with what `get` returns for it. */
+  #update<R>(key: string, change: () => R): R {
+    const before = this.get(key)
+    const result = change()
+    const after = this.get(key)
+    if (after !== before) for (const index of this.#indexes.values()) index.update(key, before, after)
+    return result
   }
 
   /** A new UID under the same name is reported as a delete and an add. */
-  #put(held: T | undefined, object: T): Change<T>[] {
+  #put(key: string, object: T): Change<T>[] {
+    const held = this.#watched.get(key)
     if (held !== undefined && held.metadata.uid !== object.metadata.uid) {
-      return [this.#drop(held, held), ...this.#put(undefined, object)]
+      return [this.#drop(key, held, held), ...this.#put(key, object)]
     }
-    const key = objectKey(object)
-    const next: T = freeze(slim(object))
-    for (const index of this.#indexes.values()) {
-      if (held !== undefined) index.remove(key, held)
-      index.add(key, next)
-    }
-    this.#objects.set(key, next)
-    return [held === undefined ? { type: 'ADDED', object: next } : { type: 'MODIFIED', object: next, old: held }]
+    this.#watched.set(key, freeze(slim(object)))
+    return [held === undefined ? { type: 'ADDED', object } : { type: 'MODIFIED', object, old: held }]
   }
 
-  #drop(held: T, last: T): Change<T> {
-    const key = objectKey(held)
-    for (const index of this.#indexes.values()) index.remove(key, held)
-    this.#objects.delete(key)
+  #drop(key: string, held: T, last: T): Change<T> {
+    this.#watched.delete(key)
     return { type: 'DELETED', object: last, old: held }
   }
+}
+
+/** Whether the watch has caught up with an own write. */
+function supersedes<T extends KubeObject>({ type, object }: Change<T>, own: OwnWrite<T>): boolean {
+  const isSameObject = object.metadata.uid === own.object.metadata.uid
+  if (isSameObject && (type === 'DELETED' || own.isDeleted)) return type === 'DELETED'
+  return !isNewer(own.object.metadata.resourceVersion, object.metadata.resourceVersion)
 }
 
 function isNewerOrUnordered(object: KubeObject, held: KubeObject): boolean {
@@ -145,10 +210,4 @@ function isSame(held: KubeObject | undefined, object: KubeObject): boolean {
   return (
     held?.metadata.uid === object.metadata.uid && held?.metadata.resourceVersion === object.metadata.resourceVersion
   )
-}
-
-export function createInformerStore<T extends KubeObject>(
-  indexes: Readonly<Record<string, IndexFunction<T>>> = {},
-): InformerStore<T> {
-  return new Store(indexes)
 }

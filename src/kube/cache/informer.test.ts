@@ -65,6 +65,27 @@ describe('an informer', () => {
     expect(collection.lists()).toBe(2)
   })
 
+  it('shows a recorded object at once, unless its watch may never deliver it', async () => {
+    const written = (name: string, namespace = 'n'): ConfigMap => ({
+      metadata: { namespace, name, uid: name, resourceVersion: '1000' },
+    })
+    const inNamespace = await follow({ namespace: 'n' })
+    const withSelector = await follow({ labelSelector: 'app' })
+    inNamespace.informer.record(written('a'))
+    inNamespace.informer.record(written('b', 'other'))
+    withSelector.informer.record(written('a'))
+    expect([inNamespace.informer.list(), withSelector.informer.list()]).toEqual([[written('a')], []])
+    expect(inNamespace.told).toEqual([])
+  })
+
+  it('remembers the most recent deletions', async () => {
+    const { informer, collection, inStep } = await follow({ prepare: three, tombstones: 1 })
+    const uids = ['a', 'b', 'c'].map((name) => informer.get('n', name)?.metadata.uid)
+    for (const name of ['a', 'b']) collection.remove(name)
+    await inStep()
+    expect(uids.map((uid) => informer.isGone(uid))).toEqual([false, true, false])
+  })
+
   it('tells what changes after that, once each and in order', async () => {
     const { collection, told, inStep } = await follow({ prepare: three })
     told.length = 0

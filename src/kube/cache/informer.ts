@@ -1,12 +1,16 @@
-/** A cache of one kind, kept in sync with the API server, with change notifications. */
+/**
+ * A cache of one kind, kept in sync with the API server, with change notifications. Reads also show the writes that this process
+ * has recorded, so that a lagging watch causes neither repeated writes nor stale counts.
+ */
+import { LRUCache } from 'lru-cache'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { Random } from '../../base/backoff.ts'
 import type { KubeClient } from '../client/client.ts'
 import { type Clock, systemClock } from '../clock.ts'
 import { isKubeError } from '../errors.ts'
 import { type Log, silentLog } from '../log.ts'
-import { keyOf } from '../object-key.ts'
-import { type Change, createInformerStore, type IndexFunction, type InformerStore } from './informer-store.ts'
+import { keyOf, objectKey } from '../object-key.ts'
+import { type Change, type IndexFunction, InformerStore } from './informer-store.ts'
 import { createReflector, type Reflector, type ReflectorHooks } from './reflector.ts'
 
 export type { Change, IndexFunction } from './informer-store.ts'
@@ -18,6 +22,8 @@ export interface InformerOptions<T extends KubeObject> {
   readonly fieldSelector?: string
   /** Index name -> the values under which an object is found by `byIndex`. */
   readonly indexes?: Readonly<Record<string, IndexFunction<T>>>
+  /** How many UIDs of deleted objects `isGone` remembers. Default: none. */
+  readonly tombstones?: number
   /** Reopens a watch after this long without an event or bookmark. Default 90000. */
   readonly idleTimeoutMs?: number
   /** Objects per page of a list. Default 500. */
@@ -31,7 +37,7 @@ export interface InformerOptions<T extends KubeObject> {
 
 export type InformerListener<T> = (event: Change<T>) => void
 
-/** Its objects are deeply frozen: they are shared. Copy before changing. */
+/** Its objects are shared, and most are deeply frozen. Copy before changing. */
 export interface Informer<T extends KubeObject> {
   readonly type: ResourceType<T>
   /**
@@ -46,11 +52,21 @@ export interface Informer<T extends KubeObject> {
   list(): Readonly<T>[]
   /** @throws RangeError for an index that was not declared. */
   byIndex(index: string, value: string): Readonly<T>[]
+  /** Declares an index, or replaces the one of that name. */
+  addIndex(index: string, valuesOf: IndexFunction<T>): void
+  /** Records the response to a create, an update or an uncached read. Reads show it until the watch has caught up. */
+  record(written: T): void
+  /** Records that the object no longer exists. Reads hide it until the watch has caught up. */
+  recordDeletion(deleted: KubeObject): void
+  /** The recorded objects that the watch has not delivered yet. */
+  ownWrites(): Readonly<T>[]
+  /** Whether the watch has reported the deletion. False does not imply that the object exists. Needs `tombstones`. */
+  isGone(uid: string | undefined): boolean
   /** Every change up to this version is in the cache. Empty before the first list. */
   lastResourceVersion(): string
   /**
-   * Reports changes in server order, starting with an `ADDED` for each cached object. Listener errors are logged and
-   * ignored. Returns the unsubscribe function.
+   * Reports the changes that the watch delivers, in server order, starting with an `ADDED` for each object delivered so far. Reads
+   * may be ahead of them. Listener errors are logged and ignored. Returns the unsubscribe function.
    */
   on(listener: InformerListener<T>): () => void
   /** Resolves when the informer has ended after the abort of its signal. */
@@ -59,7 +75,9 @@ export interface Informer<T extends KubeObject> {
 
 class CachingInformer<T extends KubeObject> implements Informer<T> {
   readonly type: ResourceType<T>
-  readonly #store: InformerStore<T>
+  readonly #options: InformerOptions<T>
+  readonly #store = new InformerStore<T>()
+  readonly #tombstones: LRUCache<string, true> | undefined
   readonly #reflector: Reflector
   readonly #listeners = new Set<InformerListener<T>>()
   readonly #log: Log
@@ -70,15 +88,18 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
   constructor(client: KubeClient, type: ResourceType<T>, options: InformerOptions<T>) {
     this.type = type
     this.#log = (options.log ?? silentLog).child({ informer: type.plural })
-    this.#store = createInformerStore(options.indexes)
+    this.#options = options
+    this.#tombstones = options.tombstones ? new LRUCache({ max: options.tombstones }) : undefined
+    for (const [index, valuesOf] of Object.entries(options.indexes ?? {})) this.addIndex(index, valuesOf)
     const { namespace, labelSelector, fieldSelector, idleTimeoutMs, pageSize } = options
     const clock = options.clock ?? systemClock
     const random = options.random ?? Math.random
     this.#reflector = createReflector(
       { client, type, namespace, labelSelector, fieldSelector, idleTimeoutMs, pageSize, clock, random },
       {
-        replaceAll: (objects) => this.#replaceAll(objects),
-        event: ({ type: kind, object }) => this.#tell(this.#store.apply(kind, object)),
+        beginList: () => this.#store.beginList(),
+        replaceAll: (objects, resourceVersion) => this.#replaceAll(objects, resourceVersion),
+        event: ({ type: kind, object }) => this.#notify(this.#store.apply(kind, object)),
         hooks: this.#loggingHooks(options.hooks ?? {}),
       },
     )
@@ -110,25 +131,52 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
     return this.#store.byIndex(index, value)
   }
 
+  addIndex(index: string, valuesOf: IndexFunction<T>): void {
+    this.#store.addIndex(index, valuesOf)
+  }
+
+  record(written: T): void {
+    const { namespace = written.metadata.namespace, labelSelector, fieldSelector } = this.#options
+    // No event would ever end the record of an object that the watch does not select.
+    const isSelected =
+      (labelSelector ?? fieldSelector) === undefined
+        ? namespace === written.metadata.namespace
+        : this.#store.get(objectKey(written))?.metadata.uid === written.metadata.uid
+    if (isSelected) this.#store.record(written, this.lastResourceVersion())
+  }
+
+  recordDeletion(deleted: KubeObject): void {
+    this.#store.recordDeletion(deleted)
+  }
+
+  ownWrites(): Readonly<T>[] {
+    return this.#store.ownWrites()
+  }
+
+  isGone(uid = ''): boolean {
+    return this.#tombstones?.has(uid) ?? false
+  }
+
   lastResourceVersion(): string {
     return this.#reflector.lastResourceVersion()
   }
 
   on(listener: InformerListener<T>): () => void {
     this.#listeners.add(listener)
-    for (const object of this.#store.list()) this.#call(listener, { type: 'ADDED', object })
+    for (const object of this.#store.watched()) this.#call(listener, { type: 'ADDED', object })
     return () => this.#listeners.delete(listener)
   }
 
-  #replaceAll(objects: readonly T[]): void {
-    const changes = this.#store.replaceAll(objects)
+  #replaceAll(objects: readonly T[], resourceVersion: string): void {
+    const changes = this.#store.replaceAll(objects, resourceVersion)
     this.#synced = true
-    this.#tell(changes)
+    this.#notify(changes)
     this.#ready.resolve()
   }
 
-  #tell(changes: readonly Change<T>[]): void {
+  #notify(changes: readonly Change<T>[]): void {
     for (const change of changes) {
+      if (change.type === 'DELETED') this.#tombstones?.set(change.object.metadata.uid, true)
       for (const listener of this.#listeners) this.#call(listener, change)
     }
   }

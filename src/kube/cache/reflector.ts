@@ -32,6 +32,8 @@ interface ReflectorOptions<T extends KubeObject> {
 }
 
 interface ReflectorSink<T> {
+  /** Called before each attempt to list. */
+  beginList?(): void
   replaceAll(objects: readonly T[], resourceVersion: string): void
   event(event: Exclude<WatchEvent<T>, { type: 'BOOKMARK' }>): void
   hooks: ReflectorHooks
@@ -97,6 +99,7 @@ class ListWatch<T extends KubeObject> implements Reflector {
 
   async #list(reason: RelistReason, signal: AbortSignal): Promise<void> {
     try {
+      this.#sink.beginList?.()
       const { items, resourceVersion } = await this.#listAll(signal)
       if (signal.aborted) return
       this.#relist = undefined

@@ -53,7 +53,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a written status is not compared with the response',
     breaks: 'ESR',
-    file: 'src/controllers/write-status.ts',
+    file: 'src/kube/write-status.ts',
     find: '  assertStatusStored(type, status, stored)',
     replace: '',
     worlds: ['small-pruned'],

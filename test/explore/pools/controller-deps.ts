@@ -1,7 +1,9 @@
 /** What the controllers are given, as views of the world of a session: whatever they remember is part of that world. */
 
+import type { ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import type { LastProbe } from '../../../src/core/lease/last-probe.ts'
 import { SPEC_HASH_VERSION } from '../../../src/core/pool/spec-hash.ts'
@@ -15,15 +17,18 @@ import { hashOf, type KindName, named, objectsOf, remember, replaceIn, type Thin
 
 const nothing = (): undefined => undefined
 const EMPTY = { get: nothing }
+const TYPES = { pool: CLUSTER_POOLS, instances: CLUSTER_INSTANCES, leases: CLUSTER_LEASES }
 
 /** An informer and the own writes on top of it. Only a cache that lags has anything to remember. */
 class Cache {
+  readonly type: ResourceType
   readonly #session: Session
   readonly #kind: KindName
 
   constructor(session: Session, kind: KindName) {
     this.#session = session
     this.#kind = kind
+    this.type = TYPES[kind]
   }
 
   list(): readonly Thing[] {

@@ -1,0 +1,40 @@
+/** Every status write of a controller goes through here. The response is recorded in the cache of its kind. */
+import type { KubeObject } from '../api/resource.ts'
+import type { Informer } from './cache/informer.ts'
+import type { KubeClient } from './client/client.ts'
+import { refOf } from './client/request-path.ts'
+import { isKubeError } from './errors.ts'
+import { fencedStatusPatch } from './fenced-patch.ts'
+import { assertStatusStored } from './pruned-status.ts'
+
+/**
+ * The write is fenced with the object that was planned from. Returns the stored object, or `planned` itself if nothing differs.
+ * @throws KubeError `Conflict` after a concurrent write, `NotFound` after a deletion
+ * @throws StatusPrunedError when the server dropped a field
+ */
+export async function patchStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
+  client: KubeClient,
+  cache: Pick<Informer<T>, 'type' | 'record'>,
+  planned: T,
+  status: Status,
+): Promise<T> {
+  const { type } = cache
+  const patch = fencedStatusPatch(planned, status)
+  if (patch === undefined) return planned
+  const stored = await client.patch(type, refOf(planned), patch, { subresource: 'status' })
+  cache.record(stored)
+  assertStatusStored(type, status, stored)
+  return stored
+}
+
+/** Like `patchStatus`, but returns undefined if the object has been deleted. */
+export async function writeStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
+  ...args: Parameters<typeof patchStatus<Status, T>>
+): Promise<T | undefined> {
+  try {
+    return await patchStatus(...args)
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return undefined
+    throw error
+  }
+}
