@@ -1,6 +1,6 @@
 /** The plan of a rollout on the wire. */
 import type { PlannedBatch, RolloutPlan } from '../../core/nodes/preview/cluster-insight.ts'
-import { noteView } from '../server/note-view.ts'
+import { noteView } from '../server/note-schema.ts'
 import type { RolloutPlanView } from './rollout-plan-schema.ts'
 
 /** Copies the arrays, because the schema's types are mutable. */

@@ -1,23 +1,14 @@
 /** What the schemas of the routes under `/v1/clusters/{name}` share. */
-import { type Static, Type } from '@sinclair/typebox'
-import { BEARER } from '../server/openapi.ts'
 
-export const ClusterParams = Type.Object({ name: Type.String({ description: 'Name of the cluster.' }) })
+import { type Static, Type } from '@sinclair/typebox'
+import { text } from '../../api/field.ts'
+import { routeSchemas } from '../server/openapi.ts'
+
+export const ClusterParams = Type.Object({ name: text('Name of the cluster.') })
 export type ClusterParams = Static<typeof ClusterParams>
 
-export const CLUSTER_ROUTE_ERRORS = [
-  'unauthorized',
-  'cluster_not_found',
-  'internal',
-  'kubernetes_unavailable',
-  'starting',
-] as const
-
-export const clusterRoute = (operationId: string, summary: string, description: string) => ({
+export const clusterRoute = routeSchemas({
   tags: ['clusters'],
-  operationId,
-  summary,
-  description,
-  security: BEARER,
   params: ClusterParams,
+  errors: ['cluster_not_found', 'rate_limited', 'kubernetes_unavailable'],
 })

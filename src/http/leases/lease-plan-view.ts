@@ -10,7 +10,7 @@ import { phaseOf } from '../../core/lease/lease-state.ts'
 import { leaseMoments } from '../../core/lease/moments.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { planLease } from '../../core/lease/plan-lease.ts'
-import { nextLookSeconds, noteView } from '../server/note-view.ts'
+import { nextLookSeconds, noteView } from '../server/note-schema.ts'
 import type { LeaseExplanation, LeasePlan } from './lease-plan-schema.ts'
 import { leaseDetail, type WaitingView } from './lease-view.ts'
 

@@ -1,20 +1,21 @@
 /** The request fields that narrow an operation to groups or set a safety rule aside, shared with the previews. */
-import { Type } from '@sinclair/typebox'
+
+import { object, optional, text } from '../../api/field.ts'
 import { OverridesSchema } from '../../api/v1alpha1/overrides.ts'
+import { array } from '../server/schema.ts'
 
 const { allowNoRoom, allowPendingPods, discardVolumes, skipHealthChecks } = OverridesSchema.properties
 const names = ({ items, description = '', maxItems = 1 }: typeof discardVolumes) =>
-  Type.Optional(Type.Array(items, { description, minItems: 1, maxItems }))
+  optional(array(description, items, { minItems: 1, maxItems }))
 
-export const OverridesBody = Type.Object(
+export const OverridesBody = object(
+  'Safety rules that this operation sets aside. Requires the verb `set`, and is audited.',
   { allowNoRoom, allowPendingPods, discardVolumes: names(discardVolumes), skipHealthChecks: names(skipHealthChecks) },
-  {
-    description: 'Safety rules that this operation sets aside. Requires the verb `set`, and is audited.',
-    additionalProperties: false,
-  },
+  { additionalProperties: false },
 )
 
-export const GroupsBody = Type.Array(
-  Type.String({ description: 'A group name or node type.', minLength: 1, maxLength: 63 }),
-  { description: 'Only the nodes of these groups.', minItems: 1, maxItems: 64 },
+export const GroupsBody = array(
+  'Only the nodes of these groups.',
+  text('A group name or node type.', { minLength: 1, maxLength: 63 }),
+  { minItems: 1, maxItems: 64 },
 )

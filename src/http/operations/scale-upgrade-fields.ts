@@ -1,34 +1,27 @@
 /** The request fields of Scale and Upgrade, shared by operations and their previews. */
+
 import { type Static, Type } from '@sinclair/typebox'
+import { flag, optional, text } from '../../api/field.ts'
 import type { OperationType } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ApiError } from '../errors.ts'
-
-const flag = (description: string) => Type.Optional(Type.Boolean({ description }))
+import { array } from '../server/schema.ts'
 
 export const ScaleUpgradeFields = Type.Object({
-  version: Type.Optional(
-    Type.String({
-      description: 'Upgrade: the full Kubernetes version, such as `1.34.2`.',
-      minLength: 1,
-      maxLength: 64,
-    }),
-  ),
-  allowApiDowntime: flag('Upgrade: accept that a control plane of one or two nodes is interrupted.'),
-  allowRemovedApis: flag('Upgrade: skip the check for API versions that the target no longer serves.'),
-  allowNewTarget: flag('Upgrade: abandon the target of an unfinished upgrade.'),
-  group: Type.Optional(
-    Type.String({ description: 'Scale: the worker group, if there are several.', minLength: 1, maxLength: 63 }),
-  ),
-  size: Type.Optional(
+  version: optional(text('Upgrade: the full Kubernetes version, such as `1.34.2`.', { minLength: 1, maxLength: 64 })),
+  allowApiDowntime: optional(flag('Upgrade: accept that a control plane of one or two nodes is interrupted.')),
+  allowRemovedApis: optional(flag('Upgrade: skip the check for API versions that the target no longer serves.')),
+  allowNewTarget: optional(flag('Upgrade: abandon the target of an unfinished upgrade.')),
+  group: optional(text('Scale: the worker group, if there are several.', { minLength: 1, maxLength: 63 })),
+  size: optional(
     Type.Integer({ description: 'Scale: the desired number of workers in the group.', minimum: 1, maximum: 100_000 }),
   ),
-  nodes: Type.Optional(
-    Type.Array(Type.String({ description: 'Node name, machine name or machine ID.', minLength: 1, maxLength: 253 }), {
-      description: 'Scale: the workers to remove, instead of `size`.',
-      minItems: 1,
-      maxItems: 512,
-    }),
+  nodes: optional(
+    array(
+      'Scale: the workers to remove, instead of `size`.',
+      text('Node name, machine name or machine ID.', { minLength: 1, maxLength: 253 }),
+      { minItems: 1, maxItems: 512 },
+    ),
   ),
 })
 export type ScaleUpgradeFields = Static<typeof ScaleUpgradeFields>

@@ -8,8 +8,7 @@ import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
 import { resolvePoolOptions } from '../../core/pool/resolve-options.ts'
-import type { NoteView } from '../server/note-schema.ts'
-import { nextLookSeconds, noteView } from '../server/note-view.ts'
+import { type NoteView, nextLookSeconds, noteView } from '../server/note-schema.ts'
 import type { PoolPlan } from './pool-plan-schema.ts'
 
 /** `now` is epoch milliseconds. */

@@ -1,6 +1,8 @@
 /** Sets and lifts the freeze objects of a cluster. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import { CONFIG_MAPS } from '../../api/builtin/core.ts'
+import { choice, object, optional } from '../../api/field.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import {
@@ -17,26 +19,20 @@ import { applyTrigger, listTriggers } from '../../kube/triggers.ts'
 import { ClusterView } from '../clusters/cluster-schema.ts'
 import { clusterView } from '../clusters/cluster-view.ts'
 import { ApiError } from '../errors.ts'
+import { array } from '../server/schema.ts'
 import { FreezeView } from './rotation-view.ts'
 
 export const UnfreezeQuery = Type.Object({
-  all: Type.Optional(
-    Type.Unsafe<'true' | 'false'>({
-      type: 'string',
-      enum: ['true', 'false'],
-      description: 'Also lift the freezes of other requesters, and those that were created as ConfigMaps.',
-    }),
+  all: optional(
+    choice(['true', 'false'], 'Also lift the freezes of other requesters, and those that were created as ConfigMaps.'),
   ),
 })
 export type UnfreezeQuery = Static<typeof UnfreezeQuery>
 
-export const UnfrozenView = Type.Object(
-  {
-    ...ClusterView.properties,
-    lifted: Type.Optional(Type.Array(FreezeView, { description: 'The freezes that were lifted.' })),
-  },
-  { description: 'The cluster, with the freezes that still hold.' },
-)
+export const UnfrozenView = object('The cluster, with the freezes that still hold.', {
+  ...ClusterView.properties,
+  lifted: optional(array('The freezes that were lifted.', FreezeView)),
+})
 
 export async function freeze(
   client: KubeClient,

@@ -1,6 +1,7 @@
 /** Freezes and policy of a ManagedCluster on the wire. */
+
 import { type Static, Type } from '@sinclair/typebox'
-import { choice, optional, text } from '../../api/field.ts'
+import { choice, object, optional, text } from '../../api/field.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { ROTATIONS } from '../../api/v1alpha1/node-phases.ts'
 import { POLICY_MODES } from '../../api/v1alpha1/rotation-policy.ts'
@@ -9,34 +10,29 @@ import { freezeReason, rotationState } from '../../core/nodes/rotation/freeze.ts
 import { hasPolicy } from '../../core/nodes/rotation/plan-policy.ts'
 import { fleetOf, waveOf } from '../../core/nodes/rotation/waves.ts'
 import { describeOpening } from '../../core/nodes/rotation/windows.ts'
+import { array } from '../server/schema.ts'
 
-const PolicyView = Type.Object(
-  {
-    mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
-    fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
-    wave: Type.Integer({ description: 'Its wave in the fleet.' }),
-    reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
-    message: optional(text('What has drifted, and what the next operation waits for.')),
-    settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
-    nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
-    nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
-  },
-  { description: 'Present in automatic mode, with `policy.restarts` and in a fleet.' },
-)
+const PolicyView = object('Present in automatic mode, with `policy.restarts` and in a fleet.', {
+  mode: choice(POLICY_MODES, 'Whether drift starts operations.'),
+  fleet: optional(text('Value of the label `kobe.kunobi.ninja/fleet`.')),
+  wave: Type.Integer({ description: 'Its wave in the fleet.' }),
+  reason: optional(text('Stable reason code; absent until the current spec has been evaluated.')),
+  message: optional(text('What has drifted, and what the next operation waits for.')),
+  settledSince: optional(text('Since when the cluster has been on target and healthy (RFC 3339).')),
+  nextWindow: optional(text('When the next maintenance window opens (RFC 3339); absent while one is open.')),
+  nextWindowText: optional(text('The same for display, also in the time zone of the window.')),
+})
 
-export const FreezeView = Type.Object(
-  {
-    name: text('Name of the ConfigMap.'),
-    reason: text('Reason for the freeze.'),
-    requestedBy: optional(text('Who requested it, if the object says so.')),
-    since: optional(text('When it was created (RFC 3339).')),
-  },
-  { description: 'A freeze object.' },
-)
+export const FreezeView = object('A freeze object.', {
+  name: text('Name of the ConfigMap.'),
+  reason: text('Reason for the freeze.'),
+  requestedBy: optional(text('Who requested it, if the object says so.')),
+  since: optional(text('When it was created (RFC 3339).')),
+})
 
 export const RotationFields = Type.Object({
   frozen: optional(text('If the cluster is frozen: the reasons in `spec.policy.freeze` and in its freeze objects.')),
-  freezes: optional(Type.Array(FreezeView, { description: 'Its freeze objects.' })),
+  freezes: optional(array('Its freeze objects.', FreezeView)),
   rotation: optional(choice(ROTATIONS, '`Rotate` while a rollout runs and nothing freezes it.')),
   policy: optional(PolicyView),
 })

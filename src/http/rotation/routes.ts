@@ -1,5 +1,5 @@
 /** `/v1/clusters/{name}/rotate` and `/freeze`. */
-import { Type } from '@sinclair/typebox'
+
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { requireVerbs, verbsFor } from '../auth/cluster-access.ts'
@@ -9,79 +9,70 @@ import { visibleCluster } from '../clusters/find-cluster.ts'
 import { recordChange } from '../clusters/record-change.ts'
 import { RolloutPlanView } from '../clusters/rollout-plan-schema.ts'
 import { rolloutPlanView } from '../clusters/rollout-plan-view.ts'
-import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../clusters/route-schema.ts'
+import { type ClusterParams, clusterRoute } from '../clusters/route-schema.ts'
 import { idempotencyKeyOf } from '../leases/lease-request.ts'
 import { OperationView } from '../operations/operation-schema.ts'
 import { operationView } from '../operations/operation-view.ts'
-import { errorResponses } from '../server/openapi.ts'
+import { IdempotencyHeaders } from '../server/schema.ts'
 import { FieldValidation } from '../server/unknown-fields.ts'
 import { freeze, UnfreezeQuery, UnfrozenView, unfreeze } from './freezes.ts'
 import { previewRotation, requestRotation } from './request-rotation.ts'
 import { FreezeBody, RotateBody } from './rotation-schema.ts'
 
-const ERRORS = [
-  'cluster_forbidden',
-  'rate_limited',
-  'invalid_json',
-  'invalid_request',
-  'request_timeout',
-  'body_too_large',
-  'unsupported_media_type',
-  ...CLUSTER_ROUTE_ERRORS,
-] as const
-
-const ROTATE_SCHEMA = {
-  ...clusterRoute(
-    'rotateCluster',
-    'Replace outdated nodes',
+const ROTATE_SCHEMA = clusterRoute('rotateCluster', {
+  summary: 'Replace outdated nodes',
+  description:
     'Supersedes a running rotation, whose nodes in progress finish first. Returns a Pending operation; the image is stored once it holds the cluster. Requires the verb `rollout`, plus `set` with an image, a `drainTimeout` or `overrides`.',
-  ),
-  headers: Type.Object({
-    'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
-  }),
+  headers: IdempotencyHeaders,
   body: RotateBody,
-  response: {
-    202: OperationView,
-    ...errorResponses(
-      'invalid_idempotency_key',
-      'idempotency_mismatch',
-      'cluster_busy',
-      'cluster_state_refused',
-      'settings_refused',
-      'selector_refused',
-      'operation_unsupported',
-      'cluster_unreachable',
-      ...ERRORS,
-    ),
-  },
-}
+  response: { 202: OperationView },
+  errors: [
+    'invalid_idempotency_key',
+    'cluster_forbidden',
+    'cluster_busy',
+    'cluster_state_refused',
+    'idempotency_mismatch',
+    'settings_refused',
+    'selector_refused',
+    'operation_unsupported',
+    'cluster_unreachable',
+  ],
+})
 
-const PLAN_SCHEMA = {
-  ...clusterRoute('planRotation', 'Preview a rotation', 'Nothing is stored and no node is changed.'),
+const PLAN_SCHEMA = clusterRoute('planRotation', {
+  summary: 'Preview a rotation',
+  description: 'Nothing is stored and no node is changed.',
   body: RotateBody,
-  response: { 200: RolloutPlanView, ...errorResponses(...ERRORS) },
-}
+  response: { 200: RolloutPlanView },
+  errors: ['cluster_forbidden'],
+})
 
-const FREEZE_SCHEMA = {
-  ...clusterRoute(
-    'freezeCluster',
-    'Freeze a cluster',
+const FREEZE_SCHEMA = clusterRoute('freezeCluster', {
+  summary: 'Freeze a cluster',
+  description:
     'Nothing new starts; nodes in progress finish. Repeating it updates the reason; each requester has a freeze of their own. Requires the verb `rollout`.',
-  ),
   querystring: FieldValidation,
   body: FreezeBody,
-  response: { 200: ClusterView, ...errorResponses(...ERRORS) },
-}
+  response: { 200: ClusterView },
+  errors: ['cluster_forbidden'],
+})
 
-const UNFREEZE_SCHEMA = {
-  ...clusterRoute(
-    'unfreezeCluster',
-    'Unfreeze a cluster',
+const UNFREEZE_SCHEMA = clusterRoute('unfreezeCluster', {
+  summary: 'Unfreeze a cluster',
+  description:
     "Lifts the caller's own freeze and the one that Kobe set after a failure; with `all`, every freeze object. A frozen operation continues once none is left. Refused while `spec.policy.freeze` is set. Requires the verb `rollout`.",
-  ),
   querystring: UnfreezeQuery,
-  response: { 200: UnfrozenView, ...errorResponses('frozen_by_policy', ...ERRORS) },
-}
+  response: { 200: UnfrozenView },
+  errors: [
+    'invalid_json',
+    'cluster_forbidden',
+    'request_timeout',
+    'frozen_by_policy',
+    'body_too_large',
+    'unsupported_media_type',
+    'invalid_request',
+  ],
+})
 
 export function rotationRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions, deps } = services

@@ -1,9 +1,8 @@
 /** A condition of an object on the wire. */
-import { Type } from '@sinclair/typebox'
+import { object, text } from '../../api/field.ts'
 
-const text = (description: string) => Type.String({ description })
-
-export const ConditionView = Type.Object(
+export const ConditionView = object(
+  'One aspect of the state of the object.',
   {
     type: text('Aspect.'),
     status: text('True, False or Unknown.'),
@@ -11,5 +10,5 @@ export const ConditionView = Type.Object(
     message: text('A sentence.'),
     lastTransitionTime: text('When the status last changed.'),
   },
-  { description: 'One aspect of the state of the object.', additionalProperties: true },
+  { additionalProperties: true },
 )

@@ -1,19 +1,26 @@
-/** A note of a planner on the wire. */
-import { type Static, Type } from '@sinclair/typebox'
+/** The notes of planners in responses. */
 
-const text = (description: string) => Type.String({ description })
+import type { Static } from '@sinclair/typebox'
+import { choice, object, optional, text } from '../../api/field.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Note } from '../../core/plan.ts'
 
-export const NoteView = Type.Object(
-  {
-    reason: text('Stable code.'),
-    message: text('Human-readable explanation.'),
-    level: Type.Unsafe<'Info' | 'Warning' | 'Debug'>({
-      type: 'string',
-      enum: ['Info', 'Warning', 'Debug'],
-      description: '`Warning` needs attention; `Debug` is detail.',
-    }),
-    about: Type.Optional(text('The affected member; absent for the pool itself.')),
-  },
-  { description: 'One decision, or one decision not to act, and why.' },
-)
+export const NoteView = object('One decision, or one decision not to act, and why.', {
+  reason: text('Stable code.'),
+  message: text('Human-readable explanation.'),
+  level: choice(['Info', 'Warning', 'Debug'], '`Warning` needs attention; `Debug` is detail.'),
+  about: optional(text('The affected member; absent for the pool itself.')),
+})
 export type NoteView = Static<typeof NoteView>
+
+export const noteView = ({ reason, message, level, about }: Note): NoteView =>
+  omitUndefined({
+    reason,
+    message,
+    level,
+    about: about?.name,
+  })
+
+/** Whole seconds; undefined if only an event triggers a reconcile. */
+export const nextLookSeconds = (requeueAfterMs: number | undefined): number | undefined =>
+  requeueAfterMs === undefined ? undefined : Math.ceil(requeueAfterMs / 1000)

@@ -1,8 +1,20 @@
 /** The OpenAPI document, made from the schemas of the routes. */
+
 import swagger from '@fastify/swagger'
 import type { FastifyInstance, FastifySchema } from 'fastify'
+import { choice, object, optional, text } from '../../api/field.ts'
 import { API_ERRORS, type ApiErrorReason } from '../errors.ts'
-import { ErrorView } from './error-schema.ts'
+
+const ErrorView = object(
+  'An error.',
+  {
+    error: text('What happened, in a sentence.'),
+    detail: optional(text('Why, and what to do.')),
+    reason: choice(Object.keys(API_ERRORS), 'Stable code.'),
+    field: optional(text('The part of the request at fault.')),
+  },
+  { $id: 'Error' },
+)
 
 export function installOpenApi(app: FastifyInstance, version: string): void {
   app.addSchema(ErrorView)
@@ -65,3 +77,27 @@ export function errorResponses(...reasons: ApiErrorReason[]): Record<number, obj
 }
 
 export const BEARER = [{ bearer: [] }]
+
+const BODY_ERRORS = [
+  'invalid_json',
+  'invalid_request',
+  'request_timeout',
+  'body_too_large',
+  'unsupported_media_type',
+] as const
+
+interface RouteSchema extends FastifySchema {
+  readonly response?: object
+  /** Without the errors that follow from needing a credential or taking a body. */
+  readonly errors?: readonly ApiErrorReason[]
+}
+
+/** Returns a builder for the schemas of routes that need a credential and have `shared` in common. */
+export function routeSchemas(shared: RouteSchema): (operationId: string, route: RouteSchema) => FastifySchema {
+  return (operationId, route) => {
+    const { errors: _errors, response, ...schema } = { ...shared, ...route }
+    const own = [...(schema.body === undefined ? [] : BODY_ERRORS), ...(route.errors ?? []), ...(shared.errors ?? [])]
+    const errors = errorResponses('unauthorized', ...own, 'internal', 'starting')
+    return { operationId, ...schema, security: BEARER, response: { ...response, ...errors } }
+  }
+}

@@ -2,20 +2,20 @@
  * Unknown body fields are ignored, because other client versions send some. To expose typos, they are listed in a `Warning`
  * header, or rejected with `?fieldValidation=Strict`.
  */
+
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { choice, optional } from '../../api/field.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { ApiError } from '../errors.ts'
 
 /** The query of the routes that take a body. */
 export const FieldValidation = Type.Object({
-  fieldValidation: Type.Optional(
-    Type.Unsafe<'Ignore' | 'Warn' | 'Strict'>({
-      type: 'string',
-      enum: ['Ignore', 'Warn', 'Strict'],
-      description:
-        'How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.',
-    }),
+  fieldValidation: optional(
+    choice(
+      ['Ignore', 'Warn', 'Strict'],
+      'How to handle unknown body fields: ignore them, list them in a `Warning` header, or reject the request. Default `Warn`.',
+    ),
   ),
 })
 

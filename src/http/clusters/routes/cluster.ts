@@ -2,12 +2,12 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { choice, optional, text } from '../../../api/field.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf } from '../../../core/nodes/cluster/held-cluster.ts'
 import type { RolloutRequest } from '../../../core/nodes/preview/cluster-insight.ts'
 import { amountOf } from '../../operations/amount.ts'
 import { requireFieldsOfType } from '../../operations/operation-request.ts'
-import { errorResponses } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { storeAsCaller } from '../caller-actions.ts'
 import { ClusterDetail, ClusterView, StoreSettingsBody } from '../cluster-schema.ts'
@@ -16,82 +16,52 @@ import { clusterDetail, clusterView } from '../cluster-view.ts'
 import { visibleCluster } from '../find-cluster.ts'
 import { PlanBody, RolloutPlanView } from '../rollout-plan-schema.ts'
 import { rolloutPlanView } from '../rollout-plan-view.ts'
-import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../route-schema.ts'
+import { type ClusterParams, clusterRoute } from '../route-schema.ts'
 
-const GET_SCHEMA = {
-  ...clusterRoute(
-    'getCluster',
-    'Get a cluster and its nodes',
-    'Nodes are read live. Fields whose source is unreachable are omitted.',
-  ),
-  response: { 200: ClusterDetail, ...errorResponses('rate_limited', ...CLUSTER_ROUTE_ERRORS) },
-}
+const GET_SCHEMA = clusterRoute('getCluster', {
+  summary: 'Get a cluster and its nodes',
+  description: 'Nodes are read live. Fields whose source is unreachable are omitted.',
+  response: { 200: ClusterDetail },
+})
 
 const PlanQuery = Type.Object({
-  maxUnavailable: Type.Optional(
-    Type.String({
-      description: "Maximum unavailable workers per group: a number or a percentage. Default: the group's setting.",
-    }),
+  maxUnavailable: optional(
+    text("Maximum unavailable workers per group: a number or a percentage. Default: the group's setting."),
   ),
-  allowLastWorker: Type.Optional(
-    Type.Unsafe<'true' | 'false'>({
-      type: 'string',
-      enum: ['true', 'false'],
-      description: 'Whether the only worker may be taken down. Default `false`.',
-    }),
-  ),
+  allowLastWorker: optional(choice(['true', 'false'], 'Whether the only worker may be taken down. Default `false`.')),
 })
-const PLAN_ERRORS = ['invalid_request', 'rate_limited', ...CLUSTER_ROUTE_ERRORS] as const
-const PLAN_SCHEMA = {
-  ...clusterRoute(
-    'planRollout',
-    'Preview a rollout',
+const PLAN_SCHEMA = clusterRoute('planRollout', {
+  summary: 'Preview a rollout',
+  description:
     'Lists the nodes in order, with reasons, drain obstacles and estimates. Evictions are dry runs; nothing is changed.',
-  ),
   querystring: PlanQuery,
-  response: { 200: RolloutPlanView, ...errorResponses(...PLAN_ERRORS) },
-}
-const PLAN_SETTINGS_SCHEMA = {
-  ...clusterRoute(
-    'planRolloutOfSettings',
-    'Preview a rollout with other settings, an upgrade or a scale',
-    'Uses the given settings without storing them. Nothing is changed.',
-  ),
+  response: { 200: RolloutPlanView },
+  errors: ['invalid_request'],
+})
+const PLAN_SETTINGS_SCHEMA = clusterRoute('planRolloutOfSettings', {
+  summary: 'Preview a rollout with other settings, an upgrade or a scale',
+  description: 'Uses the given settings without storing them. Nothing is changed.',
   querystring: FieldValidation,
   body: PlanBody,
-  response: {
-    200: RolloutPlanView,
-    ...errorResponses('invalid_json', 'request_timeout', 'body_too_large', 'unsupported_media_type', ...PLAN_ERRORS),
-  },
-}
+  response: { 200: RolloutPlanView },
+})
 
-const STORE_SCHEMA = {
-  ...clusterRoute(
-    'setClusterSettings',
-    'Store settings without touching a node',
+const STORE_SCHEMA = clusterRoute('setClusterSettings', {
+  summary: 'Store settings without touching a node',
+  description:
     'Omitted settings are unchanged. Rejected while an operation holds the cluster or it is being destroyed. Requires the verb `set`.',
-  ),
   querystring: FieldValidation,
   body: StoreSettingsBody,
-  response: {
-    200: ClusterView,
-    ...errorResponses(
-      'invalid_json',
-      'cluster_forbidden',
-      'request_timeout',
-      'cluster_busy',
-      'cluster_state_refused',
-      'conflict_retryable',
-      'body_too_large',
-      'unsupported_media_type',
-      'invalid_request',
-      'settings_refused',
-      'rate_limited',
-      'cluster_unreachable',
-      ...CLUSTER_ROUTE_ERRORS,
-    ),
-  },
-}
+  response: { 200: ClusterView },
+  errors: [
+    'cluster_forbidden',
+    'cluster_busy',
+    'cluster_state_refused',
+    'conflict_retryable',
+    'settings_refused',
+    'cluster_unreachable',
+  ],
+})
 
 export function clusterRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions, deps, operations } = services

@@ -1,6 +1,6 @@
 /** `/v1/clusters`: lists and registers managed clusters. */
 import type { FastifyInstance } from 'fastify'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { ClusterList, ClusterView, CREATE_CLUSTER_FIELDS, CreateClusterBody } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
@@ -9,43 +9,29 @@ import { createCluster } from '../create-cluster.ts'
 import { visibleClusters } from '../find-cluster.ts'
 import { recordChange } from '../record-change.ts'
 
-const LIST_SCHEMA = {
-  tags: ['clusters'],
-  operationId: 'listClusters',
-  summary: 'List the clusters you may see',
-  security: BEARER,
-  response: { 200: ClusterList, ...errorResponses('unauthorized', 'internal', 'starting') },
-}
+const clustersRoute = routeSchemas({ tags: ['clusters'] })
 
-const CREATE_SCHEMA = {
-  tags: ['clusters'],
-  operationId: 'createCluster',
+const LIST_SCHEMA = clustersRoute('listClusters', {
+  summary: 'List the clusters you may see',
+  response: { 200: ClusterList },
+})
+
+const CREATE_SCHEMA = clustersRoute('createCluster', {
   summary: 'Register an existing cluster',
   description:
     'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`; Secrets, URLs, `inCluster` and most providers also need `create` and `rollout` on `*`.',
-  security: BEARER,
   querystring: FieldValidation,
   body: CreateClusterBody,
-  response: {
-    201: ClusterView,
-    ...errorResponses(
-      'invalid_json',
-      'unauthorized',
-      'cluster_forbidden',
-      'request_timeout',
-      'cluster_exists',
-      'too_many_clusters',
-      'body_too_large',
-      'unsupported_media_type',
-      'invalid_request',
-      'invalid_kubeconfig',
-      'rate_limited',
-      'internal',
-      'kubernetes_unavailable',
-      'starting',
-    ),
-  },
-}
+  response: { 201: ClusterView },
+  errors: [
+    'cluster_forbidden',
+    'cluster_exists',
+    'invalid_kubeconfig',
+    'too_many_clusters',
+    'rate_limited',
+    'kubernetes_unavailable',
+  ],
+})
 
 export function clustersRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions } = services

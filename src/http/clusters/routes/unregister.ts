@@ -7,32 +7,21 @@ import { isKubeError } from '../../../kube/errors.ts'
 import { fenceOf } from '../../../kube/fenced-patch.ts'
 import { requireVerbs } from '../../auth/cluster-access.ts'
 import { ApiError } from '../../errors.ts'
-import { errorResponses } from '../../server/openapi.ts'
 import { ClusterView } from '../cluster-schema.ts'
 import type { ClusterServices } from '../cluster-services.ts'
 import { clusterView } from '../cluster-view.ts'
 import { visibleCluster } from '../find-cluster.ts'
 import { recordChange } from '../record-change.ts'
 import { requireFree } from '../refusals.ts'
-import { CLUSTER_ROUTE_ERRORS, type ClusterParams, clusterRoute } from '../route-schema.ts'
+import { type ClusterParams, clusterRoute } from '../route-schema.ts'
 
-const SCHEMA = {
-  ...clusterRoute(
-    'deleteCluster',
-    'Unregister a cluster',
+const SCHEMA = clusterRoute('deleteCluster', {
+  summary: 'Unregister a cluster',
+  description:
     'Deletes the ManagedCluster and the credentials uploaded with it. Kobe removes its own labels, taints and marker pods from the nodes; machines are not touched. Rejected while an operation holds the cluster. Requires the verb `destroy`.',
-  ),
-  response: {
-    200: ClusterView,
-    ...errorResponses(
-      'cluster_forbidden',
-      'cluster_busy',
-      'conflict_retryable',
-      'rate_limited',
-      ...CLUSTER_ROUTE_ERRORS,
-    ),
-  },
-}
+  response: { 200: ClusterView },
+  errors: ['cluster_forbidden', 'cluster_busy', 'conflict_retryable'],
+})
 
 export function unregisterRoute(app: FastifyInstance, services: ClusterServices): void {
   const { sessions } = services

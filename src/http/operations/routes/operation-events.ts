@@ -1,4 +1,5 @@
 /** `/v1/operations/{name}/events`: an operation's changes and notes, as server-sent events. */
+
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
@@ -6,25 +7,18 @@ import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { requireVisible, visibleOperation } from '../../clusters/find-cluster.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
+import { EVENT_STREAM } from '../../server/schema.ts'
 import type { NoteFeed, OperationNotes } from '../operation-notes.ts'
 import { operationView } from '../operation-view.ts'
-import { OperationParams } from './operation.ts'
+import { type OperationParams, operationRoute } from './operation.ts'
 
-const SCHEMA = {
-  tags: ['operations'],
-  operationId: 'watchOperation',
+const SCHEMA = operationRoute('watchOperation', {
   summary: 'Follow an operation',
   description:
     "Server-sent events. `operation` carries the same object as `GET /v1/operations/{name}`, initially and after each change. `note` carries the operator's notes, including earlier ones. The final event, `end`, means that it ended or was deleted. With `Last-Event-ID`, an unchanged operation is not resent. A keep-alive comment is sent every 15 s.",
-  security: BEARER,
-  params: OperationParams,
-  response: {
-    200: { description: 'The stream.', content: { 'text/event-stream': { schema: { type: 'string' } } } },
-    ...errorResponses('unauthorized', 'operation_not_found', 'internal', 'kubernetes_unavailable', 'starting'),
-  },
-}
+  response: { 200: EVENT_STREAM },
+})
 
 type OperationRequest = FastifyRequest<{ Params: Static<typeof OperationParams> }>
 

@@ -2,62 +2,50 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { optional, text } from '../../../api/field.ts'
 import { hasEnded } from '../../../core/nodes/run/operation-status.ts'
 import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperation, visibleOperationNow } from '../../clusters/find-cluster.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
 import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
 import { explainOperation } from '../explain-operation.ts'
 import type { OperationNotes } from '../operation-notes.ts'
 import { OperationExplanation, OperationView } from '../operation-schema.ts'
 import { operationView } from '../operation-view.ts'
 
-export const OperationParams = Type.Object({ name: Type.String({ description: 'Name of the operation.' }) })
+export const OperationParams = Type.Object({ name: text('Name of the operation.') })
 type Params = Static<typeof OperationParams>
 const WaitQuery = Type.Object({
-  wait: Type.Optional(
-    Type.String({
-      description: 'Wait up to this long (at most `60s`) for the operation to end.',
-    }),
-  ),
+  wait: optional(text('Wait up to this long (at most `60s`) for the operation to end.')),
 })
 
-const COMMON = ['unauthorized', 'operation_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
-const operation = (operationId: string, summary: string, description: string) => ({
+export const operationRoute = routeSchemas({
   tags: ['operations'],
-  operationId,
-  summary,
-  description,
-  security: BEARER,
   params: OperationParams,
+  errors: ['operation_not_found', 'kubernetes_unavailable'],
 })
 
-const GET_SCHEMA = {
-  ...operation('getOperation', 'Get an operation', 'With `wait`, long-polls until the operation ends.'),
+const GET_SCHEMA = operationRoute('getOperation', {
+  summary: 'Get an operation',
+  description: 'With `wait`, long-polls until the operation ends.',
   querystring: WaitQuery,
-  response: { 200: OperationView, ...errorResponses('invalid_wait', 'invalid_request', ...COMMON) },
-}
+  response: { 200: OperationView },
+  errors: ['invalid_wait', 'invalid_request'],
+})
 
-const EXPLAIN_SCHEMA = {
-  ...operation(
-    'explainOperation',
-    'Explain the state of an operation',
-    "What each node is doing or waiting for, and the operation's earlier notes, oldest first.",
-  ),
-  response: { 200: OperationExplanation, ...errorResponses('rate_limited', ...COMMON) },
-}
-const CANCEL_SCHEMA = {
-  ...operation(
-    'cancelOperation',
-    'Cancel an operation after the nodes in progress',
-    'Requires the same verb as starting the operation. Idempotent.',
-  ),
-  response: {
-    202: OperationView,
-    ...errorResponses('cluster_forbidden', 'operation_ended', 'conflict_retryable', ...COMMON),
-  },
-}
+const EXPLAIN_SCHEMA = operationRoute('explainOperation', {
+  summary: 'Explain the state of an operation',
+  description: "What each node is doing or waiting for, and the operation's earlier notes, oldest first.",
+  response: { 200: OperationExplanation },
+  errors: ['rate_limited'],
+})
+const CANCEL_SCHEMA = operationRoute('cancelOperation', {
+  summary: 'Cancel an operation after the nodes in progress',
+  description: 'Requires the same verb as starting the operation. Idempotent.',
+  response: { 202: OperationView },
+  errors: ['cluster_forbidden', 'operation_ended', 'conflict_retryable'],
+})
 
 type OperationRequest = FastifyRequest<{ Params: Params; Querystring: Static<typeof WaitQuery> }>
 

@@ -2,79 +2,63 @@
 
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
+import { optional, text } from '../../../api/field.ts'
 import { startAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperations } from '../../clusters/find-cluster.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
+import { IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { parseOperationRequest } from '../operation-request.ts'
 import { CreateOperationBody, OperationList, OperationView } from '../operation-schema.ts'
 import { operationView } from '../operation-view.ts'
 
 const ListQuery = Type.Object({
-  cluster: Type.Optional(Type.String({ description: 'Only operations on this cluster.' })),
-  limit: Type.Optional(
-    Type.String({ description: 'Maximum number of results; default 50.', pattern: '^[1-9][0-9]{0,3}$' }),
-  ),
+  cluster: optional(text('Only operations on this cluster.')),
+  limit: optional(text('Maximum number of results; default 50.', { pattern: '^[1-9][0-9]{0,3}$' })),
 })
 
 const DEFAULT_LIMIT = 50
 
-const LIST_SCHEMA = {
-  tags: ['operations'],
-  operationId: 'listOperations',
+const operationsRoute = routeSchemas({ tags: ['operations'] })
+
+const LIST_SCHEMA = operationsRoute('listOperations', {
   summary: 'List operations on the clusters you may see',
   description: 'The last ten ended operations of each cluster are kept.',
-  security: BEARER,
   querystring: ListQuery,
-  response: { 200: OperationList, ...errorResponses('unauthorized', 'invalid_request', 'internal', 'starting') },
-}
-
-const CreateHeaders = Type.Object({
-  'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
+  response: { 200: OperationList },
+  errors: ['invalid_request'],
 })
-const CREATE_SCHEMA = {
-  tags: ['operations'],
-  operationId: 'createOperation',
+
+const CREATE_SCHEMA = operationsRoute('createOperation', {
   summary: 'Start an operation on a cluster',
   description:
     'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings or overrides, and for Scale and Upgrade), `power` for Start and Stop, or `destroy` for Destroy.',
-  security: BEARER,
-  headers: CreateHeaders,
+  headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateOperationBody,
-  response: {
-    202: OperationView,
-    ...errorResponses(
-      'invalid_json',
-      'invalid_idempotency_key',
-      'unauthorized',
-      'cluster_forbidden',
-      'cluster_not_found',
-      'operation_not_found',
-      'request_timeout',
-      'cluster_busy',
-      'cluster_state_refused',
-      'operation_ended',
-      'conflict_retryable',
-      'body_too_large',
-      'unsupported_media_type',
-      'invalid_request',
-      'idempotency_mismatch',
-      'settings_refused',
-      'selector_refused',
-      'scale_refused',
-      'upgrade_refused',
-      'operation_unsupported',
-      'rate_limited',
-      'internal',
-      'cluster_unreachable',
-      'operation_not_started',
-      'kubernetes_unavailable',
-      'starting',
-    ),
-  },
-}
+  response: { 202: OperationView },
+  errors: [
+    'invalid_idempotency_key',
+    'cluster_forbidden',
+    'cluster_not_found',
+    'operation_not_found',
+    'cluster_busy',
+    'cluster_state_refused',
+    'operation_ended',
+    'conflict_retryable',
+    'idempotency_mismatch',
+    'settings_refused',
+    'selector_refused',
+    'scale_refused',
+    'upgrade_refused',
+    'operation_unsupported',
+    'rate_limited',
+    'cluster_unreachable',
+    'operation_not_started',
+    'kubernetes_unavailable',
+  ],
+})
 
 export function operationsRoutes(app: FastifyInstance, services: ClusterServices): void {
   const { sessions, deps } = services
@@ -92,7 +76,7 @@ export function operationsRoutes(app: FastifyInstance, services: ClusterServices
       }
     },
   )
-  app.post<{ Body: CreateOperationBody; Headers: Static<typeof CreateHeaders> }>(
+  app.post<{ Body: CreateOperationBody; Headers: Static<typeof IdempotencyHeaders> }>(
     '/v1/operations',
     { schema: CREATE_SCHEMA, onRequest: sessions.requireCounted },
     async (request, reply) => {

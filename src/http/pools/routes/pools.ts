@@ -1,6 +1,8 @@
 /** The `/v1/pools` routes. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { text } from '../../../api/field.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -17,8 +19,9 @@ import type { LeaseServices } from '../../leases/lease-services.ts'
 import { leaseSummary } from '../../leases/lease-view.ts'
 import { waitingView } from '../../leases/waiting-view.ts'
 import { isSameNamespace } from '../../server/namespace.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
+import { array } from '../../server/schema.ts'
 import { findPool } from '../find-pool.ts'
 import { PoolExplanation } from '../pool-explanation-schema.ts'
 import { poolExplanation } from '../pool-explanation-view.ts'
@@ -27,64 +30,42 @@ import { poolNotes, poolPlan } from '../pool-plan-view.ts'
 import { PoolView } from '../pool-schema.ts'
 import { poolView } from '../pool-view.ts'
 
-const PoolParams = Type.Object({ name: Type.String({ description: 'Name of the pool.' }) })
+const PoolParams = Type.Object({ name: text('Name of the pool.') })
 type Params = Static<typeof PoolParams>
 
-const pools = (operationId: string, summary: string) => ({ tags: ['pools'], operationId, summary, security: BEARER })
-const LIST_SCHEMA = {
-  ...pools('listPools', 'List the pools you may use'),
-  response: {
-    200: Type.Array(PoolView, { description: 'By name.' }),
-    ...errorResponses('unauthorized', 'internal', 'starting'),
-  },
-}
-/** Errors of the single-pool routes. */
-const ONE_POOL_ERRORS = errorResponses(
-  'unauthorized',
-  'pool_forbidden',
-  'pool_not_found',
-  'internal',
-  'kubernetes_unavailable',
-  'starting',
-)
-const GET_SCHEMA = {
-  ...pools('getPool', 'Get a pool'),
+const poolsRoute = routeSchemas({ tags: ['pools'] })
+const poolRoute = routeSchemas({
+  tags: ['pools'],
   params: PoolParams,
-  response: {
-    200: PoolView,
-    ...ONE_POOL_ERRORS,
-  },
-}
-/** Routes that compute a plan are rate limited. */
-const PLAN_ERRORS = { ...ONE_POOL_ERRORS, ...errorResponses('rate_limited') }
-const EXPLAIN_SCHEMA = {
-  ...pools('explainPool', 'Explain the state of a pool'),
+  errors: ['pool_forbidden', 'pool_not_found', 'kubernetes_unavailable'],
+})
+
+const LIST_SCHEMA = poolsRoute('listPools', {
+  summary: 'List the pools you may use',
+  response: { 200: array('By name.', PoolView) },
+})
+const GET_SCHEMA = poolRoute('getPool', {
+  summary: 'Get a pool',
+  response: { 200: PoolView },
+})
+const EXPLAIN_SCHEMA = poolRoute('explainPool', {
+  summary: 'Explain the state of a pool',
   description:
     'Sources of the spec hash: `spec` of the pool, `operator` configuration, content of `bootstraps`, `workload` that the backend makes. Values that may hold secrets are left out.',
-  params: PoolParams,
-  response: {
-    200: PoolExplanation,
-    ...PLAN_ERRORS,
-  },
-}
-const PLAN_SCHEMA = {
-  ...pools('planPool', 'Preview the next reconcile of a pool'),
+  response: { 200: PoolExplanation },
+  errors: ['rate_limited'],
+})
+const PLAN_SCHEMA = poolRoute('planPool', {
+  summary: 'Preview the next reconcile of a pool',
   description: 'Computed from the current state. Nothing is changed.',
-  params: PoolParams,
-  response: {
-    200: PoolPlan,
-    ...PLAN_ERRORS,
-  },
-}
-const LEASES_SCHEMA = {
-  ...pools('listPoolLeases', 'List the active leases of a pool'),
+  response: { 200: PoolPlan },
+  errors: ['rate_limited'],
+})
+const LEASES_SCHEMA = poolRoute('listPoolLeases', {
+  summary: 'List the active leases of a pool',
   description: "Includes everyone's leases, but alias, metadata and requester only for your own.",
-  params: PoolParams,
-  response: {
-    200: Type.Array(LeaseSummary, { description: 'Oldest first.' }),
-    ...ONE_POOL_ERRORS,
-  },
-}
+  response: { 200: array('Oldest first.', LeaseSummary) },
+})
 
 export function poolRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { sessions, store } = services

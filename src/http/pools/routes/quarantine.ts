@@ -1,6 +1,8 @@
 /** `/v1/quarantine`: list, retry and release members whose cleanup could not be proven. */
+
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
+import { text } from '../../../api/field.ts'
 import type { QuarantineVerb } from '../../../api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../../../api/v1alpha1/cluster-instance.ts'
 import { Annotation } from '../../../api/v1alpha1/labels.ts'
@@ -13,61 +15,45 @@ import { MAX_RELEASE_REASON } from '../../../core/cleanup/quarantine.ts'
 import { ApiError } from '../../errors.ts'
 import { annotate } from '../../server/annotate.ts'
 import { auditCall } from '../../server/audit-call.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
 import { readObject } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
+import { array } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { QuarantineView, quarantineView } from '../quarantine-view.ts'
 
-const COMMON = ['unauthorized', 'quarantine_forbidden', 'rate_limited', 'internal', 'starting'] as const
-const OF_MEMBER = [...COMMON, 'quarantine_not_found', 'kubernetes_unavailable'] as const
-const route = { tags: ['pools'], security: BEARER }
-const params = Type.Object({ name: Type.String({ description: 'Name of the member.' }) })
+const ERRORS = ['quarantine_forbidden', 'rate_limited'] as const
+const listRoute = routeSchemas({ tags: ['pools'], errors: ERRORS })
+const memberRoute = routeSchemas({
+  tags: ['pools'],
+  params: Type.Object({ name: text('Name of the member.') }),
+  errors: [...ERRORS, 'quarantine_not_found', 'kubernetes_unavailable'],
+})
 
-const LIST_SCHEMA = {
-  ...route,
-  operationId: 'listQuarantine',
+const LIST_SCHEMA = listRoute('listQuarantine', {
   summary: 'List quarantined members',
-  response: { 200: Type.Array(QuarantineView, { description: 'Oldest first.' }), ...errorResponses(...COMMON) },
-}
-const GET_SCHEMA = {
-  ...route,
-  operationId: 'getQuarantine',
+  response: { 200: array('Oldest first.', QuarantineView) },
+})
+const GET_SCHEMA = memberRoute('getQuarantine', {
   summary: 'Get a quarantined member',
-  params,
-  response: { 200: QuarantineView, ...errorResponses(...OF_MEMBER) },
-}
-const RETRY_SCHEMA = {
-  ...route,
-  operationId: 'retryQuarantine',
+  response: { 200: QuarantineView },
+})
+const RETRY_SCHEMA = memberRoute('retryQuarantine', {
   summary: 'Retry the cleanup of a quarantined member',
   description: 'The member disappears if the retry succeeds; otherwise `pending` turns false.',
-  params,
-  response: { 202: QuarantineView, ...errorResponses('quarantine_not_retryable', ...OF_MEMBER) },
-}
-const RELEASE_SCHEMA = {
-  ...route,
-  operationId: 'releaseQuarantine',
+  response: { 202: QuarantineView },
+  errors: ['quarantine_not_retryable'],
+})
+const RELEASE_SCHEMA = memberRoute('releaseQuarantine', {
   summary: 'Give up the proof for a quarantined member',
   description:
     'Frees its place in the pool and abandons what is left. The receipt and the audit log record who and why.',
-  params,
   querystring: FieldValidation,
   body: Type.Object({
-    reason: Type.String({ description: 'Why; must not be blank.', pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
+    reason: text('Why; must not be blank.', { pattern: '\\S', maxLength: MAX_RELEASE_REASON }),
   }),
-  response: {
-    202: QuarantineView,
-    ...errorResponses(
-      'invalid_json',
-      'invalid_request',
-      'body_too_large',
-      'unsupported_media_type',
-      'request_timeout',
-      ...OF_MEMBER,
-    ),
-  },
-}
+  response: { 202: QuarantineView },
+})
 
 interface MemberRoute {
   Params: { name: string }

@@ -1,0 +1,15 @@
+/** Schemas that several routes share, and the builders that `api/field.ts` has only in their form for CRDs. */
+import { type ArrayOptions, type TArray, type TInteger, type TSchema, Type } from '@sinclair/typebox'
+import { optional, text } from '../../api/field.ts'
+
+export const count = (description: string): TInteger => Type.Integer({ description, minimum: 0 })
+
+export const array = <T extends TSchema>(description: string, items: T, options: ArrayOptions = {}): TArray<T> =>
+  Type.Array(items, { description, ...options })
+
+export const IdempotencyHeaders = Type.Object({ 'idempotency-key': optional(text('Alternative to `idempotencyKey`.')) })
+
+export const EVENT_STREAM = {
+  description: 'The stream.',
+  content: { 'text/event-stream': { schema: { type: 'string' } } },
+}
