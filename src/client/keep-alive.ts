@@ -1,147 +1,223 @@
 /**
- * Keeps a lease alive: sends several heartbeats per idle timeout, so that two can be lost, and extends the lease before it
- * expires.
+ * Holds a lease on one timer. It sends several heartbeats per idle timeout, so that two can be lost, and extends the lease
+ * before it expires. Heartbeats may be minutes apart, so in between it reads the lease to notice an end or an outage.
  */
-
-import type { KobeApi } from './api.ts'
+import { parseDuration } from '../api/duration.ts'
+import type { KobeApi, LeaseDetail } from './api.ts'
 import { KobeError } from './errors.ts'
-import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
+import { type ClusterAccess, PROBE_TIMEOUT_MS, type Probe, probeCluster } from './probe-cluster.ts'
+import { ATTEMPT_TIMEOUT_MS, type Clock, systemClock } from './retry.ts'
+import { ENDED_PHASES, type UsableLease } from './wait-for-lease.ts'
 
 export interface KeepAliveOptions {
-  readonly id: string
-  /** Milliseconds without use or heartbeat after which the server ends the lease; absent: no heartbeats. */
-  readonly idleTimeoutMs?: number | undefined
-  /** When the lease ends unless it is extended (RFC 3339). */
-  readonly expiresAt: string | undefined
-  /** How much to extend by before expiry, such as `30m`. Absent: never extend. */
-  readonly extendBy?: string | undefined
-  /** Length of `extendBy`, milliseconds. */
-  readonly extendByMs?: number | undefined
-  /** The lease ended; heartbeats have stopped. */
+  /** Milliseconds without use or heartbeat after which the server ends the lease. */
+  readonly idleTimeoutMs: number
+  /** Extends the lease by its granted TTL before it expires. Default true. */
+  readonly extend?: boolean | undefined
   readonly onEnded?: ((error: KobeError) => void) | undefined
-  /** A request failed and will be retried, or an extension was rejected. */
+  /** A request failed and will be retried, an extension was rejected, or the cluster is not ready. */
   readonly onTrouble?: ((error: KobeError) => void) | undefined
   readonly onExtended?: ((expiresAt: string) => void) | undefined
 }
 
-export interface KeepAlive {
-  /** Last known expiry (RFC 3339). */
-  readonly expiresAt: string | undefined
-  /** Resolves once the request in flight has finished. */
-  stop(): Promise<void>
-}
+export const DEFAULT_IDLE_TIMEOUT = '2m'
 
 const BEATS_PER_TIMEOUT = 4
 const SHORTEST_PAUSE_MS = 500
 const RETRY_MS = 1_000
-/** Node's timers overflow at about 24 days. */
-const LONGEST_PAUSE_MS = 2_000_000_000
 /** Leaves time to retry an extension. */
 const SHORTEST_MARGIN_MS = 5_000
 /** API reasons that mean the lease has ended. */
-const ENDED_REASONS = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
+const ENDED_REASONS: ReadonlySet<unknown> = new Set(['lease_not_found', 'lease_ended', 'lease_not_bound'])
+const READ_INTERVAL_MS = 5_000
+/** The operator does not probe leased clusters, so only their holder finds one that hangs. Each probe is an audit line. */
+const READS_PER_PROBE = 6
+/** How long a cluster that does not respond gets to come back, and the operator to find out why it does not. */
+const VERDICT_TIMEOUT_MS = 15_000
+const SILENT = 'its API server does not respond'
 
-export function keepAlive(api: KobeApi, options: KeepAliveOptions): KeepAlive {
-  const keeper = new LeaseKeeper(api, options)
-  keeper.schedule(keeper.pauseMs())
+/** Why the cluster is down; undefined if it is not known to be. */
+type Outage = Pick<KobeError, 'why' | 'reason'> | undefined
+
+export function keepAlive(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): LeaseKeeper {
+  const keeper = new LeaseKeeper(api, lease, options)
+  keeper.start()
   return keeper
 }
 
-class LeaseKeeper implements KeepAlive {
+class LeaseKeeper {
+  /** Last known expiry (RFC 3339). */
   expiresAt: string | undefined
-  private readonly api: KobeApi
-  private readonly options: KeepAliveOptions
-  private readonly beatMs: number | undefined
-  private readonly abort = new AbortController()
-  private extending: boolean
-  private failing = false
-  private timer: NodeJS.Timeout | undefined
-  private working: Promise<void> = Promise.resolve()
+  readonly #api: KobeApi
+  readonly #clock: Clock
+  readonly #lease: UsableLease
+  readonly #options: KeepAliveOptions
+  readonly #ended = new AbortController()
+  readonly #stopped = new AbortController()
+  #extendBy: string | undefined
+  #isFailing = false
+  #isDown = false
 
-  constructor(api: KobeApi, options: KeepAliveOptions) {
-    this.api = api
-    this.options = options
-    this.expiresAt = options.expiresAt
-    this.extending = options.extendBy !== undefined
-    const { idleTimeoutMs } = options
-    this.beatMs = idleTimeoutMs === undefined ? undefined : idleTimeoutMs / BEATS_PER_TIMEOUT
+  constructor(api: KobeApi, lease: UsableLease, options: KeepAliveOptions) {
+    this.#api = api
+    this.#clock = api.clock ?? systemClock
+    this.#lease = lease
+    this.#options = options
+    this.expiresAt = lease.expires_at
+    this.#extendBy = options.extend === false ? undefined : lease.ttl
   }
 
-  schedule(ms: number): void {
-    if (this.abort.signal.aborted) return
-    this.timer = setTimeout(() => {
-      this.working = this.pass().then(
-        () => this.succeed(),
-        (error: unknown) => this.fail(error),
-      )
-    }, ms)
-    // Do not keep the process alive; once it exits, the idle timeout ends the lease.
-    this.timer.unref()
+  /** Aborts with a `KobeError` `ended` that has the cause. */
+  get signal(): AbortSignal {
+    return this.#ended.signal
   }
 
-  /** Until the next heartbeat or extension, whichever comes first. */
-  pauseMs(): number {
-    const next = Math.min(this.beatMs ?? LONGEST_PAUSE_MS, this.untilExtensionMs() ?? LONGEST_PAUSE_MS)
-    return Math.min(LONGEST_PAUSE_MS, Math.max(SHORTEST_PAUSE_MS, next))
+  start(): void {
+    this.#run().catch(this.#ignoreIfStopped)
   }
 
-  async stop(): Promise<void> {
-    this.abort.abort()
-    clearTimeout(this.timer)
-    await this.working
+  stop(): void {
+    this.#stopped.abort()
   }
 
-  private untilExtensionMs(): number | undefined {
-    if (!this.extending || this.expiresAt === undefined) return undefined
-    const marginMs = Math.max(SHORTEST_MARGIN_MS, (this.options.extendByMs ?? 0) / 5)
+  /**
+   * Throws `KobeError` `ended` if the lease has ended or its cluster stays down. The operator learns of a loss seconds
+   * after it happens, so this asks the cluster itself too.
+   */
+  async check(): Promise<void> {
+    const deadline = this.#clock.now() + VERDICT_TIMEOUT_MS
+    for (;;) {
+      this.signal.throwIfAborted()
+      const outage = await this.#observe(true)
+      this.signal.throwIfAborted()
+      if (outage === undefined) return
+      if (this.#clock.now() > deadline) throw this.#notReady('ended', outage)
+      await this.#clock.pause(SHORTEST_PAUSE_MS, {})
+    }
+  }
+
+  async #run(): Promise<void> {
+    const clock = this.#clock
+    let [readAt, renewAt, reads] = [clock.now() + READ_INTERVAL_MS, clock.now() + this.#renewalPauseMs(), 0]
+    for (;;) {
+      const dueAt = Math.min(readAt, renewAt)
+      // The timer does not keep the process alive; once that exits, the idle timeout ends the lease.
+      await clock.pause(Math.max(0, dueAt - clock.now()), { signal: this.#stopped.signal, ref: false })
+      if (dueAt === readAt) {
+        readAt = clock.now() + READ_INTERVAL_MS
+        // This is not awaited, because the probe of a cluster that hangs must not delay a heartbeat.
+        this.#observe(this.#isDown || ++reads % READS_PER_PROBE === 0).catch(this.#ignoreIfStopped)
+      } else {
+        await this.#renew().catch((error: unknown) => this.#fail(error))
+        renewAt = clock.now() + this.#renewalPauseMs()
+      }
+    }
+  }
+
+  readonly #ignoreIfStopped = (error: unknown): undefined => {
+    if (!this.#stopped.signal.aborted) throw error
+  }
+
+  #renewalPauseMs(): number {
+    const beatMs = this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT
+    if (this.#isFailing) return Math.min(RETRY_MS, beatMs)
+    return Math.max(SHORTEST_PAUSE_MS, Math.min(beatMs, this.#untilExtensionMs()))
+  }
+
+  #untilExtensionMs(): number {
+    if (this.#extendBy === undefined || this.expiresAt === undefined) return Number.POSITIVE_INFINITY
+    const marginMs = Math.max(SHORTEST_MARGIN_MS, (parseDuration(this.#extendBy) ?? 0) / 5)
     return Date.parse(this.expiresAt) - marginMs - Date.now()
   }
 
-  private async pass(): Promise<void> {
-    const due = this.untilExtensionMs()
-    if (due !== undefined && due <= 0) await this.extend()
-    if (this.beatMs !== undefined) await this.beat(this.beatMs)
+  /** IMPORTANT: the heartbeat comes first. Its expiry shows whether an extension whose response was lost has been made. */
+  async #renew(): Promise<void> {
+    const params = { id: this.#lease.id }
+    const timeoutMs = Math.min(this.#options.idleTimeoutMs / BEATS_PER_TIMEOUT + 5_000, ATTEMPT_TIMEOUT_MS)
+    const limits = { signal: this.#stopped.signal, timeoutMs, maxRetries: 0 }
+    this.expiresAt = (await this.#api.call('heartbeatLease', { params }, limits)).expires_at ?? this.expiresAt
+    if (this.#extendBy !== undefined && this.#untilExtensionMs() <= 0) await this.#extend(this.#extendBy)
+    this.#isFailing = false
   }
 
-  private async beat(beatMs: number): Promise<void> {
-    const { signal } = this.abort
-    const params = { id: this.options.id }
-    const beat = await this.api.call('heartbeatLease', { params }, { signal, timeoutMs: beatMs + 5_000, maxRetries: 0 })
-    this.expiresAt = beat.expires_at ?? this.expiresAt
-  }
-
-  private async extend(): Promise<void> {
-    const { id, extendBy = '', onExtended, onTrouble } = this.options
+  async #extend(ttl: string): Promise<void> {
     try {
-      const input = { params: { id }, body: { extend_ttl: extendBy } }
-      // No heartbeat is sent meanwhile.
-      const limits = { signal: this.abort.signal, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
-      this.expiresAt = (await this.api.call('extendLease', input, limits)).expires_at
-      onExtended?.(this.expiresAt)
+      const input = { params: { id: this.#lease.id }, body: { extend_ttl: ttl } }
+      const limits = { signal: this.#stopped.signal, timeoutMs: ATTEMPT_TIMEOUT_MS, maxRetries: 0 }
+      this.expiresAt = (await this.#api.call('extendLease', input, limits)).expires_at
+      this.#options.onExtended?.(this.expiresAt)
     } catch (error) {
       // The policy allows no more extensions, so retrying is pointless. The lease runs until it expires.
-      if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason ?? '')) throw error
-      this.extending = false
-      onTrouble?.(error)
+      if (!(error instanceof KobeError) || error.status !== 400 || ENDED_REASONS.has(error.reason)) throw error
+      this.#extendBy = undefined
+      this.#options.onTrouble?.(error)
     }
   }
 
-  private succeed(): void {
-    this.failing = false
-    this.schedule(this.pauseMs())
-  }
-
-  private fail(error: unknown): void {
-    if (this.abort.signal.aborted) return
+  #fail(error: unknown): void {
+    if (this.#stopped.signal.aborted) return
     const known = error instanceof KobeError ? error : new KobeError('unreachable', String(error), { cause: error })
-    if (ENDED_REASONS.has(known.reason ?? '')) {
-      this.abort.abort()
-      this.options.onEnded?.(known)
-      return
-    }
-    // Report consecutive failures once.
-    if (!this.failing) this.options.onTrouble?.(known)
-    this.failing = true
-    this.schedule(Math.min(RETRY_MS, this.beatMs ?? RETRY_MS))
+    if (ENDED_REASONS.has(known.reason)) this.#end(known)
+    // Consecutive failures are reported once.
+    else if (!this.#isFailing) this.#options.onTrouble?.(known)
+    this.#isFailing = true
   }
+
+  #end({ why, reason = 'lease_ended', status }: Partial<Pick<KobeError, 'why' | 'reason' | 'status'>>): void {
+    if (this.#stopped.signal.aborted) return
+    this.stop()
+    const cause = reason === 'lease_not_found' ? 'it was released, or it ended a while ago' : why
+    const error = new KobeError('ended', `${this.#lease.id} has ended`, { why: cause, reason, status })
+    this.#ended.abort(error)
+    this.#options.onEnded?.(error)
+  }
+
+  #notReady(code: KobeError['code'], outage: Outage): KobeError {
+    return new KobeError(code, `the cluster of ${this.#lease.id} is not ready`, { ...outage })
+  }
+
+  async #observe(withProbe: boolean): Promise<Outage> {
+    const outage = await this.#findOutage(withProbe)
+    const isNew = outage !== undefined && !this.#isDown && !this.#stopped.signal.aborted
+    if (isNew) this.#options.onTrouble?.(this.#notReady('unreachable', outage))
+    this.#isDown = outage !== undefined
+    return outage
+  }
+
+  /** Notices an end too. An outage of Kobe says nothing about the cluster, and the heartbeats report it. */
+  async #findOutage(withProbe: boolean): Promise<Outage> {
+    const probe = () => probeCluster(accessOf(this.#lease))
+    const limits = { signal: this.#stopped.signal, timeoutMs: PROBE_TIMEOUT_MS, maxRetries: 0 }
+    const [now, probed] = await Promise.all([
+      this.#api
+        .call('getLease', { params: { id: this.#lease.id } }, limits)
+        .catch((error: unknown) => (error instanceof KobeError ? error : this.#ignoreIfStopped(error))),
+      withProbe ? probe() : undefined,
+    ])
+    if (now === undefined) return undefined
+    if (now instanceof KobeError) {
+      if (now.reason === 'lease_not_found') this.#end(now)
+      return now.status === 401 || now.status === 403 ? this.#byProbeAlone(probed ?? (await probe())) : undefined
+    }
+    if (ENDED_PHASES.has(now.phase)) this.#end({ why: now.message })
+    return outageOf(now, probed)
+  }
+
+  /** The caller's token may expire or be revoked while the lease, which has a token of its own, goes on. */
+  #byProbeAlone({ state, message }: Probe): Outage {
+    if (state === 'ended') this.#end({ why: message })
+    return state === 'down' ? { why: message ?? SILENT, reason: undefined } : undefined
+  }
+}
+
+/** A cluster that answers is up, whatever the lease still says. */
+function outageOf({ ready, message, reason }: LeaseDetail, probed: Probe | undefined): Outage {
+  const isDown = probed === undefined ? ready === false : probed.state === 'down' || probed.state === 'ended'
+  return isDown ? { why: ready === false ? message : (probed?.message ?? SILENT), reason } : undefined
+}
+
+function accessOf({ kubeconfig }: UsableLease): ClusterAccess {
+  // The operator writes one field on a line, and the YAML parser takes longer to load than the probe takes.
+  const field = (name: string) => new RegExp(` ${name}: "?([^"\\s]+)`).exec(kubeconfig)?.[1]
+  return { server: field('server') ?? '', caData: field('certificate-authority-data'), token: field('token') ?? '' }
 }

@@ -1,14 +1,16 @@
 import { existsSync, readFileSync, statSync } from 'node:fs'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { inTurn, json } from '../../test/support/cli-bench.ts'
+import { ClientClock } from '../../test/support/client-clock.ts'
 import {
   type ScriptedAnswer,
   type ScriptedServer,
   sendJson,
   startScriptedServer,
 } from '../../test/support/scripted-server.ts'
+import { createApi } from './api.ts'
 import { KobeError } from './errors.ts'
-import { type LeaseClusterOptions, leaseCluster } from './lease-cluster.ts'
+import { type LeaseClusterOptions, leaseCluster, leaseWith } from './lease-cluster.ts'
 
 const ID = 'lease-aabbccddeeff'
 const PENDING = { id: ID, phase: 'Pending', profile: 'ci', queue_position: 2, reason: 'AllLeased' }
@@ -24,9 +26,11 @@ const BOUND = {
 }
 
 let server: ScriptedServer
+let clock: ClientClock
 let answers: Record<string, ScriptedAnswer>
 
 beforeEach(async () => {
+  clock = new ClientClock()
   answers = {
     [`POST /v1/leases`]: (_, response) => sendJson(response, 202, PENDING),
     [`GET /v1/leases/${ID}`]: (_, response) => sendJson(response, 200, BOUND),
@@ -42,7 +46,7 @@ beforeEach(async () => {
 afterEach(() => server.close())
 
 const lease = (options: Partial<LeaseClusterOptions> = {}) =>
-  leaseCluster({ pool: 'ci', endpoint: server.url, token: 't', ...options })
+  leaseWith(createApi({ endpoint: server.url, source: 'the test' }, { clock }), { pool: 'ci', ...options })
 const sent = (line: string) => server.requests.filter(({ method, path }) => `${method} ${path}` === line)
 
 /** Resolves with the error; a success fails the test. */
@@ -55,17 +59,9 @@ async function failureOf(promise: Promise<unknown>): Promise<KobeError> {
   throw new Error('a KobeError was expected', { cause: error })
 }
 
-async function until(check: () => boolean): Promise<void> {
-  const deadline = performance.now() + 8_000
-  while (!check()) {
-    if (performance.now() > deadline) throw new Error('not in time')
-    await new Promise((resolve) => setTimeout(resolve, 10))
-  }
-}
-
 describe('a leased cluster', () => {
   test('has a private kubeconfig file, which goes with its release; releasing twice is releasing once', async () => {
-    const cluster = await lease({ ttl: '1h', name: 'mine' })
+    const cluster = await leaseCluster({ pool: 'ci', endpoint: server.url, token: 't', ttl: '1h', name: 'mine' })
     expect(readFileSync(cluster.kubeconfigPath, 'utf8')).toBe('K')
     expect(statSync(cluster.kubeconfigPath).mode & 0o777).toBe(0o600)
     expect(cluster).toMatchObject({ id: ID, pool: 'ci', clusterName: 'c-1', kubeconfig: 'K' })
@@ -95,7 +91,8 @@ describe('a leased cluster', () => {
       sendJson(response, failing < 0 ? 200 : 503, { id: ID, phase: 'Bound', error: 'later' })
     }
     const cluster = await lease({ idleTimeout: '1s', onTrouble: (error) => troubles.push(error) })
-    await until(() => sent(`POST /v1/leases/${ID}/heartbeat`).length >= 4)
+    await clock.advance(1_500)
+    expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(4)
     await cluster.release()
     expect(troubles.map(({ status }) => status)).toEqual([503])
   })
@@ -105,6 +102,7 @@ describe('a leased cluster', () => {
       sendJson(response, 409, { error: 'The lease has ended', reason: 'lease_ended' })
     const ended = Promise.withResolvers<KobeError>()
     const cluster = await lease({ idleTimeout: '1s', onEnded: ended.resolve })
+    await clock.advance(10_000)
     expect((await ended.promise).reason).toBe('lease_ended')
     await cluster.release()
     expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(1)
@@ -151,14 +149,40 @@ describe('a leased cluster', () => {
       sendJson(response, 400, { error: 'Maximum extensions reached', reason: 'extension_budget_exhausted' })
     const troubles: KobeError[] = []
     const cluster = await lease({ idleTimeout: '1s', onTrouble: (error) => troubles.push(error) })
-    await until(() => sent(`POST /v1/leases/${ID}/heartbeat`).length >= 2)
+    await clock.advance(1_000)
+    expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(2)
     await cluster.release()
     expect(sent(`PATCH /v1/leases/${ID}`).map(({ body }) => JSON.parse(body))).toEqual([{ extend_ttl: '5s' }])
     expect(troubles.map(({ reason }) => reason)).toEqual(['extension_budget_exhausted'])
   })
+
+  test('is not extended twice if the response to an extension is lost', async () => {
+    let expires_at = new Date(Date.now() + 1_000).toISOString()
+    answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, expires_at })
+    answers[`POST /v1/leases/${ID}/heartbeat`] = (_, response) => sendJson(response, 200, { expires_at })
+    answers[`PATCH /v1/leases/${ID}`] = (request) => {
+      expires_at = inOneHour
+      request.cut()
+    }
+    const cluster = await lease()
+    await clock.advance(4_000)
+    await cluster.release()
+    expect(sent(`PATCH /v1/leases/${ID}`)).toHaveLength(1)
+    expect(cluster.expiresAt).toBe(inOneHour)
+  })
+
+  test('notices the end of its lease within 5 s, long before the first heartbeat', async () => {
+    const ended = Promise.withResolvers<KobeError>()
+    const cluster = await lease({ onEnded: ended.resolve })
+    answers[`GET /v1/leases/${ID}`] = json(200, { ...BOUND, phase: 'Expired', message: 'its time is over' })
+    await clock.advance(5_000)
+    expect(await ended.promise).toMatchObject({ code: 'ended', why: 'its time is over' })
+    expect(sent(`POST /v1/leases/${ID}/heartbeat`)).toHaveLength(0)
+    await cluster.release()
+  })
 })
 
-describe('asking', () => {
+describe('the request for a lease', () => {
   test('gives up soon on a server that resets every connection', async () => {
     server.answer((request) => request.cut())
     expect((await failureOf(lease())).code).toBe('unreachable')
@@ -213,7 +237,7 @@ describe('asking', () => {
 })
 
 describe('waiting', () => {
-  test('tells place and reason, and bears a server that restarts', async () => {
+  test('reports position and reason, and outlasts a restart of the server', async () => {
     const turns: ScriptedAnswer[] = [
       (_, response) => sendJson(response, 200, PENDING),
       (request) => request.cut(),
@@ -237,10 +261,10 @@ describe('waiting', () => {
     expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
   })
 
-  test('a server that does not wait with its client is asked once a second', async () => {
+  test('polls once a second if the server does not long-poll', async () => {
     answers[`GET /v1/leases/${ID}`] = (_, response) => sendJson(response, 200, PENDING)
     await failureOf(lease({ waitTimeoutMs: 1_500 }))
-    expect(sent(`GET /v1/leases/${ID}`).length).toBeLessThanOrEqual(2)
+    expect(sent(`GET /v1/leases/${ID}`)).toHaveLength(2)
   })
 
   test('a request is given up when its signal aborts', async () => {

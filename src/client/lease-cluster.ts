@@ -6,13 +6,12 @@ import { omitUndefined } from '../base/omit-undefined.ts'
 import { type Environment, processEnv, readEnvironment } from '../config.ts'
 import { type Answer, CREATE_OPTIONS, createApi, type Input, type KobeApi, type LeaseDetail } from './api.ts'
 import { ignoreError, isNotFound, KobeError } from './errors.ts'
-import { keepAlive } from './keep-alive.ts'
+import { DEFAULT_IDLE_TIMEOUT, type KeepAliveOptions, keepAlive } from './keep-alive.ts'
 import { ATTEMPT_TIMEOUT_MS } from './retry.ts'
 import { resolveTarget } from './target.ts'
 import { writeTemporary } from './temporary-kubeconfig.ts'
 import { type UsableLease, waitForLease } from './wait-for-lease.ts'
 import { type CleanupResult, type ReceiptOptions, waitForReceipt } from './wait-for-receipt.ts'
-import { watchLease } from './watch-lease.ts'
 
 export interface LeaseClusterOptions {
   /** Pool to lease from. */
@@ -78,8 +77,6 @@ export interface LeasedCluster extends AsyncDisposable {
   acknowledgeReceipt(): Promise<void>
 }
 
-const DEFAULT_IDLE_TIMEOUT = '2m'
-
 /**
  * Resolves once the cluster is usable. Throws `KobeError`. A failure never leaks a lease: it is released, or ends at its
  * idle timeout.
@@ -105,7 +102,7 @@ export async function leaseWith(api: KobeApi, options: LeaseClusterOptions): Pro
   }
   const lease = await acquire(api, options, idleTimeout)
   try {
-    return hold(api, { lease, options, idleTimeoutMs })
+    return hold(api, lease, { ...options, idleTimeoutMs })
   } catch (error) {
     await releaseQuietly(api, lease.id)
     throw error
@@ -149,35 +146,26 @@ async function releaseQuietly(api: KobeApi, id: string): Promise<void> {
   await releaseLease(api, id).catch(() => undefined)
 }
 
-interface HeldLease {
-  readonly lease: UsableLease
-  readonly options: LeaseClusterOptions
-  readonly idleTimeoutMs: number
-}
-
-function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): LeasedCluster {
+function hold(api: KobeApi, lease: UsableLease, options: KeepAliveOptions): LeasedCluster {
   const { id, profile: pool, cluster_name: clusterName = '', kubeconfig } = lease
   const file = writeTemporary(lease)
-  const watch = watchLease(api, lease, options)
-  const alive = keepAlive(api, { id, idleTimeoutMs, ...extensionOf(lease, { ...options, onEnded: watch.end }) })
+  const alive = keepAlive(api, lease, options)
   const remove = () =>
     file.remove().catch((error: unknown) => {
       if (!(error instanceof KobeError)) throw error
       options.onTrouble?.(error)
     })
-  let released: Promise<void> | undefined
-  const release = () => {
-    watch.stop()
-    released ??= alive.stop().then(async () => {
-      // A lease that has ended needs no release, so a refusal must not hide why it ended.
-      const ignoreIfEnded = (error: unknown) => {
-        if (!watch.signal.aborted) throw error
-      }
-      await Promise.all([remove(), releaseLease(api, id).catch(ignoreIfEnded)])
-    })
-    return released
+  // A lease that has ended needs no release, so a refusal must not hide why it ended.
+  const ignoreIfEnded = (error: unknown) => {
+    if (!alive.signal.aborted) throw error
   }
-  const check = async () => (released === undefined ? await watch.check() : undefined)
+  let released: Promise<unknown> | undefined
+  const release = async () => {
+    alive.stop()
+    released ??= Promise.all([remove(), releaseLease(api, id).catch(ignoreIfEnded)])
+    await released
+  }
+  const check = async () => (released === undefined ? await alive.check() : undefined)
   return {
     id,
     pool,
@@ -187,7 +175,7 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
     get expiresAt() {
       return alive.expiresAt
     },
-    signal: watch.signal,
+    signal: alive.signal,
     check,
     release,
     receipt: (waiting) => waitForReceipt(api, id, waiting),
@@ -199,19 +187,6 @@ function hold(api: KobeApi, { lease, options, idleTimeoutMs }: HeldLease): Lease
         await release()
       }
     },
-  }
-}
-
-/** Each extension adds the granted TTL. */
-export function extensionOf(lease: LeaseDetail, options: LeaseClusterOptions) {
-  const { onTrouble, onEnded } = options
-  const granted = lease.ttl
-  const asks = options.extend !== false && granted !== undefined
-  return {
-    expiresAt: lease.expires_at,
-    ...(asks ? { extendBy: granted, extendByMs: parseDuration(granted) } : {}),
-    onTrouble,
-    onEnded,
   }
 }
 

@@ -1,5 +1,6 @@
 import type { KobeApi, LeaseDetail, LeaseSummary } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
+import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { releaseLease, requestLease } from '../../client/lease-cluster.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
@@ -83,7 +84,7 @@ export const leaseCommand = defineCommand({
     else await writeLeaseFiles(context, api, { held, usable, flags })
     if (!flags.keepalive) return EXIT.ok
     const { holdLease } = await import('../hold-lease.ts')
-    return await holdLease(context, api, { lease: usable, idleTimeout: flags.idleTimeout })
+    return await holdLease(context, api, usable, flags.idleTimeout)
   },
 })
 
@@ -99,8 +100,6 @@ interface LeaseFlags {
   readonly dotenv: string | undefined
   readonly dotenvFormat: string | undefined
 }
-
-const DEFAULT_IDLE_TIMEOUT = '2m'
 
 function parseFlags(input: CommandInput): LeaseFlags {
   const on = (name: string) => input.options[name] === true

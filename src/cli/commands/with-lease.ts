@@ -1,5 +1,6 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
@@ -11,7 +12,6 @@ import { runChild } from '../run-child.ts'
 import { reportWaiting } from '../show-lease.ts'
 import { EXIT, UserError } from '../user-error.ts'
 
-const DEFAULT_IDLE_TIMEOUT = '2m'
 const DEFAULT_GRACE_PERIOD_MS = 10_000
 
 export const withLeaseCommand = defineCommand({
