@@ -5,9 +5,11 @@
  * 3. the nearest of this folder and those above it: `current_target` of a `.kobe.toml`, `.kobe/client.json` of a `kobe up`
  * 4. `current_target` of the user's `config.json`
  */
+
 import { readFileSync } from 'node:fs'
 import { dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { once } from '../base/once.ts'
 import type { Environment } from '../config.ts'
 import { type ConfigFile, findUpwards, readGlobalConfig, readLocalConfig, type TargetConfig } from './config-files.ts'
 import { KobeError } from './errors.ts'
@@ -55,10 +57,7 @@ export async function resolveTarget(
   cwd: string,
   warn?: Warn,
 ): Promise<ApiTarget> {
-  const warnings = new Set<string>()
-  const candidate = await find(flags, { env, cwd, warnings }).finally(() => {
-    for (const message of warnings) warn?.(message)
-  })
+  const candidate = await find(flags, createSearch(env, cwd, warn))
   const read = (flag: string, path: string | undefined) =>
     path === undefined ? undefined : readUserFile(path, { flag, cwd })
   const [own, inherited] = [inline(candidate.source, candidate.token), inline('KOBE_TOKEN', env.token)]
@@ -77,16 +76,23 @@ export async function resolveTarget(
 const inline = (name: string, text: string | undefined): UserFile | undefined =>
   text === undefined ? undefined : { name, text }
 
-interface Search {
-  readonly env: Environment
-  readonly cwd: string
-  readonly warnings: Set<string>
+type Search = ReturnType<typeof createSearch>
+
+/** Reads each config file at most once, and only if it is needed. */
+function createSearch(env: Environment, cwd: string, warn?: Warn) {
+  const reported = (file: ConfigFile | undefined) => {
+    for (const message of file?.warnings ?? []) warn?.(message)
+    return file
+  }
+  const project = once(async () => reported(await readLocalConfig(cwd)))
+  const user = once(() => reported(readGlobalConfig(env.configHome)))
+  const files = async () => [await project(), user()].filter((file) => file !== undefined)
+  return { env, cwd, project, user, files }
 }
 
-function noted<File extends ConfigFile | undefined>({ warnings }: Search, file: File): File {
-  for (const message of file?.warnings ?? []) warnings.add(message)
-  return file
-}
+/** The project's file comes first, because it takes precedence. */
+export const configFiles = (env: Environment, cwd: string): Promise<readonly ConfigFile[]> =>
+  createSearch(env, cwd).files()
 
 async function find(flags: TargetFlags, search: Search): Promise<TargetCandidate> {
   const { env, cwd } = search
@@ -96,7 +102,7 @@ async function find(flags: TargetFlags, search: Search): Promise<TargetCandidate
   if (env.target !== undefined) return await namedTarget(env.target, search, 'KOBE_TARGET')
   const near = await nearestTarget(search)
   if (near !== undefined) return near
-  const current = noted(search, readGlobalConfig(env.configHome))
+  const current = search.user()
   if (current?.currentTarget !== undefined) return await namedTarget(current.currentTarget, search, current.path)
   throw new KobeError('config', 'no endpoint is known', {
     why: `none of --endpoint, --target, KOBE_ENDPOINT and KOBE_TARGET is set, there is no current target, and there is no ${join(env.stateDir, CLIENT_FILE)} here or in a parent directory`,
@@ -112,7 +118,7 @@ function ofUrl(endpoint: string, source: string, local: TargetCandidate | undefi
 }
 
 async function nearestTarget(search: Search): Promise<TargetCandidate | undefined> {
-  const project = noted(search, await readLocalConfig(search.cwd))
+  const project = await search.project()
   const running = clientFile(search.env, search.cwd)
   if (project?.currentTarget === undefined) return running
   const nearer = running === undefined || depth(project.path) >= depth(dirname(running.source))
@@ -122,21 +128,20 @@ async function nearestTarget(search: Search): Promise<TargetCandidate | undefine
 const depth = (path: string): number => dirname(resolve(path)).length
 
 async function namedTarget(name: string, search: Search, chosenBy: string): Promise<TargetCandidate> {
-  const files = (await configFiles(search.env, search.cwd)).map((file) => noted(search, file))
-  const file = files.find(({ targets }) => Object.hasOwn(targets, name))
-  const target = file?.targets[name]
-  if (file !== undefined && target !== undefined) return ofTarget(name, target, file.path)
-  const known = [...new Set(files.flatMap(({ targets }) => Object.keys(targets)))]
-  throw new KobeError('config', `there is no target ${name}`, {
-    why: `selected by ${chosenBy}; known: ${known.length === 0 ? 'none' : known.join(', ')}`,
-    fix: `create it with \`kobe config set ${name} --endpoint <url>\``,
-  })
+  const { target, path } = findTarget(await search.files(), name, `selected by ${chosenBy}; `)
+  return ofTarget(name, target, path)
 }
 
-/** The project's file comes first, because it takes precedence. */
-export async function configFiles(env: Environment, cwd: string): Promise<readonly ConfigFile[]> {
-  const files = [await readLocalConfig(cwd), readGlobalConfig(env.configHome)]
-  return files.filter((file) => file !== undefined)
+/** Throws `KobeError` `config`, whose `why` begins with `origin`. */
+export function findTarget(files: readonly ConfigFile[], name: string, origin = '') {
+  const file = files.find(({ targets }) => Object.hasOwn(targets, name))
+  const target = file?.targets[name]
+  if (file !== undefined && target !== undefined) return { target, path: file.path }
+  const known = [...new Set(files.flatMap(({ targets }) => Object.keys(targets)))]
+  throw new KobeError('config', `there is no target ${name}`, {
+    why: `${origin}known: ${known.length === 0 ? 'none' : known.join(', ')}`,
+    fix: `create it with \`kobe config set ${name} --endpoint <url>\``,
+  })
 }
 
 function ofTarget(name: string, target: TargetConfig, path: string): TargetCandidate {

@@ -1,9 +1,9 @@
 /** `kobe config list | current | use | view`. */
 import { KobeError } from '../../../client/errors.ts'
-import { configFiles, resolveTarget } from '../../../client/target.ts'
+import { configFiles, findTarget, resolveTarget } from '../../../client/target.ts'
 import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { EXIT } from '../../user-error.ts'
 
 export const listTargetsCommand = defineCommand({
   offline: true,
@@ -80,7 +80,7 @@ export const useCommand = defineCommand({
   options: [{ flags: '--project', description: "store the choice in the project's .kobe.toml" }],
   async run(context, input) {
     const name = input.args[0] ?? ''
-    await mustExist(context, name)
+    findTarget(await configFiles(context.env, context.cwd), name)
     const path =
       input.options['project'] === true
         ? await writeProjectConfig(context, { ...(await readProjectConfig(context)), currentTarget: name })
@@ -91,17 +91,6 @@ export const useCommand = defineCommand({
     return EXIT.ok
   },
 })
-
-async function mustExist({ env, cwd }: CommandContext, name: string): Promise<void> {
-  const files = await configFiles(env, cwd)
-  const known = [...new Set(files.flatMap(({ targets }) => Object.keys(targets)))]
-  if (known.includes(name)) return
-  throw new UserError(`there is no target ${name}`, {
-    why: `known: ${known.length === 0 ? 'none' : known.join(', ')}`,
-    fix: `create it with \`kobe config set ${name} --endpoint <url>\``,
-    exitCode: EXIT.usage,
-  })
-}
 
 export const viewCommand = defineCommand({
   offline: true,
