@@ -4,7 +4,7 @@ import type { CommandContext } from './define-command.ts'
 import { EXIT, UserError } from './user-error.ts'
 
 export async function choosePool(context: CommandContext): Promise<string> {
-  const pools = await (await context.api()).call('listPools', {}, { signal: context.signal })
+  const pools = await context.call('listPools', {})
   const [only, ...others] = pools
   if (only === undefined) {
     throw new UserError('no pool is available to you', {

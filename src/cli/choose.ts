@@ -1,8 +1,9 @@
 /** A numbered prompt. Without a terminal nothing is selected: scripts must be explicit. */
+
 import type { CommandContext } from './define-command.ts'
 import { renderTable } from './output.ts'
 import { printable } from './printable.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { usageError } from './user-error.ts'
 
 /** Returns the first cell of the selected row; undefined without a terminal or with JSON or YAML output. */
 export async function choose(
@@ -16,7 +17,7 @@ export async function choose(
   const answer = (await ask(`${question} [1-${rows.length}] `)).trim()
   const row = /^\d+$/.test(answer) ? rows[Number(answer) - 1] : undefined
   if (row !== undefined) return row[0]
-  throw new UserError(`${answer === '' ? 'an empty answer' : answer} is not a valid choice`, { exitCode: EXIT.usage })
+  throw usageError(`${answer === '' ? 'an empty answer' : answer} is not a valid choice`)
 }
 
 /** A yes/no prompt; false without a terminal. */

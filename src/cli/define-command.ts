@@ -1,8 +1,10 @@
 /** A command is data: help, parsing, completion and the reference come from it; its `run` is thin. */
+import { parseDuration } from '../api/duration.ts'
 import type { KobeApi } from '../client/api.ts'
 import type { Environment } from '../config.ts'
 import type { EndingSignal } from './interrupt.ts'
 import type { Output, OutputFormat, Sink } from './output.ts'
+import { usageError } from './user-error.ts'
 
 /** One line of `kobe --help`. Its module is loaded only when the command is used: that keeps every start fast. */
 export interface CommandEntry {
@@ -24,8 +26,8 @@ export interface CommandDefinition {
   /** Uses no endpoint, so it takes no endpoint options. */
   readonly offline?: boolean
   readonly subcommands?: readonly CommandEntry[]
-  /** Absent for a command that only groups subcommands. */
-  run?(context: CommandContext, input: CommandInput): Promise<number>
+  /** Returns the exit code, by default 0. Absent for a command that only groups subcommands. */
+  run?(context: CommandContext, input: CommandInput): Promise<number | undefined>
 }
 
 /** A whole command line and what it does. */
@@ -85,6 +87,8 @@ export interface CommandContext {
   readonly ask: ((question: string) => Promise<string>) | undefined
   /** Client of the chosen endpoint; throws a `KobeError` when none is known. */
   api(): Promise<KobeApi>
+  /** Calls the API of the chosen endpoint. Ctrl-C aborts the call. */
+  readonly call: KobeApi['call']
 }
 
 export function defineCommand(definition: CommandDefinition): CommandDefinition {
@@ -101,4 +105,36 @@ export function stringOption(input: CommandInput, name: string): string | undefi
 export function listOption(input: CommandInput, name: string): readonly string[] {
   const value = input.options[name]
   return Array.isArray(value) ? value : []
+}
+
+/** Like `listOption`, but undefined if the option was not given. */
+export function givenList(input: CommandInput, name: string): string[] | undefined {
+  const values = listOption(input, name)
+  return values.length === 0 ? undefined : [...values]
+}
+
+/** Parses a repeatable `name=value` option. `invalid` returns the error for a value without a name. */
+export function pairsOption(
+  input: CommandInput,
+  name: string,
+  invalid: (text: string) => Error,
+): Record<string, string> | undefined {
+  const pairs = givenList(input, name)?.map((text) => {
+    const at = text.indexOf('=')
+    if (at > 0) return [text.slice(0, at), text.slice(at + 1)] as const
+    throw invalid(text)
+  })
+  return pairs && Object.fromEntries(pairs)
+}
+
+/** Returns `--wait-timeout` for `waitTimeout`. */
+export const flagOf = (name: string): string => `--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`
+
+/** Parses a duration such as `90s` or `1h30m` into milliseconds; undefined if the option was not given. */
+export function durationOption(input: CommandInput, name: string): number | undefined {
+  const text = stringOption(input, name)
+  if (text === undefined) return undefined
+  const ms = parseDuration(text)
+  if (ms !== undefined) return ms
+  throw usageError(`${flagOf(name)} ${text} is not a duration`, 'use a value such as 90s, 30m or 1h30m')
 }

@@ -1,11 +1,12 @@
 /** A file of `NAME=value` lines for later steps: `.env`, or the file that a CI system takes environment variables from. */
+
 import { resolve } from 'node:path'
 import { decodeText } from '../base/text-encoding.ts'
 import type { LeaseDetail } from '../client/api.ts'
 import { contentOf, saveFile, writing } from '../client/save-file.ts'
 import type { CommandContext } from './define-command.ts'
 import { quoted } from './show-lease.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { UserError, usageError } from './user-error.ts'
 
 /** Environment variables for commands that use the cluster. */
 export function leaseVariables(
@@ -40,12 +41,11 @@ export function writeDotenv(
   const isGithub = env.githubEnv !== undefined && resolve(cwd, env.githubEnv) === path
   const isPlain = format === undefined ? isGithub : format === 'plain'
   const { text, encode } = decodeText(writing(path, () => contentOf(path)) ?? Buffer.alloc(0))
-  if (!isGithub && KUBECONFIG_START.test(text)) {
-    throw new UserError(`${file} is a kubeconfig, and variables would make it unreadable`, {
-      fix: 'pass it to --kubeconfig, and give --dotenv a file of its own',
-      exitCode: EXIT.usage,
-    })
-  }
+  if (!isGithub && KUBECONFIG_START.test(text))
+    throw usageError(
+      `${file} is a kubeconfig, and variables would make it unreadable`,
+      'pass it to --kubeconfig, and give --dotenv a file of its own',
+    )
   const assignments = Object.entries(variables).map(([name, value]) => {
     if (/[\r\n]/.test(value)) throw new UserError(`cannot write ${name} to ${file}: its value has a line break`)
     return `${name}=${isPlain ? value : quoted(value)}`

@@ -1,9 +1,10 @@
 /** `kobe lease --ensure`: reuses the lease with that alias, and extends it if requested and allowed. */
+
 import type { LeaseSummary } from '../client/api.ts'
 import { KobeError } from '../client/errors.ts'
 import type { CommandContext } from './define-command.ts'
 import { activeLeases } from './find-lease.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { usageError } from './user-error.ts'
 
 export async function findByAlias(
   context: CommandContext,
@@ -15,10 +16,7 @@ export async function findByAlias(
   const otherPool = pool !== undefined && found.profile !== pool
   if (!otherPool && (!verified || found.cleanup_mode !== undefined)) return found
   const mismatch = otherPool ? `is a lease from ${found.profile}, not from ${pool}` : 'was leased without --verified'
-  throw new UserError(`${alias} ${mismatch}`, {
-    fix: `\`kobe release ${found.id}\` first, or choose another --name`,
-    exitCode: EXIT.usage,
-  })
+  throw usageError(`${alias} ${mismatch}`, `\`kobe release ${found.id}\` first, or choose another --name`)
 }
 
 /** A rejected extension is only a warning: the lease is still usable. */
@@ -30,7 +28,7 @@ export async function extendIfAsked(
   if (ttl === undefined || lease.phase !== 'Bound') return lease
   const input = { params: { id: lease.id }, body: { extend_ttl: ttl } }
   try {
-    const { expires_at } = await (await context.api()).call('extendLease', input, { signal: context.signal })
+    const { expires_at } = await context.call('extendLease', input)
     return { ...lease, expires_at }
   } catch (error) {
     if (!(error instanceof KobeError) || error.status !== 400) throw error

@@ -5,7 +5,7 @@ import { ignoreError } from '../client/errors.ts'
 import { OUTAGE_PATIENCE_MS, type RetryOptions } from '../client/retry.ts'
 import { choose } from './choose.ts'
 import type { CommandContext } from './define-command.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { EXIT, UserError, usageError } from './user-error.ts'
 
 const ACTIVE: ReadonlySet<string> = new Set(['Pending', 'Bound'])
 
@@ -13,11 +13,7 @@ export const isActive = (lease: LeaseSummary): boolean => ACTIVE.has(lease.phase
 
 /** The caller's pending and bound leases. */
 export async function activeLeases(context: CommandContext): Promise<readonly LeaseSummary[]> {
-  return (await allLeases(context)).filter(isActive)
-}
-
-async function allLeases({ api, signal }: CommandContext, retries?: RetryOptions): Promise<readonly LeaseSummary[]> {
-  return await (await api()).call('listLeases', {}, { ...retries, signal })
+  return (await context.call('listLeases', {})).filter(isActive)
 }
 
 /** Which leases to search, and in which order. */
@@ -50,16 +46,13 @@ export async function findLease(
   const rows = named.map(({ id, profile, phase, alias = '' }) => [id, profile, phase, alias])
   const chosen = await choose(context, 'Which lease?', rows)
   if (chosen !== undefined) return chosen
-  throw new UserError(`${named.length} ${kind}s match: ${named.map(({ id }) => id).join(', ')}`, {
-    fix: 'pass one of these IDs',
-    exitCode: EXIT.usage,
-  })
+  throw usageError(`${named.length} ${kind}s match: ${named.map(({ id }) => id).join(', ')}`, 'pass one of these IDs')
 }
 
 /** A request by ID has retries of its own and must not depend on the list. */
 async function leasesFor(context: CommandContext, target = '', retries?: RetryOptions) {
-  if (!/^lease-[0-9a-f]{12}$/.test(target)) return await allLeases(context, retries)
-  return (await allLeases(context, { maxRetries: 0 }).catch(ignoreError())) ?? []
+  if (!/^lease-[0-9a-f]{12}$/.test(target)) return await context.call('listLeases', {}, retries)
+  return (await context.call('listLeases', {}, { maxRetries: 0 }).catch(ignoreError())) ?? []
 }
 
 function searchLeases(
@@ -74,7 +67,7 @@ function searchLeases(
 }
 
 /** An ID takes precedence over an alias, and an alias over a pool name. */
-export function matching(leases: readonly LeaseSummary[], target: string): readonly LeaseSummary[] {
+function matching(leases: readonly LeaseSummary[], target: string): readonly LeaseSummary[] {
   const matches = (['id', 'alias', 'profile'] as const).map((key) => leases.filter((lease) => lease[key] === target))
   return matches.find((candidates) => candidates.length > 0) ?? []
 }

@@ -1,6 +1,6 @@
 /** The kubeconfig files that the CLI put leases into, so that `release` and `purge` can take them out again. */
 import { existsSync, readdirSync } from 'node:fs'
-import { join, resolve } from 'node:path'
+import { delimiter, join, resolve } from 'node:path'
 import type { KobeApi, LeaseSummary } from '../client/api.ts'
 import { ignoreError, KobeError } from '../client/errors.ts'
 import { shortId } from '../client/kubeconfig-entries.ts'
@@ -124,4 +124,13 @@ export async function cleanUp({ env, output }: CommandContext, files: readonly F
     }
   }
   return { removed: [...paths.file], updated: [...paths.entries].filter((path) => !paths.file.has(path)), failed }
+}
+
+/** When KUBECONFIG names a missing file, kubectl tries localhost:8080 and fails with an error that does not mention the file. */
+export function warnOfStaleKubeconfig({ env, cwd, output }: CommandContext, removed: readonly string[]): void {
+  const paths = env.kubeconfig?.split(delimiter).filter(Boolean) ?? []
+  const stale = paths.filter((path) => removed.includes(resolve(cwd, path)))
+  if (stale.length === 0) return
+  const advice = stale.length === paths.length ? 'run `unset KUBECONFIG`' : `remove ${stale.join(', ')} from it`
+  output.hint(`KUBECONFIG still points to a released cluster: ${advice}`)
 }

@@ -1,8 +1,14 @@
 /** Request options shared by `kobe lease` and `kobe with-lease`. */
+
 import type { LeaseClusterOptions } from '../client/lease-cluster.ts'
-import { type CommandInput, listOption, type OptionDefinition, stringOption } from './define-command.ts'
-import { durationOption } from './duration-option.ts'
-import { EXIT, UserError } from './user-error.ts'
+import {
+  type CommandInput,
+  durationOption,
+  type OptionDefinition,
+  pairsOption,
+  stringOption,
+} from './define-command.ts'
+import { usageError } from './user-error.ts'
 
 export const REQUEST_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--ttl <duration>', description: 'lease duration, such as 30m or 1h30m (default: set by the pool)' },
@@ -27,7 +33,9 @@ export type LeaseRequestOptions = Pick<
 /** Validates locally, so that a typo does not use up a cluster. */
 export function requestOptions(input: CommandInput): LeaseRequestOptions {
   durationOption(input, 'ttl')
-  const metadata = metadataOf(listOption(input, 'metadata'))
+  const metadata = pairsOption(input, 'metadata', (text) =>
+    usageError(`--metadata ${text} is not a name=value pair`, 'for example: --metadata commit=1a2b3c'),
+  )
   return {
     ttl: stringOption(input, 'ttl'),
     name: stringOption(input, 'name'),
@@ -37,18 +45,4 @@ export function requestOptions(input: CommandInput): LeaseRequestOptions {
     diagnostics: input.options['diagnostics'] === true ? true : undefined,
     ...(metadata === undefined ? {} : { metadata }),
   }
-}
-
-function metadataOf(pairs: readonly string[]): Readonly<Record<string, string>> | undefined {
-  if (pairs.length === 0) return undefined
-  return Object.fromEntries(
-    pairs.map((pair) => {
-      const at = pair.indexOf('=')
-      if (at > 0) return [pair.slice(0, at), pair.slice(at + 1)]
-      throw new UserError(`--metadata ${pair} is not a name=value pair`, {
-        fix: 'for example: --metadata commit=1a2b3c',
-        exitCode: EXIT.usage,
-      })
-    }),
-  )
 }

@@ -1,9 +1,11 @@
 /** The options of the HTTPS listener, shared by `kobe up` and `kobe operator`. */
+
 import { resolve } from 'node:path'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError } from '../config.ts'
 import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
 import { type CommandContext, type CommandInput, type OptionDefinition, stringOption } from './define-command.ts'
+import { UserError } from './user-error.ts'
 
 export const LISTENER_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--listen <address>', description: 'address of the HTTPS listener', default: '127.0.0.1' },
@@ -40,4 +42,13 @@ export function listenerOptions({ cwd, output }: CommandContext, input: CommandI
   const listen = stringOption(input, 'listen') ?? '127.0.0.1'
   const metricsAuth = input.options['metricsAuth'] === true || undefined
   return omitUndefined({ listen, publicUrl, tlsCert, tlsKey, tlsCa, metricsAuth })
+}
+
+/** Call before importing src/up: on an older Node the import itself fails (node:sqlite, undici). */
+export function requireServerRuntime(command: string): void {
+  const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
+  if (major >= 24 || (major === 22 && minor >= 19)) return
+  throw new UserError(`\`kobe ${command}\` needs Node.js 22.19+ or 24+; this is ${process.version}`, {
+    fix: 'upgrade Node.js; client commands such as `kobe lease` work on this version',
+  })
 }

@@ -24,6 +24,8 @@ export interface Output {
   table(header: readonly string[], rows: readonly (readonly string[])[]): void
   /** A value as JSON or YAML (stdout). */
   data(value: unknown, format: OutputFormat): Promise<void>
+  /** The result of a command (stdout): `value` with `-o json` or `-o yaml`, otherwise what `printText` prints. */
+  result<T>(value: T, printText: (value: T) => void): Promise<undefined>
   /** One line of a JSON stream (stdout). */
   event(value: object): void
   /** A warning of one or several lines (stderr); a line of JSON with `-o json`. */
@@ -54,6 +56,10 @@ export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Ou
     const message = lines.join('\n')
     stderr.write(format === 'json' ? jsonLine({ event: 'note', message }) : `${lines.map(printable).join('\n')}\n`)
   }
+  const data = async (value: unknown, as: OutputFormat) => {
+    const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
+    stdout.write(printableData(text))
+  }
   return {
     line: (text = '') => {
       stdout.write(`${typeof text === 'string' ? printable(text) : (inColor ? painted : plainText)(text)}\n`)
@@ -64,9 +70,10 @@ export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Ou
     table: (header, rows) => {
       stdout.write(renderTable(header, rows, inColor ? paintCell : undefined))
     },
-    data: async (value, as) => {
-      const text = as === 'yaml' ? (await import('yaml')).stringify(value) : `${JSON.stringify(value, null, 2)}\n`
-      stdout.write(printableData(text))
+    data,
+    result: async (value, printText) => {
+      if (format === 'json' || format === 'yaml') await data(value, format)
+      else printText(value)
     },
     event: (value) => {
       stdout.write(jsonLine(value))

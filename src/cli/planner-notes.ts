@@ -1,7 +1,8 @@
-/** Prints a planner's notes. */
+/** What `kobe plan` and `kobe explain` share: a planner's notes and deadlines, and the arguments. */
 
 import { shortDuration } from '../base/short-duration.ts'
 import type { Answer } from '../client/api.ts'
+import type { ArgumentDefinition } from './define-command.ts'
 import type { Output } from './output.ts'
 
 type PlannerNote = Answer<'planPool'>['notes'][number]
@@ -29,3 +30,14 @@ export function printMoments(
     upcoming.map(({ kind, at, message }) => [kind, at, shortDuration(Date.parse(at) - Date.parse(now)), message]),
   )
 }
+
+/** The `<kind> <name>` arguments of `kobe plan` and `kobe explain`. */
+export const SUBJECT_ARGUMENTS: readonly ArgumentDefinition[] = [
+  { name: 'kind', description: 'resource type', required: true, choices: ['pool', 'lease'] },
+  {
+    name: 'name',
+    description: 'name of the pool; id, alias or pool of the lease',
+    required: true,
+    complete: 'lease',
+  },
+]

@@ -1,5 +1,7 @@
 /** Builds the parser from the command table, runs one command and returns the exit code. Never exits the process. */
+
 import { Command, CommanderError } from 'commander'
+import { once } from '../base/once.ts'
 import type { KobeApi } from '../client/api.ts'
 import { type Environment, readEnvironment } from '../config.ts'
 import { KOBE_VERSION } from '../version.ts'
@@ -26,7 +28,7 @@ export async function runCli(io: CliIo): Promise<number> {
   } catch (error) {
     // Help and version end the parse with an error too.
     if (error instanceof CommanderError && (error.exitCode === 0 || error.code === 'commander.help')) return EXIT.ok
-    const known = error instanceof CommanderError ? usageError(error, io) : error
+    const known = error instanceof CommanderError ? parseError(error, io) : error
     return handleError(known, { format, stderr: io.stderr, signal: io.signal })
   }
 }
@@ -67,7 +69,7 @@ function createContext(command: Command, io: CliIo): CommandContext {
   const env = readEnvironment(io.env)
   const { output: format = 'text', quiet = false, ...flags }: GlobalOptions = globalsOf(command)
   const output = createOutput(io.stdout, io.stderr, { color: !env.noColor, plain: env.plainTerminal, format, quiet })
-  let client: Promise<KobeApi> | undefined
+  const api = once(() => connect(flags, env, io, output))
   return {
     env,
     cwd: io.cwd,
@@ -78,10 +80,8 @@ function createContext(command: Command, io: CliIo): CommandContext {
     ask: io.ask,
     onSignal: io.onSignal ?? (() => () => undefined),
     output,
-    api: () => {
-      client ??= connect(flags, env, io, output)
-      return client
-    },
+    api,
+    call: async (id, input, options) => await (await api()).call(id, input, { signal: io.signal, ...options }),
   }
 }
 
@@ -133,7 +133,7 @@ function formatIn(argv: readonly string[]): OutputFormat {
   return OUTPUT_FORMATS.find((format) => format === value) ?? 'text'
 }
 
-function usageError(error: CommanderError, { argv, program = 'kobe' }: CliIo): UserError {
+function parseError(error: CommanderError, { argv, program = 'kobe' }: CliIo): UserError {
   const named = COMMANDS.find(({ name }) => name === argv.find((word) => !word.startsWith('-')))
   const [message = '', hint] = error.message.replace(/^error: /, '').split('\n')
   return new UserError(message, {

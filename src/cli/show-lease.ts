@@ -10,13 +10,12 @@ import { describeTimeLeft } from './progress.ts'
 export type ShownLease = Pick<LeaseDetail, 'id' | 'phase' | 'profile'> & Partial<LeaseDetail>
 
 export async function showLease(context: CommandContext, lease: ShownLease, kubeconfigPath?: string): Promise<void> {
-  const { output, format } = context
-  if (format === 'json' || format === 'yaml') {
-    const { kubeconfig: _, ...rest } = lease
-    await output.data(kubeconfigPath === undefined ? rest : { ...rest, kubeconfigPath }, format)
-    return
-  }
-  const rows: ReadonlyArray<readonly [string, string | undefined]> = [
+  const { kubeconfig: _, ...rest } = lease
+  await context.output.result({ ...rest, kubeconfigPath }, () => printLease(context, lease, kubeconfigPath))
+}
+
+function printLease({ output, format }: CommandContext, lease: ShownLease, kubeconfigPath?: string): void {
+  printFields({ output }, [
     ['Lease', lease.id],
     ['Alias', lease.alias],
     ['Pool', lease.profile],
@@ -27,8 +26,7 @@ export async function showLease(context: CommandContext, lease: ShownLease, kube
     ['Idle after', lease.idle_timeout],
     ['Cleanup', lease.cleanup_mode],
     ['Kubeconfig', kubeconfigPath],
-  ]
-  printFields(context, rows)
+  ])
   if (kubeconfigPath === undefined) return
   output.line()
   output.line(`export KUBECONFIG=${quoted(kubeconfigPath)}`)

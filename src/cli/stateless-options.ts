@@ -1,8 +1,9 @@
 /** The options of `kobe operator` that the Helm chart sets. */
+
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { ConfigError } from '../config.ts'
 import type { StatelessFlags } from '../operator/tls/stateless/exposure.ts'
-import { type CommandInput, type OptionDefinition, stringOption } from './define-command.ts'
+import { type CommandInput, flagOf, type OptionDefinition, stringOption } from './define-command.ts'
 
 export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
   { flags: '--stateless', description: 'as in the Helm chart: CA and diagnostics in Secrets, no embedded members' },
@@ -17,7 +18,7 @@ export const STATELESS_OPTIONS: readonly OptionDefinition[] = [
 export function statelessOptions(input: CommandInput): StatelessFlags | undefined {
   const refuse = (names: readonly string[], problem: string): void => {
     const given = names.find((name) => input.options[name] !== undefined)
-    if (given !== undefined) throw new ConfigError(`--${given.replace(/[A-Z]/g, '-$&').toLowerCase()} ${problem}`)
+    if (given !== undefined) throw new ConfigError(`${flagOf(given)} ${problem}`)
   }
   if (input.options['stateless'] !== true) {
     refuse(['tlsSecret', 'tlsOffload', 'clientNamespaces'], 'needs --stateless')

@@ -69,6 +69,9 @@ export class UserError extends Error {
   }
 }
 
+export const usageError = (message: string, fix?: string): UserError =>
+  new UserError(message, { fix, exitCode: EXIT.usage })
+
 const CODE_EXITS: Readonly<Record<Exclude<KobeError['code'], 'refused'>, ExitCode>> = {
   config: EXIT.usage,
   file: EXIT.failure,

@@ -5,7 +5,7 @@ import { poll } from '../client/poll.ts'
 import { stalledPoolError } from '../client/wait-for-lease.ts'
 import type { CommandContext } from './define-command.ts'
 import { describeTimeLeft } from './progress.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { usageError } from './user-error.ts'
 
 interface PoolGoal {
   readonly name: string
@@ -23,10 +23,7 @@ export function parsePoolGoal(text: string): PoolGoal {
         pool.ready + pool.leased + pool.creating + pool.recycling + pool.unhealthy + pool.quarantined === 0,
     }
   }
-  throw new UserError(`unknown pool state: ${text}`, {
-    fix: 'use healthy, ready, ready=<n> or empty',
-    exitCode: EXIT.usage,
-  })
+  throw usageError(`unknown pool state: ${text}`, 'use healthy, ready, ready=<n> or empty')
 }
 
 interface PoolWait {

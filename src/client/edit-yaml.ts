@@ -13,7 +13,7 @@ interface Splice {
 }
 
 /** kubectl reads YAML 1.1, in which a plain `no` is a boolean. */
-export const yamlOf = (value: unknown): string =>
+const yamlOf = (value: unknown): string =>
   stringify(value, { lineWidth: 0, compat: 'yaml-1.1', indentSeq: false, aliasDuplicateObjects: false })
 
 export const commentsIn = (text: string): string[] => [...new Lexer().lex(text)].filter((token) => token[0] === '#')

@@ -27,25 +27,18 @@ export const diagnosticsCommand = defineCommand({
     { flags: '--force', description: 'overwrite existing files' },
   ],
   async run(context, input) {
-    const { output, format, signal, cwd } = context
-    const api = await context.api()
+    const { output, cwd } = context
     const params = { id: await findLease(context, input.args[0], 'ended first') }
     const stored = await getWhenCaptured(context, params)
+    const download = async () => bundleFiles({ ...(await context.call('downloadLeaseDiagnostics', { params })) })
     const target = stringOption(input, 'outputDir')
     const folder = target === undefined ? undefined : join(resolve(cwd, target), plainName(params.id))
     const files = folder === undefined ? [] : writeBundle(folder, await download(), input.options['force'] === true)
-    if (format === 'json' || format === 'yaml') {
-      await output.data({ ...stored, ...(folder === undefined ? {} : { folder, files }) }, format)
-      return 0
-    }
-    show(context, stored)
-    if (folder === undefined) output.hint(`kobe diagnostics ${params.id} --output-dir . downloads them`)
-    else printFields(context, [['Written', `${files.length} files in ${folder}`]])
-    return 0
-
-    async function download() {
-      return bundleFiles({ ...(await api.call('downloadLeaseDiagnostics', { params }, { signal })) })
-    }
+    await output.result({ ...stored, ...(folder === undefined ? {} : { folder, files }) }, () => {
+      show(context, stored)
+      if (folder === undefined) output.hint(`kobe diagnostics ${params.id} --output-dir . downloads them`)
+      else printFields(context, [['Written', `${files.length} files in ${folder}`]])
+    })
   },
 })
 
@@ -54,9 +47,8 @@ const POLL_INTERVAL_MS = 500
 /** A CI job asks right after the release, while the capture is still running. The server bounds how long that takes. */
 async function getWhenCaptured(context: CommandContext, params: { id: string }): Promise<DiagnosticsSummary> {
   const { output, signal } = context
-  const api = await context.api()
   const isCapturing = () =>
-    api.call('planLease', { params }, { signal }).then(
+    context.call('planLease', { params }).then(
       ({ upcoming }) => upcoming.some(({ kind }) => kind === 'DiagnosticsTimeout'),
       // Diagnostics outlive their lease, and the request below reports any other refusal.
       ignoreError(({ code, fromGateway }) => code !== 'unreachable' && !fromGateway),
@@ -66,7 +58,7 @@ async function getWhenCaptured(context: CommandContext, params: { id: string }):
     await sleep(POLL_INTERVAL_MS, undefined, { signal })
   }
   output.progressDone()
-  return await api.call('getLeaseDiagnostics', { params }, { signal })
+  return await context.call('getLeaseDiagnostics', { params })
 }
 
 function show(

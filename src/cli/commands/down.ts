@@ -1,6 +1,6 @@
 import { resolve } from 'node:path'
 import { defineCommand, stringOption } from '../define-command.ts'
-import { requireServerRuntime } from '../require-server-runtime.ts'
+import { requireServerRuntime } from '../listener-options.ts'
 
 export const downCommand = defineCommand({
   offline: true,
@@ -18,6 +18,5 @@ export const downCommand = defineCommand({
     const { runDown } = await import('../../up/down.ts')
     const stateDir = resolve(context.cwd, stringOption(input, 'stateDir') ?? context.env.stateDir)
     await runDown({ stateDir, purge: input.options['purge'] === true }, context.output)
-    return 0
   },
 })

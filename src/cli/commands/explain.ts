@@ -2,9 +2,8 @@ import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
-import { printMoments, printNotes } from '../planner-notes.ts'
+import { printMoments, printNotes, SUBJECT_ARGUMENTS } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
-import { SUBJECT_ARGUMENTS } from '../subject-arguments.ts'
 
 type LeaseExplanation = Answer<'explainLease'>
 type PoolExplanation = Answer<'explainPool'>
@@ -28,19 +27,11 @@ export const explainCommand = defineCommand({
   ],
   args: SUBJECT_ARGUMENTS,
   async run(context, { args: [kind, name = ''] }) {
-    const { output, format, signal } = context
-    const api = await context.api()
-    if (kind === 'lease') {
-      const id = await findLease(context, name, 'active first')
-      const lease = await api.call('explainLease', { params: { id } }, { signal })
-      if (format === 'json' || format === 'yaml') await output.data(lease, format)
-      else printLease(context, lease)
-      return 0
-    }
-    const pool = await api.call('explainPool', { params: { name } }, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(pool, format)
-    else printPool(context, pool)
-    return 0
+    const { output, call } = context
+    if (kind === 'pool')
+      return await output.result(await call('explainPool', { params: { name } }), (pool) => printPool(context, pool))
+    const id = await findLease(context, name, 'active first')
+    return await output.result(await call('explainLease', { params: { id } }), (lease) => printLease(context, lease))
   },
 })
 

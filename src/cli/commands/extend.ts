@@ -1,5 +1,4 @@
-import { defineCommand, stringOption } from '../define-command.ts'
-import { durationOption } from '../duration-option.ts'
+import { defineCommand, durationOption, stringOption } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
 
 export const extendCommand = defineCommand({
@@ -22,15 +21,7 @@ export const extendCommand = defineCommand({
     durationOption(input, 'ttl')
     const id = await findLease(context, input.args[0])
     const body = { extend_ttl: stringOption(input, 'ttl') ?? '30m' }
-    const api = await context.api()
-    const { expires_at: expiresAt } = await api.call(
-      'extendLease',
-      { params: { id }, body },
-      { signal: context.signal },
-    )
-    if (context.format === 'json' || context.format === 'yaml')
-      await context.output.data({ leaseId: id, expiresAt }, context.format)
-    else context.output.line(`${id} expires ${expiresAt}`)
-    return 0
+    const { expires_at: expiresAt } = await context.call('extendLease', { params: { id }, body })
+    await context.output.result({ leaseId: id, expiresAt }, () => context.output.line(`${id} expires ${expiresAt}`))
   },
 })

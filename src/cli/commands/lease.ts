@@ -4,14 +4,19 @@ import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { releaseLease, requestLease } from '../../client/lease-cluster.ts'
 import { type UsableLease, waitForLease } from '../../client/wait-for-lease.ts'
 import { choosePool } from '../choose-pool.ts'
-import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  stringOption,
+} from '../define-command.ts'
 import { DOTENV_FORMATS, leaseVariables, writeDotenv } from '../dotenv.ts'
-import { durationOption } from '../duration-option.ts'
 import { extendIfAsked, findByAlias } from '../ensure-lease.ts'
 import { checkLeaseFile, cleanUp, filesOf, writeLeaseFile } from '../lease-files.ts'
 import { type LeaseRequestOptions, REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
 import { reportWaiting, type ShownLease, showLease } from '../show-lease.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { EXIT, usageError } from '../user-error.ts'
 
 export const leaseCommand = defineCommand({
   details: [
@@ -117,7 +122,7 @@ function parseFlags(input: CommandInput): LeaseFlags {
     dotenvFormat: stringOption(input, 'dotenvFormat'),
   }
   for (const [holds, message, fix] of flagConflicts(flags)) {
-    if (holds) throw new UserError(message, { fix, exitCode: EXIT.usage })
+    if (holds) throw usageError(message, fix)
   }
   return flags
 }

@@ -14,25 +14,19 @@ export const listCommand = defineCommand({
     { flags: '-a, --all', description: 'include ended leases that are not cleaned up yet' },
     { flags: '-A, --all-users', description: "include other users' leases; needs the verb `view` under `leases`" },
   ],
-  async run(context, input) {
-    const { output, format, signal } = context
-    const allUsers = input.options['allUsers'] === true
-    const all = await (await context.api()).call('listLeases', allUsers ? { query: { all: 'true' } } : {}, { signal })
-    const leases = input.options['all'] === true ? all : all.filter(isActive)
-    if (format === 'json' || format === 'yaml') await output.data(leases, format)
-    else if (leases.length > 0) printLeases(output, format, leases, allUsers)
-    else output.hint(allUsers ? 'There are no leases.' : 'You have no leases. Create one with `kobe lease <pool>`.')
-    if (!allUsers)
-      hintAtEnded(
-        output,
-        all.filter((lease) => !isActive(lease)),
-        input.options['all'] === true,
-      )
-    return 0
+  async run({ output, format, call }, input) {
+    const [allUsers, withEnded] = [input.options['allUsers'] === true, input.options['all'] === true]
+    const all = await call('listLeases', allUsers ? { query: { all: 'true' } } : {})
+    await output.result(withEnded ? all : all.filter(isActive), (leases) => {
+      if (leases.length > 0) printLeases(output, format, leases, allUsers)
+      else output.hint(allUsers ? 'There are no leases.' : 'You have no leases. Create one with `kobe lease <pool>`.')
+    })
+    if (!allUsers) hintAtEnded(output, all, withEnded)
   },
 })
 
-function hintAtEnded(output: Output, ended: readonly LeaseSummary[], areListed: boolean): void {
+function hintAtEnded(output: Output, all: readonly LeaseSummary[], areListed: boolean): void {
+  const ended = all.filter((lease) => !isActive(lease))
   for (const { id, message } of areListed ? [] : ended.filter(wasTakenAway)) output.hint(`${id} has ended: ${message}`)
   const receipts = ended.filter((lease) => lease.cleanup_mode && lease.cluster_name).length
   if (receipts > 0) output.hint(`${receipts} ended lease(s) with a verified cleanup: see \`kobe receipt\`.`)

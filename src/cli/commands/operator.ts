@@ -2,8 +2,7 @@ import { delimiter, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { type Environment, parseLogLevel, parsePort } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
-import { LISTENER_OPTIONS, listenerOptions } from '../listener-options.ts'
-import { requireServerRuntime } from '../require-server-runtime.ts'
+import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
 import { STATELESS_OPTIONS, statelessOptions } from '../stateless-options.ts'
 
 export const operatorCommand = defineCommand({
@@ -61,7 +60,6 @@ export const operatorCommand = defineCommand({
       }),
       context.signal,
     )
-    return 0
   },
 })
 

@@ -2,9 +2,8 @@ import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
-import { printMoments, printNotes } from '../planner-notes.ts'
+import { printMoments, printNotes, SUBJECT_ARGUMENTS } from '../planner-notes.ts'
 import { printFields } from '../show-lease.ts'
-import { SUBJECT_ARGUMENTS } from '../subject-arguments.ts'
 
 type PoolPlan = Answer<'planPool'>
 type LeasePlan = Answer<'planLease'>
@@ -19,19 +18,11 @@ export const planCommand = defineCommand({
   ],
   args: SUBJECT_ARGUMENTS,
   async run(context, { args: [kind, name = ''] }) {
-    const { output, format, signal } = context
-    const api = await context.api()
-    if (kind === 'lease') {
-      const id = await findLease(context, name, 'active first')
-      const plan = await api.call('planLease', { params: { id } }, { signal })
-      if (format === 'json' || format === 'yaml') await output.data(plan, format)
-      else printLease(context, plan)
-      return 0
-    }
-    const plan = await api.call('planPool', { params: { name } }, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(plan, format)
-    else printPool(context, plan)
-    return 0
+    const { output, call } = context
+    if (kind === 'pool')
+      return await output.result(await call('planPool', { params: { name } }), (pool) => printPool(context, pool))
+    const id = await findLease(context, name, 'active first')
+    return await output.result(await call('planLease', { params: { id } }), (lease) => printLease(context, lease))
   },
 })
 

@@ -1,11 +1,10 @@
-import type { KobeApi, LeaseSummary } from '../../client/api.ts'
+import type { LeaseSummary } from '../../client/api.ts'
 import { releaseLease } from '../../client/lease-cluster.ts'
 import { confirm } from '../choose.ts'
 import { type CommandContext, defineCommand } from '../define-command.ts'
 import { isActive } from '../find-lease.ts'
-import { type Cleanup, cleanUp, filesOf, orphansAmong, recordedFiles } from '../lease-files.ts'
-import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { type Cleanup, cleanUp, filesOf, orphansAmong, recordedFiles, warnOfStaleKubeconfig } from '../lease-files.ts'
+import { EXIT, UserError, usageError } from '../user-error.ts'
 
 export const purgeCommand = defineCommand({
   details: [
@@ -24,11 +23,12 @@ export const purgeCommand = defineCommand({
   async run(context, input) {
     const api = await context.api()
     const recorded = recordedFiles(context, api)
-    const leases = await api.call('listLeases', {}, { signal: context.signal })
+    const leases = await context.call('listLeases', {})
     const active = leases.filter(isActive)
     const orphansOnly = input.options['orphansOnly'] === true
     if (!orphansOnly && active.length > 0 && input.options['yes'] !== true) await ask(context, active)
-    const released = orphansOnly ? [] : await releaseAll(context, api, active)
+    const released = orphansOnly ? [] : active.map(({ id }) => id)
+    for (const id of released) await releaseLease(api, id, context.signal)
     const orphans = await orphansAmong(api, recorded, leases)
     const cleanup = await cleanUp(context, [...filesOf(context, api, released), ...orphans])
     await show(context, released, cleanup)
@@ -39,41 +39,22 @@ export const purgeCommand = defineCommand({
 
 async function ask(context: CommandContext, active: readonly LeaseSummary[]): Promise<void> {
   const names = active.map(({ id, profile }) => `${id} (${profile})`).join(', ')
-  if (context.ask === undefined) {
-    throw new UserError(`purge would release ${names}`, { fix: 'add --yes', exitCode: EXIT.usage })
-  }
+  if (context.ask === undefined) throw usageError(`purge would release ${names}`, 'add --yes')
   if (!(await confirm(context, `Release ${names}?`))) {
     throw new UserError('nothing was released', { exitCode: EXIT.failure })
   }
 }
 
-async function releaseAll(
-  { signal }: CommandContext,
-  api: KobeApi,
-  active: readonly LeaseSummary[],
-): Promise<readonly string[]> {
-  const done: string[] = []
-  for (const { id } of active) {
-    await releaseLease(api, id, signal)
-    done.push(id)
-  }
-  return done
-}
-
 async function show(
-  { output, format }: CommandContext,
+  { output }: CommandContext,
   releasedLeases: readonly string[],
   { removed, updated, failed }: Cleanup,
 ): Promise<void> {
-  if (format === 'json' || format === 'yaml') {
-    await output.data(
-      { releasedLeases, removedKubeconfigs: removed, updatedKubeconfigs: updated.length === 0 ? undefined : updated },
-      format,
-    )
-    return
-  }
-  for (const id of releasedLeases) output.line(`${id} released`)
-  for (const path of removed) output.line(`${path} removed`)
-  for (const path of updated) output.line(`${path} updated`)
-  if ([...releasedLeases, ...removed, ...updated, ...failed].length === 0) output.hint('Nothing to do.')
+  const updatedKubeconfigs = updated.length === 0 ? undefined : updated
+  await output.result({ releasedLeases, removedKubeconfigs: removed, updatedKubeconfigs }, () => {
+    for (const id of releasedLeases) output.line(`${id} released`)
+    for (const path of removed) output.line(`${path} removed`)
+    for (const path of updated) output.line(`${path} updated`)
+    if ([...releasedLeases, ...removed, ...updated, ...failed].length === 0) output.hint('Nothing to do.')
+  })
 }

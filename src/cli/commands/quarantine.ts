@@ -2,9 +2,8 @@ import { shortDuration } from '../../base/short-duration.ts'
 import type { Answer } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
 import { poll } from '../../client/poll.ts'
-import { type CommandContext, defineCommand, stringOption } from '../define-command.ts'
-import { durationOption } from '../duration-option.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { type CommandContext, defineCommand, durationOption, stringOption } from '../define-command.ts'
+import { EXIT, usageError } from '../user-error.ts'
 
 type Member = Answer<'getQuarantine'>
 
@@ -18,12 +17,10 @@ const TIMEOUT = {
 const listCommand = defineCommand({
   examples: [['kobe quarantine list', 'each member with its age, the reason and what is left']],
   async run(context) {
-    const { output, format, signal } = context
-    const members = await (await context.api()).call('listQuarantine', {}, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(members, format)
-    else if (members.length > 0) printMembers(context, members)
-    else output.hint('No member is quarantined.')
-    return EXIT.ok
+    await context.output.result(await context.call('listQuarantine', {}), (members) => {
+      if (members.length > 0) printMembers(context, members)
+      else context.output.hint('No member is quarantined.')
+    })
   },
 })
 
@@ -35,7 +32,7 @@ const retryCommand = defineCommand({
   async run(context, input) {
     const [name = ''] = input.args
     const timeoutMs = durationOption(input, 'timeout')
-    await (await context.api()).call('retryQuarantine', { params: { name } }, { signal: context.signal })
+    await context.call('retryQuarantine', { params: { name } })
     return await report(context, name, await waitForOperator(context, name, timeoutMs))
   },
 })
@@ -57,13 +54,8 @@ const releaseCommand = defineCommand({
     const reason = (
       stringOption(input, 'reason') ?? (await context.ask?.(`Why release ${name} without proof? `))
     )?.trim()
-    if (!reason) throw new UserError('a release needs a reason', { fix: "add --reason '<why>'", exitCode: EXIT.usage })
-    const api = await context.api()
-    const { subjects } = await api.call(
-      'releaseQuarantine',
-      { params: { name }, body: { reason } },
-      { signal: context.signal },
-    )
+    if (!reason) throw usageError('a release needs a reason', "add --reason '<why>'")
+    const { subjects } = await context.call('releaseQuarantine', { params: { name }, body: { reason } })
     for (const subject of subjects) context.output.note(`no longer tracked: ${subject}`)
     return await report(context, name, await waitForOperator(context, name, timeoutMs))
   },
@@ -111,13 +103,10 @@ async function waitForOperator(
 }
 
 async function report(context: CommandContext, name: string, member: Member | undefined): Promise<number> {
-  const { output, format } = context
-  if (format === 'json' || format === 'yaml')
-    await output.data({ name, status: member ? 'quarantined' : 'released', ...member }, format)
-  else if (member === undefined) output.line(`${name} is released from quarantine`)
-  else {
-    output.line(`${name} stays quarantined`)
-    printMembers(context, [member])
-  }
+  const { output } = context
+  await output.result({ name, status: member ? 'quarantined' : 'released', ...member }, () => {
+    output.line(member === undefined ? `${name} is released from quarantine` : `${name} stays quarantined`)
+    if (member !== undefined) printMembers(context, [member])
+  })
   return member === undefined ? EXIT.ok : EXIT.unproven
 }

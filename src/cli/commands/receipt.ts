@@ -1,6 +1,5 @@
 import { type CleanupResult, waitForReceipt } from '../../client/wait-for-receipt.ts'
-import { type CommandContext, defineCommand } from '../define-command.ts'
-import { durationOption } from '../duration-option.ts'
+import { type CommandContext, defineCommand, durationOption } from '../define-command.ts'
 import { findLease, whileWaiting } from '../find-lease.ts'
 import { EXIT } from '../user-error.ts'
 
@@ -27,7 +26,7 @@ export const receiptCommand = defineCommand({
     { flags: '--ack', description: 'acknowledge the receipt after printing it; the lease is then deleted' },
   ],
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output, signal } = context
     const timeoutMs = durationOption(input, 'timeout')
     const api = await context.api()
     const waits = input.options['wait'] === true || timeoutMs !== undefined
@@ -35,11 +34,10 @@ export const receiptCommand = defineCommand({
     const onWaiting = ({ message }: CleanupResult) => output.progress(`${id}: ${message}`)
     const result = waits
       ? await waitForReceipt(api, id, { signal, timeoutMs, onWaiting }).finally(output.progressDone)
-      : await api.call('getReceipt', { params: { id } }, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(result, format)
-    else printReceipt(context, result)
+      : await context.call('getReceipt', { params: { id } })
+    await output.result(result, () => printReceipt(context, result))
     if (input.options['ack'] === true) {
-      await api.call('acknowledgeReceipt', { params: { id } }, { signal })
+      await context.call('acknowledgeReceipt', { params: { id } })
       output.hint(`receipt of ${id} acknowledged`)
     } else if (!result.acknowledged) output.hint(nextStep(result))
     return result.state === 'verified' ? EXIT.ok : EXIT.unproven

@@ -1,8 +1,7 @@
 import { releaseLease } from '../../client/lease-cluster.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { findLease } from '../find-lease.ts'
-import { cleanUp, filesOf, orphansAmong } from '../lease-files.ts'
-import { warnOfStaleKubeconfig } from '../stale-kubeconfig.ts'
+import { cleanUp, filesOf, orphansAmong, warnOfStaleKubeconfig } from '../lease-files.ts'
 
 export const releaseCommand = defineCommand({
   details: [
@@ -26,7 +25,7 @@ export const releaseCommand = defineCommand({
   ],
   options: [{ flags: '--reason <text>', description: "what the holder is told, if the lease is someone else's" }],
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output, signal } = context
     const api = await context.api()
     const id = await findLease(context, input.args[0])
     const status = (await releaseLease(api, id, signal, stringOption(input, 'reason'))) ? 'released' : 'not_found'
@@ -36,16 +35,15 @@ export const releaseCommand = defineCommand({
       context,
       status === 'released' ? files : await orphansAmong(api, files, []),
     )
-    if (format === 'json' || format === 'yaml') {
-      await output.data({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, format)
-      return 0
-    }
-    output.line(
-      status === 'released' ? `${id} released` : `${id} was not released: it is already gone, or it is someone else's`,
-    )
-    for (const path of removed) output.hint(`removed ${path}`)
-    for (const path of updated) output.hint(`removed its context from ${path}`)
-    warnOfStaleKubeconfig(context, removed)
-    return 0
+    await output.result({ leaseId: id, status, removedKubeconfig: removed[0], updatedKubeconfig: updated[0] }, () => {
+      output.line(
+        status === 'released'
+          ? `${id} released`
+          : `${id} was not released: it is already gone, or it is someone else's`,
+      )
+      for (const path of removed) output.hint(`removed ${path}`)
+      for (const path of updated) output.hint(`removed its context from ${path}`)
+      warnOfStaleKubeconfig(context, removed)
+    })
   },
 })

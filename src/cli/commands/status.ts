@@ -20,9 +20,8 @@ export const statusCommand = defineCommand({
   async run(context, input) {
     const api = await context.api()
     const report = await loadStatus(context, api, input.options['all'] === true)
-    const { output, format } = context
-    if (format === 'json' || format === 'yaml') await output.data(asData(api, report), format)
-    else print(context, api, report)
+    const { output } = context
+    await output.result(asData(api, report), () => print(context, api, report))
     if (report.refused === undefined) return EXIT.ok
     const error = userErrorOf(report.refused)
     output.note(errorLines(error))
@@ -41,10 +40,10 @@ interface StatusReport {
 }
 
 async function loadStatus(context: CommandContext, api: KobeApi, all: boolean): Promise<StatusReport> {
-  const { signal } = context
+  const { call } = context
   const files = recordedFiles(context, api)
-  const reads = Promise.all([api.call('listPools', {}, { signal }), api.call('listLeases', {}, { signal })])
-  const [status, lists] = await Promise.all([api.call('getStatus', {}, { signal }), reads.catch(refusedOnly)])
+  const reads = Promise.all([call('listPools', {}), call('listLeases', {})])
+  const [status, lists] = await Promise.all([call('getStatus', {}), reads.catch(refusedOnly)])
   if (lists instanceof KobeError) return { status, pools: [], leases: [], refused: lists, orphans: [] }
   const [pools, leases] = lists
   return {

@@ -1,8 +1,7 @@
 import { resolve } from 'node:path'
 import { ConfigError, parseLogLevel, parsePort } from '../../config.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
-import { LISTENER_OPTIONS, listenerOptions } from '../listener-options.ts'
-import { requireServerRuntime } from '../require-server-runtime.ts'
+import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
 
 export const upCommand = defineCommand({
   offline: true,
@@ -41,7 +40,6 @@ export const upCommand = defineCommand({
     requireServerRuntime('up')
     const { runUp } = await import('../../up/up.ts')
     await runUp(upOptions(context, input), context)
-    return 0
   },
 })
 

@@ -6,15 +6,13 @@ export const versionCommand = defineCommand({
   details: 'An unreachable server is reported but is not an error.',
   examples: [['kobe version -o json', 'for a script']],
   async run(context) {
-    const { output, format } = context
-    const server = await endpointVersion(context)
-    if (format === 'json' || format === 'yaml') {
-      await output.data({ cliVersion: KOBE_VERSION, ...server }, format)
-      return 0
-    }
-    output.line(`kobe ${KOBE_VERSION}`)
-    output.line(`${server.target === undefined ? '' : `${server.target} `}${server.endpoint} ${server.endpointVersion}`)
-    return 0
+    const { output } = context
+    await output.result({ cliVersion: KOBE_VERSION, ...(await endpointVersion(context)) }, (server) => {
+      output.line(`kobe ${KOBE_VERSION}`)
+      output.line(
+        `${server.target === undefined ? '' : `${server.target} `}${server.endpoint} ${server.endpointVersion}`,
+      )
+    })
   },
 })
 
@@ -27,9 +25,9 @@ interface ServerVersion {
 async function endpointVersion(context: CommandContext): Promise<ServerVersion> {
   let server = { endpoint: 'endpoint' }
   try {
-    const { target, call } = await context.api()
+    const { target } = await context.api()
     server = { endpoint: target.endpoint, ...(target.name === undefined ? {} : { target: target.name }) }
-    return { ...server, endpointVersion: (await call('getStatus', {}, { signal: context.signal })).version }
+    return { ...server, endpointVersion: (await context.call('getStatus', {})).version }
   } catch (error) {
     if (!(error instanceof KobeError)) throw error
     return { ...server, endpointVersion: `unavailable (${error.message})` }

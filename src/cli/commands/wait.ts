@@ -1,11 +1,17 @@
 import { waitForLease } from '../../client/wait-for-lease.ts'
-import { type CommandContext, type CommandInput, defineCommand, listOption, stringOption } from '../define-command.ts'
-import { durationOption } from '../duration-option.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  listOption,
+  stringOption,
+} from '../define-command.ts'
 import { findLease, whileWaiting } from '../find-lease.ts'
 import { writeLeaseFile } from '../lease-files.ts'
 import { printPools } from '../pool-table.ts'
 import { reportWaiting, showLease } from '../show-lease.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { EXIT, usageError } from '../user-error.ts'
 import { parsePoolGoal, waitForPool } from '../wait-for-pool.ts'
 
 export const waitCommand = defineCommand({
@@ -54,8 +60,7 @@ async function waitPool(
   const { output, format } = context
   const goals = (options.states.length === 0 ? ['healthy'] : options.states).map(parsePoolGoal)
   const pool = await waitForPool(context, await context.api(), { ...options, goals })
-  if (format === 'json' || format === 'yaml') await output.data(pool, format)
-  else printPools(output, format, [pool])
+  await output.result(pool, () => printPools(output, format, [pool]))
   return EXIT.ok
 }
 
@@ -68,12 +73,7 @@ async function waitLease(
 ): Promise<number> {
   const states = listOption(input, 'for')
   const unknown = states.find((state) => !LEASE_STATES.includes(state))
-  if (unknown !== undefined) {
-    throw new UserError(`unknown lease state: ${unknown}`, {
-      fix: `use ${LEASE_STATES.join(' or ')}`,
-      exitCode: EXIT.usage,
-    })
-  }
+  if (unknown !== undefined) throw usageError(`unknown lease state: ${unknown}`, `use ${LEASE_STATES.join(' or ')}`)
   const api = await context.api()
   const id = await findLease(context, name, 'active first', whileWaiting(timeoutMs))
   if (states.includes('ended')) {

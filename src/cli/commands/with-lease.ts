@@ -1,10 +1,16 @@
 import { writeFile } from 'node:fs/promises'
 import { resolve } from 'node:path'
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { DEFAULT_IDLE_TIMEOUT } from '../../client/keep-alive.ts'
 import { type LeasedCluster, leaseWith } from '../../client/lease-cluster.ts'
-import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../define-command.ts'
+import {
+  type CommandContext,
+  type CommandInput,
+  defineCommand,
+  durationOption,
+  stringOption,
+} from '../define-command.ts'
 import { leaseVariables } from '../dotenv.ts'
-import { durationOption } from '../duration-option.ts'
 import { asUserError, errorLines } from '../handle-error.ts'
 import { interruptCode } from '../interrupt.ts'
 import { REQUEST_OPTIONS, requestOptions } from '../lease-options.ts'
@@ -134,13 +140,10 @@ async function saveReceipt(
 }
 
 function variablesOf({ id, pool, clusterName, expiresAt, kubeconfigPath }: LeasedCluster) {
-  const lease = {
-    id,
-    profile: pool,
-    cluster_name: clusterName,
-    ...(expiresAt === undefined ? {} : { expires_at: expiresAt }),
-  }
-  return leaseVariables(lease, kubeconfigPath)
+  return leaseVariables(
+    omitUndefined({ id, profile: pool, cluster_name: clusterName, expires_at: expiresAt }),
+    kubeconfigPath,
+  )
 }
 
 /** A failed release does not change the exit code: the idle timeout ends the lease anyway. */

@@ -3,8 +3,9 @@
  * (let the shell offer files). Errors yield no candidates.
  */
 
+import { omitUndefined } from '../../base/omit-undefined.ts'
 import { createApi, type KobeApi, type LeaseSummary } from '../../client/api.ts'
-import { configFiles, resolveTarget } from '../../client/target.ts'
+import { configFiles, resolveTarget, type TargetFlags } from '../../client/target.ts'
 import { type Environment, readEnvironment } from '../../config.ts'
 import type { CliIo } from '../cli-io.ts'
 import { COMMANDS } from '../command-table.ts'
@@ -41,15 +42,13 @@ function namesFrom(env: Environment, cwd: string): NameLookup {
   }
 }
 
-function flagsOf(given: GivenOptions) {
-  const pairs = [
-    ['endpoint', given['--endpoint']],
-    ['target', given['--target']],
-    ['tokenFile', given['--token-file']],
-    ['ca', given['--ca']],
-  ] as const
-  return Object.fromEntries(pairs.filter(([, value]) => value !== undefined))
-}
+const flagsOf = (given: GivenOptions): TargetFlags =>
+  omitUndefined({
+    endpoint: given['--endpoint'],
+    target: given['--target'],
+    tokenFile: given['--token-file'],
+    ca: given['--ca'],
+  })
 
 async function pools(api: KobeApi, signal: AbortSignal): Promise<readonly Candidate[]> {
   const all = await api.call('listPools', {}, { signal })

@@ -1,5 +1,4 @@
 /** Follows an operation on the screen until it ends. Whoever stops watching does not stop it. */
-import type { KobeApi } from '../../client/api.ts'
 import { KobeError } from '../../client/errors.ts'
 import { followOperation, type OperationView } from '../../client/follow-operation.ts'
 import type { CommandContext } from '../define-command.ts'
@@ -21,7 +20,6 @@ export interface Watched {
 /** The exit code. Throws `UserError` for an end that is no success, `KobeError` `timeout`, or what the API says. */
 export async function watchOperation(
   context: CommandContext,
-  api: KobeApi,
   { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false }: Watched,
 ): Promise<ExitCode> {
   const { signal, output } = context
@@ -30,7 +28,7 @@ export async function watchOperation(
   const frozen = new AbortController()
   let ended: OperationView | undefined
   try {
-    ended = await followOperation(api, operation.name, {
+    ended = await followOperation(await context.api(), operation.name, {
       signal: AbortSignal.any([signal, frozen.signal]),
       timeoutMs,
       onOperation(view) {

@@ -2,12 +2,11 @@
 
 import { randomUUID } from 'node:crypto'
 import { type CallOptions, CREATE_OPTIONS, type Input } from '../../client/api.ts'
-import type { CommandContext, CommandInput, OptionDefinition } from '../define-command.ts'
-import { durationOption } from '../duration-option.ts'
+import { type CommandContext, type CommandInput, durationOption, type OptionDefinition } from '../define-command.ts'
 import type { ExpectedMs } from '../live/node-pace.ts'
 import { goesOn, watchOperation } from '../live/watch-operation.ts'
-import { EXIT, type ExitCode, UserError } from '../user-error.ts'
-import { aboutCluster } from './about-cluster.ts'
+import { EXIT, type ExitCode, usageError } from '../user-error.ts'
+import { aboutCluster } from './cluster-argument.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
 export type OperationRequest = Omit<Input<'createOperation'>['body'], 'idempotencyKey'>
@@ -40,7 +39,7 @@ export function followingOf(input: CommandInput): Following {
   const exitOnFreeze = input.options['exitOnFreeze'] === true
   if (wait || (timeoutMs === undefined && !exitOnFreeze)) return { wait, timeoutMs, exitOnFreeze }
   const option = exitOnFreeze ? '--exit-on-freeze' : '--timeout'
-  throw new UserError(`${option} cannot go with --no-wait`, { fix: 'leave one of them out', exitCode: EXIT.usage })
+  throw usageError(`${option} cannot go with --no-wait`, 'leave one of them out')
 }
 
 export async function beginAndFollow(
@@ -48,9 +47,8 @@ export async function beginAndFollow(
   request: OperationRequest,
   following: Following,
 ): Promise<ExitCode> {
-  const api = await context.api()
   return await createAndFollow(context, request.cluster, following, (idempotencyKey, options) =>
-    api.call('createOperation', { body: { ...request, idempotencyKey } }, options),
+    context.call('createOperation', { body: { ...request, idempotencyKey } }, options),
   )
 }
 
@@ -62,9 +60,8 @@ export async function createAndFollow(
   { wait, ...watched }: Following,
   create: CreateOperation,
 ): Promise<ExitCode> {
-  const api = await context.api()
   const operation = await aboutCluster(cluster, begin(context, cluster, create))
-  if (wait) return await watchOperation(context, api, { operation, ...watched })
+  if (wait) return await watchOperation(context, { operation, ...watched })
   await show(context, operation)
   return EXIT.ok
 }
@@ -76,7 +73,7 @@ async function begin(
   create: CreateOperation,
 ): Promise<OperationAnswer> {
   try {
-    return await create(randomUUID(), { ...CREATE_OPTIONS, signal })
+    return await create(randomUUID(), CREATE_OPTIONS)
   } catch (error) {
     if (signal.aborted)
       output.note(`the operation may already have been created: \`kobe node status ${cluster}\` tells`)

@@ -1,5 +1,8 @@
-/** Arguments that name a cluster, or what goes on in it. */
+/** The arguments that name a cluster or an operation, and errors that repeat the name. */
+
+import { KobeError } from '../../client/errors.ts'
 import type { ArgumentDefinition } from '../define-command.ts'
+import { UserError, userErrorOf } from '../user-error.ts'
 
 export const CLUSTER_ARGUMENT: ArgumentDefinition = {
   name: 'cluster',
@@ -13,4 +16,19 @@ export const OPERATION_ARGUMENT: ArgumentDefinition = {
   description: 'name of the operation, or of the cluster that it holds',
   required: true,
   complete: 'operation',
+}
+
+/** Placeholder in the advice of `user-error.ts`. */
+const PLACEHOLDER = '<cluster>'
+
+/** Puts the name of the cluster into the advice of a refusal. */
+export async function aboutCluster<T>(cluster: string, work: Promise<T>): Promise<T> {
+  try {
+    return await work
+  } catch (error) {
+    if (!(error instanceof KobeError)) throw error
+    const { message, why, fix, exitCode } = userErrorOf(error)
+    if (fix?.includes(PLACEHOLDER) !== true) throw error
+    throw new UserError(message, { why, fix: fix.replaceAll(PLACEHOLDER, cluster), exitCode, cause: error })
+  }
 }

@@ -1,4 +1,6 @@
 /** The description of a cluster in a file: a ManagedCluster as `kubectl apply` takes it, only its spec, or what the API takes. */
+import { DEFAULT_NAMESPACE } from '../../api/v1alpha1/labels.ts'
+import { API_VERSION } from '../../api/v1alpha1/resources.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
@@ -8,8 +10,7 @@ import type { CommandContext } from '../define-command.ts'
 export type ClusterDescription = Input<'createCluster'>['body']
 type Fields = Readonly<Record<string, unknown>>
 
-const TYPE = { kind: 'ManagedCluster', apiVersion: 'kobe.kunobi.ninja/v1alpha1' }
-const DEFAULT_NAMESPACE = 'kobe-system'
+const TYPE = { kind: 'ManagedCluster', apiVersion: API_VERSION }
 
 /** The API server sets these, so a file from `kubectl get` has them and a new object cannot. */
 const SERVER_SET = ['uid', 'resourceVersion', 'generation', 'creationTimestamp', 'managedFields']

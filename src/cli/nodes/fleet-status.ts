@@ -5,21 +5,17 @@ import { type ClusterView, totalOf } from './cluster-table.ts'
 
 const waveOf = ({ policy }: ClusterView): number => policy?.wave ?? 0
 
-export async function showFleet(context: CommandContext, fleet: string): Promise<number> {
-  const { output, format, signal } = context
-  const api = await context.api()
-  const { clusters: visible } = await api.call('listClusters', {}, { signal })
+export async function showFleet(context: CommandContext, fleet: string): Promise<undefined> {
+  const { output } = context
+  const { clusters: visible } = await context.call('listClusters', {})
   const clusters = visible.filter(({ policy }) => policy?.fleet === fleet).sort((a, b) => waveOf(a) - waveOf(b))
   if (clusters.length === 0) throw unknownFleet(fleet, visible)
   const settled = clusters.filter(({ policy }) => policy?.settledSince !== undefined).length
   const frozen = clusters.filter((cluster) => cluster.frozen !== undefined).length
-  if (format === 'json' || format === 'yaml') {
-    await output.data({ fleet, settled, frozen, clusters }, format)
-    return EXIT.ok
-  }
-  output.line(`Fleet ${fleet}: ${settled} of ${clusters.length} cluster(s) on target and healthy, ${frozen} frozen`)
-  output.table(['WAVE', 'CLUSTER', 'MODE', 'STATE', 'READY', 'STATUS', 'DETAIL'], clusters.map(rowOf))
-  return EXIT.ok
+  await output.result({ fleet, settled, frozen, clusters }, () => {
+    output.line(`Fleet ${fleet}: ${settled} of ${clusters.length} cluster(s) on target and healthy, ${frozen} frozen`)
+    output.table(['WAVE', 'CLUSTER', 'MODE', 'STATE', 'READY', 'STATUS', 'DETAIL'], clusters.map(rowOf))
+  })
 }
 
 function rowOf(cluster: ClusterView): string[] {

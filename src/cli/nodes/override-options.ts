@@ -1,7 +1,8 @@
 /** Command-line options that set a safety rule aside for one operation. */
+
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
-import { type CommandInput, listOption, type OptionDefinition } from '../define-command.ts'
+import { type CommandInput, givenList, type OptionDefinition } from '../define-command.ts'
 
 type Overrides = NonNullable<Input<'createOperation'>['body']['overrides']>
 
@@ -20,12 +21,6 @@ export const OVERRIDE_OPTIONS: readonly OptionDefinition[] = [
     repeatable: true,
   },
 ]
-
-/** Undefined if the option was not given. */
-export function givenList(input: CommandInput, name: string): string[] | undefined {
-  const values = listOption(input, name)
-  return values.length === 0 ? undefined : [...values]
-}
 
 /** Undefined if none was given. */
 export function overridesOf(input: CommandInput): Overrides | undefined {

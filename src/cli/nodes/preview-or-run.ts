@@ -16,15 +16,10 @@ export async function previewOrRun(
   input: CommandInput,
   body: RolloutRequest,
 ): Promise<ExitCode> {
-  const { signal } = context
   const following = followingOf(input)
   const cluster = input.args[0] ?? ''
   const { type = 'Rollout' } = body
-  const plan = await (await context.api()).call(
-    'planRolloutOfSettings',
-    { params: { name: cluster }, body },
-    { signal },
-  )
+  const plan = await context.call('planRolloutOfSettings', { params: { name: cluster }, body })
   if (input.options['dryRun'] === true) return await printDryRun(context, plan)
   return await beginAndFollow(
     context,
@@ -46,8 +41,7 @@ export function announcePlan(
 }
 
 export async function printDryRun(context: CommandContext, plan: RolloutPlan): Promise<ExitCode> {
-  const { output, format } = context
-  if (format === 'json' || format === 'yaml') await output.data(plan, format)
-  else printPlan(context, plan)
+  const { output } = context
+  await output.result(plan, () => printPlan(context, plan))
   return plan.refused === undefined ? EXIT.ok : EXIT.refused
 }

@@ -1,8 +1,9 @@
 /** The options of `kobe cluster create` that fill `spec.provider`. They go before what --file says. */
+
 import { isRecord } from '../../base/is-record.ts'
 import { type CommandInput, listOption, stringOption } from '../define-command.ts'
 import { PROVIDERS } from '../generated/providers.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { usageError } from '../user-error.ts'
 import type { ClusterDescription } from './cluster-file.ts'
 
 type Provider = ClusterDescription['provider']
@@ -42,7 +43,7 @@ export const PROVIDER_OPTIONS = [
 
 export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
   const type = PROVIDERS.find((known) => known === stringOption(input, 'provider')) ?? described?.type
-  if (type === undefined) throw usage('what runs its machines?', 'add --provider, or `provider` to --file')
+  if (type === undefined) throw usageError('what runs its machines?', 'add --provider, or `provider` to --file')
   // Settings of one provider are none of another.
   const provider: Provider = described?.type === type ? { ...described } : { type }
   const blocks = {
@@ -59,14 +60,14 @@ export function providerOf(input: CommandInput, described: Provider | undefined)
     const given = Object.entries(fields).filter(([, value]) => value !== undefined)
     if (given.length === 0) continue
     if (block !== type)
-      throw usage(
+      throw usageError(
         `the --${block.replace('AutoScaling', '')}-* options are not for provider ${type}`,
         `use --provider ${block}`,
       )
     provider[block] = Object.assign({}, provider[block], Object.fromEntries(given))
   }
   if (type === 'webhook' && !isRecord(provider['webhook']))
-    throw usage('provider webhook needs a URL and a signing secret', 'add --webhook-url and --webhook-secret-file')
+    throw usageError('provider webhook needs a URL and a signing secret', 'add --webhook-url and --webhook-secret-file')
   return provider
 }
 
@@ -76,12 +77,12 @@ function awsSettings(input: CommandInput) {
   for (const text of listOption(input, 'awsGroup')) {
     const [, group, name] = /^([^=]+)=(.+)$/.exec(text) ?? []
     if (group === undefined || name === undefined)
-      throw usage(
+      throw usageError(
         `--aws-group ${text} is not a node group and a name`,
         'write it like --aws-group workers=prod-workers',
       )
     if (groups.has(group))
-      throw usage(`--aws-group names ${group} twice`, 'give each Auto Scaling group its own node group')
+      throw usageError(`--aws-group names ${group} twice`, 'give each Auto Scaling group its own node group')
     groups.set(group, name)
   }
   return {
@@ -114,8 +115,6 @@ function parseCommand(text: string | undefined): unknown {
   try {
     return JSON.parse(text)
   } catch {
-    throw usage('--reboot-command is not run by a shell', `write it as a JSON array: '["sh", "-c", "..."]'`)
+    throw usageError('--reboot-command is not run by a shell', `write it as a JSON array: '["sh", "-c", "..."]'`)
   }
 }
-
-export const usage = (message: string, fix: string): UserError => new UserError(message, { fix, exitCode: EXIT.usage })

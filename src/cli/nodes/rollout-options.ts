@@ -2,9 +2,9 @@
 
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { Input } from '../../client/api.ts'
-import { type CommandInput, listOption, type OptionDefinition, stringOption } from '../define-command.ts'
-import { EXIT, UserError } from '../user-error.ts'
-import { givenList, OVERRIDE_OPTIONS, overridesOf } from './override-options.ts'
+import { type CommandInput, givenList, type OptionDefinition, pairsOption, stringOption } from '../define-command.ts'
+import { usageError } from '../user-error.ts'
+import { OVERRIDE_OPTIONS, overridesOf } from './override-options.ts'
 import { hasSettings, SETTINGS_OPTIONS, settingsOptions } from './settings-options.ts'
 
 export type RolloutRequest = Input<'planRolloutOfSettings'>['body']
@@ -69,12 +69,8 @@ export function scopeOf(
   input: CommandInput,
 ): Pick<RolloutRequest, 'maxUnavailable' | 'allowLastWorker' | 'selector' | 'groups' | 'overrides'> {
   const most = stringOption(input, 'maxUnavailable')
-  if (most !== undefined && !AMOUNT.test(most)) {
-    throw new UserError(`--max-unavailable ${most} is neither a number nor a percentage`, {
-      fix: 'write it like 2 or 10%',
-      exitCode: EXIT.usage,
-    })
-  }
+  if (most !== undefined && !AMOUNT.test(most))
+    throw usageError(`--max-unavailable ${most} is neither a number nor a percentage`, 'write it like 2 or 10%')
   const selector = selectorOf(input)
   return omitUndefined({
     maxUnavailable: most === undefined || most.endsWith('%') ? most : Number(most),
@@ -98,28 +94,18 @@ function restartOf(input: CommandInput): RolloutRequest['restart'] {
       id,
     })
   if (!isConditional && id === undefined) return undefined
-  throw new UserError('--if-required, --if-condition, --if-annotation and --restart-id apply only to restarts', {
-    fix: 'add --restart',
-    exitCode: EXIT.usage,
-  })
+  throw usageError(
+    '--if-required, --if-condition, --if-annotation and --restart-id apply only to restarts',
+    'add --restart',
+  )
 }
 
 function selectorOf(input: CommandInput): NonNullable<RolloutRequest['selector']> {
-  const names = [...listOption(input, 'node')]
-  const zones = [...listOption(input, 'zone')]
-  const labels = listOption(input, 'label').map(labelOf)
   return omitUndefined({
-    names: names.length === 0 ? undefined : names,
-    zones: zones.length === 0 ? undefined : zones,
-    matchLabels: labels.length === 0 ? undefined : Object.fromEntries(labels),
-  })
-}
-
-function labelOf(text: string): readonly [string, string] {
-  const at = text.indexOf('=')
-  if (at > 0) return [text.slice(0, at), text.slice(at + 1)]
-  throw new UserError(`--label ${text} is not a key and a value`, {
-    fix: 'write it like --label disk=ssd',
-    exitCode: EXIT.usage,
+    names: givenList(input, 'node'),
+    zones: givenList(input, 'zone'),
+    matchLabels: pairsOption(input, 'label', (text) =>
+      usageError(`--label ${text} is not a key and a value`, 'write it like --label disk=ssd'),
+    ),
   })
 }

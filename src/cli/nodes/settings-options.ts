@@ -1,7 +1,8 @@
 /** Settings of node groups on the command line. */
+
 import type { Input } from '../../client/api.ts'
 import { type CommandInput, listOption, type OptionDefinition, stringOption } from '../define-command.ts'
-import { EXIT, UserError } from '../user-error.ts'
+import { usageError } from '../user-error.ts'
 
 export type SettingsByGroup = NonNullable<Input<'planRolloutOfSettings'>['body']['settings']>
 type Settings = SettingsByGroup[string]
@@ -40,10 +41,16 @@ export function settingsOptions(input: CommandInput): SettingsByGroup | undefine
   const groups = listOption(input, 'group')
   if (Object.keys(settings).length === 0) {
     if (groups.length === 0) return undefined
-    throw usage('--group names a group, and no setting is given for it', 'add --offering, --root-disk or --affinity')
+    throw usageError(
+      '--group names a group, and no setting is given for it',
+      'add --offering, --root-disk or --affinity',
+    )
   }
   if (groups.length > 0) return Object.fromEntries(groups.map((group) => [group, settings]))
-  throw usage('which group are the settings for?', 'add --group <name>, or --group worker for all groups of workers')
+  throw usageError(
+    'which group are the settings for?',
+    'add --group <name>, or --group worker for all groups of workers',
+  )
 }
 
 function settingsOf(input: CommandInput): Settings {
@@ -71,7 +78,7 @@ function unsetOf(input: CommandInput): Settings {
 
 function gigabytes(text: string): number {
   if (/^[1-9]\d{0,6}$/.test(text)) return Number(text)
-  throw usage(`--root-disk ${text} is not a size`, 'write a whole number of GB, such as 40')
+  throw usageError(`--root-disk ${text} is not a size`, 'write a whole number of GB, such as 40')
 }
 
 const commaList = (text: string): string[] =>
@@ -79,8 +86,6 @@ const commaList = (text: string): string[] =>
     .split(',')
     .map((name) => name.trim())
     .filter((name) => name !== '')
-
-const usage = (message: string, fix: string): UserError => new UserError(message, { fix, exitCode: EXIT.usage })
 
 /** `offering large, root disk 40 GB, affinity groups a and b`. */
 export function settingsText({ offering, rootDiskSizeGB, affinityGroups, image }: Settings): string {

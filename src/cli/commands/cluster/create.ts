@@ -7,11 +7,11 @@ import {
   listOption,
   stringOption,
 } from '../../define-command.ts'
-import { aboutCluster } from '../../nodes/about-cluster.ts'
+import { aboutCluster } from '../../nodes/cluster-argument.ts'
 import { type ClusterDescription, readDescription } from '../../nodes/cluster-file.ts'
 import { printClusters } from '../../nodes/cluster-table.ts'
-import { PROVIDER_OPTIONS, providerOf, usage } from '../../nodes/provider-options.ts'
-import { EXIT } from '../../user-error.ts'
+import { PROVIDER_OPTIONS, providerOf } from '../../nodes/provider-options.ts'
+import { usageError } from '../../user-error.ts'
 
 const TYPES = ['control', 'worker', 'etcd'] as const
 type GroupType = (typeof TYPES)[number]
@@ -54,14 +54,11 @@ export const createClusterCommand = defineCommand({
     },
   ],
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output } = context
     const body = await bodyOf(context, input)
-    const api = await context.api()
     const query = { fieldValidation: 'Strict' } as const
-    const cluster = await aboutCluster(body.name, api.call('createCluster', { body, query }, { signal }))
-    if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-    else printClusters(context, [cluster])
-    return EXIT.ok
+    const cluster = await aboutCluster(body.name, context.call('createCluster', { body, query }))
+    await output.result(cluster, () => printClusters(context, [cluster]))
   },
 })
 
@@ -102,7 +99,7 @@ type Nullable<T> = { readonly [K in keyof T]: T[K] | undefined }
 function describedConnection(described: Nullable<Connection>): Connection {
   const { kubeconfig, kubeconfigSecret, inCluster } = described
   if ((kubeconfig ?? kubeconfigSecret) !== undefined || inCluster === true) return omitUndefined(described)
-  throw usage('how is the cluster reached?', 'add --kubeconfig, --kubeconfig-secret or --in-cluster')
+  throw usageError('how is the cluster reached?', 'add --kubeconfig, --kubeconfig-secret or --in-cluster')
 }
 
 /** Options go before the file. */
@@ -111,7 +108,7 @@ async function givenConnection(input: CommandInput, cwd: string): Promise<Connec
   const secret = stringOption(input, 'kubeconfigSecret')
   const isInside = input.options['inCluster'] === true
   const given = [path !== undefined, secret !== undefined, isInside].filter(Boolean)
-  if (given.length > 1) throw usage('the connection is given twice', 'keep one of the options')
+  if (given.length > 1) throw usageError('the connection is given twice', 'keep one of the options')
   if (path !== undefined) return { kubeconfig: await readKubeconfig(path, cwd) }
   if (secret !== undefined) return { kubeconfigSecret: secret }
   return isInside ? { inCluster: true } : undefined
@@ -142,5 +139,5 @@ function groupOf(text: string): ClusterDescription['nodeGroups'][number] {
   const [, name = '', type] = /^([^=]*)=(.*)$/.exec(text) ?? []
   const known = TYPES.find((one): one is GroupType => one === type)
   if (known !== undefined && name !== '') return { name, type: known }
-  throw usage(`--group ${text} is not a name and a type`, 'write it like --group workers=worker')
+  throw usageError(`--group ${text} is not a name and a type`, 'write it like --group workers=worker')
 }

@@ -1,17 +1,14 @@
 import { setTimeout as pause } from 'node:timers/promises'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
-import { aboutCluster } from '../../nodes/about-cluster.ts'
-import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import { EXIT } from '../../user-error.ts'
+import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 
 const PATIENCE_MS = 10_000
 const POLL_MS = 500
 
 /** Undefined once the cluster is gone, so that its name can be registered again; otherwise what its deletion waits for. */
-async function awaitDeletion({ api, signal }: CommandContext, name: string): Promise<string | undefined> {
-  const client = await api()
+async function awaitDeletion({ call, signal }: CommandContext, name: string): Promise<string | undefined> {
   for (const until = Date.now() + PATIENCE_MS; ; await pause(POLL_MS, undefined, { signal })) {
-    const { clusters } = await client.call('listClusters', {}, { signal })
+    const { clusters } = await call('listClusters', {})
     const cluster = clusters.find((one) => one.name === name)
     if (cluster === undefined) return undefined
     if (Date.now() >= until)
@@ -28,13 +25,12 @@ export const deleteClusterCommand = defineCommand({
   examples: [['kobe cluster delete prod-1', 'stop managing it']],
   args: [CLUSTER_ARGUMENT],
   async run(context, { args: [name = ''] }) {
-    const { output, format, signal } = context
-    const api = await context.api()
-    const cluster = await aboutCluster(name, api.call('deleteCluster', { params: { name } }, { signal }))
+    const { output } = context
+    const cluster = await aboutCluster(name, context.call('deleteCluster', { params: { name } }))
     const waitsFor = await awaitDeletion(context, name)
-    if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-    else if (waitsFor === undefined) output.line(`${name} is unregistered; its machines were not touched`)
-    else output.line(`${name} is not unregistered yet (${waitsFor}); \`kobe cluster show ${name}\` tells when it is`)
-    return EXIT.ok
+    await output.result(cluster, () => {
+      if (waitsFor === undefined) output.line(`${name} is unregistered; its machines were not touched`)
+      else output.line(`${name} is not unregistered yet (${waitsFor}); \`kobe cluster show ${name}\` tells when it is`)
+    })
   },
 })

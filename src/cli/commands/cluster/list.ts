@@ -7,11 +7,10 @@ export const listClustersCommand = defineCommand({
     ['kobe cluster list -o wide', 'with providers and last errors'],
   ],
   async run(context) {
-    const { output, format, signal } = context
-    const answer = await (await context.api()).call('listClusters', {}, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(answer, format)
-    else if (answer.clusters.length > 0) printClusters(context, answer.clusters)
-    else output.note('No clusters that you may see. `kobe cluster create --help` explains how to register one.')
-    return 0
+    const { output, call } = context
+    await output.result(await call('listClusters', {}), ({ clusters }) => {
+      if (clusters.length > 0) printClusters(context, clusters)
+      else output.note('No clusters that you may see. `kobe cluster create --help` explains how to register one.')
+    })
   },
 })

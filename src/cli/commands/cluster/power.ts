@@ -1,8 +1,12 @@
-import type { CommandContext, CommandDefinition, OptionDefinition } from '../../define-command.ts'
-import { defineCommand } from '../../define-command.ts'
+import {
+  type CommandContext,
+  type CommandDefinition,
+  defineCommand,
+  type OptionDefinition,
+} from '../../define-command.ts'
 import { beginAndFollow, FOLLOW_OPTIONS, followingOf } from '../../nodes/begin-operation.ts'
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { UserError, usageError } from '../../user-error.ts'
 
 interface Power {
   readonly type: 'Start' | 'Stop' | 'Destroy'
@@ -48,9 +52,7 @@ export const destroyCommand = powerCommand({
 })
 
 async function askForName({ ask }: CommandContext, cluster: string): Promise<void> {
-  if (ask === undefined) {
-    throw new UserError(`destroy would destroy every machine of ${cluster}`, { fix: 'add --yes', exitCode: EXIT.usage })
-  }
+  if (ask === undefined) throw usageError(`destroy would destroy every machine of ${cluster}`, 'add --yes')
   const answer = await ask(`This destroys every machine of ${cluster}. Type its name to go on: `)
   if (answer.trim() !== cluster) throw new UserError('nothing is destroyed', { why: 'another name was typed' })
 }

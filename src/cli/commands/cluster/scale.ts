@@ -3,7 +3,7 @@ import { type CommandInput, defineCommand, listOption, stringOption } from '../.
 import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS, overridesOf } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { usageError } from '../../user-error.ts'
 
 export const scaleCommand = defineCommand({
   details: [
@@ -42,14 +42,11 @@ function targetOf(input: CommandInput): { size?: number; nodes?: string[] } {
   const size = stringOption(input, 'size')
   const nodes = [...listOption(input, 'remove')]
   if ((size === undefined) === (nodes.length === 0))
-    throw new UserError('scale needs either --size or --remove', {
-      fix: 'give exactly one of them',
-      exitCode: EXIT.usage,
-    })
+    throw usageError('scale needs either --size or --remove', 'give exactly one of them')
   if (size === undefined) return { nodes }
   if (/^[1-9]\d{0,4}$/.test(size)) return { size: Number(size) }
-  throw new UserError(`--size ${size} is not a whole number from 1 to 99999`, {
-    fix: 'write it like --size 3; to empty a group, name its nodes with --remove',
-    exitCode: EXIT.usage,
-  })
+  throw usageError(
+    `--size ${size} is not a whole number from 1 to 99999`,
+    'write it like --size 3; to empty a group, name its nodes with --remove',
+  )
 }

@@ -1,9 +1,8 @@
 import { defineCommand } from '../../define-command.ts'
-import { aboutCluster } from '../../nodes/about-cluster.ts'
-import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import type { ClusterView } from '../../nodes/cluster-table.ts'
 import { SETTINGS_OPTIONS, settingsOptions, settingsText } from '../../nodes/settings-options.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { usageError } from '../../user-error.ts'
 
 export const setSettingsCommand = defineCommand({
   details: [
@@ -21,30 +20,21 @@ export const setSettingsCommand = defineCommand({
     { flags: '--image <image>', description: 'machine image; `kobe node rotate` applies it' },
   ],
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output } = context
     const groups = settingsOptions(input)
-    if (groups === undefined) {
-      throw new UserError('nothing to store', {
-        fix: 'add --group and --offering, --root-disk or --affinity',
-        exitCode: EXIT.usage,
-      })
-    }
+    if (groups === undefined)
+      throw usageError('nothing to store', 'add --group and --offering, --root-disk or --affinity')
     const name = input.args[0] ?? ''
     const stored = { params: { name }, body: { groups } }
-    const api = await context.api()
-    const cluster = await aboutCluster(name, api.call('setClusterSettings', stored, { signal }))
-    if (format === 'json' || format === 'yaml') {
-      await output.data(cluster, format)
-      return EXIT.ok
-    }
-    const named = new Set(Object.keys(groups))
-    for (const { name, type, settings } of cluster.groups.filter(
-      (group) => named.has(group.name) || named.has(group.type),
-    )) {
-      output.line(`${cluster.name}: ${name} (${type}): ${settingsText(settings) || 'no settings'}`)
-    }
-    output.note(`stored; ${nextStep(cluster, input.options['image'] !== undefined)}`)
-    return EXIT.ok
+    const cluster = await aboutCluster(name, context.call('setClusterSettings', stored))
+    await output.result(cluster, () => {
+      const changed = cluster.groups.filter(
+        ({ name, type }) => Object.hasOwn(groups, name) || Object.hasOwn(groups, type),
+      )
+      for (const { name, type, settings } of changed)
+        output.line(`${cluster.name}: ${name} (${type}): ${settingsText(settings) || 'no settings'}`)
+      output.note(`stored; ${nextStep(cluster, input.options['image'] !== undefined)}`)
+    })
   },
 })
 

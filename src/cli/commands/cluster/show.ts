@@ -10,10 +10,8 @@ export const showClusterCommand = defineCommand({
   ],
   args: [CLUSTER_ARGUMENT],
   async run(context, { args: [name = ''] }) {
-    const { output, format, signal } = context
-    const cluster = await (await context.api()).call('getCluster', { params: { name } }, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-    else printCluster(context, cluster)
-    return 0
+    const { output } = context
+    const cluster = await context.call('getCluster', { params: { name } })
+    await output.result(cluster, () => printCluster(context, cluster))
   },
 })

@@ -4,7 +4,7 @@ import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { IN_PLACE_OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { PREVIEW_OR_RUN_OPTIONS, previewOrRun } from '../../nodes/preview-or-run.ts'
 import { BUDGET_OPTIONS, rolloutRequest } from '../../nodes/rollout-options.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { usageError } from '../../user-error.ts'
 
 export const upgradeCommand = defineCommand({
   details: [
@@ -29,7 +29,7 @@ export const upgradeCommand = defineCommand({
   ],
   async run(context, input) {
     const version = stringOption(input, 'to')
-    if (!version) throw new UserError('no target version is given', { fix: 'add --to <version>', exitCode: EXIT.usage })
+    if (!version) throw usageError('no target version is given', 'add --to <version>')
     const flag = (name: string) => input.options[name] === true || undefined
     return await previewOrRun(
       context,

@@ -1,4 +1,5 @@
 /** `kobe config set | remove | edit`. */
+
 import { spawn } from 'node:child_process'
 import { resolve } from 'node:path'
 import { globalConfigPath, readGlobalConfig, type TargetConfig } from '../../../client/config-files.ts'
@@ -11,7 +12,7 @@ import {
   writeUserConfig,
 } from '../../config-store.ts'
 import { type CommandContext, type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { EXIT, usageError } from '../../user-error.ts'
 
 const GLOBAL = { flags: '--global', description: "use your user config instead of the project's .kobe.toml" }
 
@@ -45,7 +46,6 @@ export const setCommand = defineCommand({
       [name]: targetOf(context, input, targets[name]),
     }))
     context.output.line(`${name} saved to ${path}`)
-    return EXIT.ok
   },
 })
 
@@ -80,14 +80,9 @@ function targetOf(context: CommandContext, input: CommandInput, before: TargetCo
 
 function endpointOf(input: CommandInput, before: TargetConfig | undefined): string {
   const endpoint = stringOption(input, 'endpoint') ?? before?.endpoint
-  if (endpoint === undefined) {
-    throw new UserError('a new target needs --endpoint', { fix: 'add --endpoint <url>', exitCode: EXIT.usage })
-  }
+  if (endpoint === undefined) throw usageError('a new target needs --endpoint', 'add --endpoint <url>')
   if (URL.canParse(endpoint) && /^https?:/.test(endpoint)) return endpoint
-  throw new UserError(`${endpoint} is not an http or https URL`, {
-    fix: 'use a value such as https://kobe.example.com',
-    exitCode: EXIT.usage,
-  })
+  throw usageError(`${endpoint} is not an http or https URL`, 'use a value such as https://kobe.example.com')
 }
 
 function tokenOf({ cwd }: CommandContext, input: CommandInput): string | undefined {
@@ -107,13 +102,12 @@ export const removeCommand = defineCommand({
       if (Object.hasOwn(targets, name)) {
         return Object.fromEntries(Object.entries(targets).filter(([other]) => other !== name))
       }
-      throw new UserError(`there is no target ${name} in this file`, {
-        fix: '`kobe config list` shows which file has it; use --global for your user config',
-        exitCode: EXIT.usage,
-      })
+      throw usageError(
+        `there is no target ${name} in this file`,
+        '`kobe config list` shows which file has it; use --global for your user config',
+      )
     })
     context.output.line(`${name} removed from ${path}`)
-    return EXIT.ok
   },
 })
 
@@ -124,12 +118,7 @@ export const editCommand = defineCommand({
   async run(context) {
     const path = globalConfigPath(context.env.configHome)
     const editor = context.env.editor
-    if (editor === undefined) {
-      throw new UserError('no editor is configured', {
-        fix: `set EDITOR, or edit ${path} yourself`,
-        exitCode: EXIT.usage,
-      })
-    }
+    if (editor === undefined) throw usageError('no editor is configured', `set EDITOR, or edit ${path} yourself`)
     if (readGlobalConfig(context.env.configHome) === undefined) writeUserConfig(context, { targets: {} })
     const code = await new Promise<number>((done, fail) => {
       // EDITOR may include arguments, so it goes through a shell.

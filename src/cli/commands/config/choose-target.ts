@@ -1,28 +1,25 @@
 /** `kobe config list | current | use | view`. */
-import { KobeError } from '../../../client/errors.ts'
+import { ignoreError } from '../../../client/errors.ts'
 import { configFiles, findTarget, resolveTarget } from '../../../client/target.ts'
 import { readProjectConfig, readUserConfig, writeProjectConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
-import { EXIT } from '../../user-error.ts'
 
 export const listTargetsCommand = defineCommand({
   offline: true,
   examples: [['kobe config list', 'a star marks the current target']],
   async run(context) {
-    const { output, format } = context
-    const targets = await visibleTargets(context)
-    if (format === 'json' || format === 'yaml') {
-      await output.data(targets, format)
-      return EXIT.ok
-    }
-    if (targets.length === 0) output.hint('No targets. Add one with `kobe config set <name> --endpoint <url>`.')
-    else {
-      output.table(
-        ['', 'TARGET', 'ENDPOINT', 'AUTH', 'FILE'],
-        targets.map(({ name, endpoint, auth, file, current }) => [current ? '*' : ' ', name, endpoint, auth, file]),
-      )
-    }
-    return EXIT.ok
+    const { output } = context
+    await output.result(await visibleTargets(context), (targets) => {
+      const rows = targets.map(({ name, endpoint, auth, file, current }) => [
+        current ? '*' : ' ',
+        name,
+        endpoint,
+        auth,
+        file,
+      ])
+      if (rows.length === 0) output.hint('No targets. Add one with `kobe config set <name> --endpoint <url>`.')
+      else output.table(['', 'TARGET', 'ENDPOINT', 'AUTH', 'FILE'], rows)
+    })
   },
 })
 
@@ -35,7 +32,7 @@ interface VisibleTarget {
 }
 
 async function visibleTargets({ env, cwd }: CommandContext): Promise<readonly VisibleTarget[]> {
-  const current = await inUse(env, cwd)
+  const current = await resolveTarget({}, env, cwd).catch(ignoreError())
   const seen = new Map<string, VisibleTarget>()
   for (const { path, targets } of await configFiles(env, cwd)) {
     for (const [name, { endpoint, auth, token }] of Object.entries(targets)) {
@@ -46,26 +43,13 @@ async function visibleTargets({ env, cwd }: CommandContext): Promise<readonly Vi
   return [...seen.values()]
 }
 
-/** Undefined if no endpoint is configured. */
-async function inUse(env: CommandContext['env'], cwd: string) {
-  try {
-    return await resolveTarget({}, env, cwd)
-  } catch (error) {
-    if (error instanceof KobeError) return undefined
-    throw error
-  }
-}
-
 export const currentCommand = defineCommand({
   offline: true,
   details: 'Prints the endpoint instead if it does not come from a target, as with a local `kobe up`.',
   examples: [['kobe config current -o json', 'with the endpoint and where it comes from']],
-  async run({ env, cwd, output, format }) {
+  async run({ env, cwd, output }) {
     const { name, endpoint, source } = await resolveTarget({}, env, cwd)
-    if (format === 'json' || format === 'yaml') {
-      await output.data({ ...(name === undefined ? {} : { target: name }), endpoint, source }, format)
-    } else output.line(name ?? endpoint)
-    return EXIT.ok
+    await output.result({ target: name, endpoint, source }, () => output.line(name ?? endpoint))
   },
 })
 
@@ -88,7 +72,6 @@ export const useCommand = defineCommand({
     context.output.line(`${name} is in use (${path})`)
     const used = await resolveTarget({}, context.env, context.cwd)
     if (used.name !== name) context.output.note(`overridden here by ${used.endpoint} from ${used.source}`)
-    return EXIT.ok
   },
 })
 
@@ -108,6 +91,5 @@ export const viewCommand = defineCommand({
       ),
     }))
     await output.data(files, format === 'json' ? 'json' : 'yaml')
-    return EXIT.ok
   },
 })

@@ -5,7 +5,6 @@ import { CONFIG_FIELDS, globalConfigPath, parseConfig, type TargetConfig } from 
 import { parseJson, readUserFile } from '../../../client/user-file.ts'
 import { readUserConfig, saveConfig, writeUserConfig } from '../../config-store.ts'
 import { type CommandContext, defineCommand } from '../../define-command.ts'
-import { EXIT } from '../../user-error.ts'
 
 const FILE = { name: 'path', description: 'a file, or `-`', required: false, complete: 'file' } as const
 
@@ -24,7 +23,6 @@ export const exportCommand = defineCommand({
       saveConfig(context.output, resolve(context.cwd, path), `${JSON.stringify(shape, null, 2)}\n`, shape)
       context.output.note(`written to ${path}, tokens included`)
     }
-    return EXIT.ok
   },
 })
 
@@ -50,6 +48,5 @@ export const importCommand = defineCommand({
     const config = readUserConfig(context)
     const written = writeUserConfig(context, { ...config, targets: { ...config.targets, ...targets } })
     context.output.line(`${Object.keys(targets).length} target(s) imported into ${written}`)
-    return EXIT.ok
   },
 })

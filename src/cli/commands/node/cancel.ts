@@ -1,7 +1,5 @@
-import type { KobeApi } from '../../../client/api.ts'
-import { KobeError } from '../../../client/errors.ts'
-import { defineCommand } from '../../define-command.ts'
-import { durationOption } from '../../duration-option.ts'
+import { ignoreError } from '../../../client/errors.ts'
+import { type CommandContext, defineCommand, durationOption } from '../../define-command.ts'
 import { watchOperation } from '../../live/watch-operation.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
@@ -22,28 +20,24 @@ export const cancelCommand = defineCommand({
     { flags: '--timeout <duration>', description: 'stop watching after this long (default: never)' },
   ],
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output } = context
     const timeoutMs = durationOption(input, 'timeout')
-    const api = await context.api()
-    const { name } = await findOperation(input.args[0] ?? '', { api, signal, orLast: false })
-    const operation = await cancel(api, name, signal)
+    const { name } = await findOperation(context, input.args[0] ?? '', { orLast: false })
+    const operation = await cancel(context, name)
     if (input.options['wait'] === true)
-      return await watchOperation(context, api, { operation, timeoutMs, isCancelWanted: true })
-    if (format === 'json' || format === 'yaml') await output.data(operation, format)
-    else output.line(cancelText(operation))
+      return await watchOperation(context, { operation, timeoutMs, isCancelWanted: true })
+    await output.result(operation, () => output.line(cancelText(operation)))
     return EXIT.ok
   },
 })
 
-/** One that has ended meanwhile needs no cancel any more. */
-async function cancel(api: KobeApi, name: string, signal: AbortSignal): Promise<OperationAnswer> {
+/** An operation that has ended in the meantime is returned as it is. */
+async function cancel({ call }: CommandContext, name: string): Promise<OperationAnswer> {
   const input = { params: { name } }
-  try {
-    return await api.call('cancelOperation', input, { signal })
-  } catch (error) {
-    if (!(error instanceof KobeError) || error.reason !== 'operation_ended') throw error
-    return await api.call('getOperation', input, { signal })
-  }
+  const cancelled = await call('cancelOperation', input).catch(
+    ignoreError(({ reason }) => reason === 'operation_ended'),
+  )
+  return cancelled ?? (await call('getOperation', input))
 }
 
 const cancelText = ({ type, name, cluster, phase, ended }: OperationAnswer): string =>

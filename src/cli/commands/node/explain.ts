@@ -12,17 +12,12 @@ export const explainOperationCommand = defineCommand({
   ],
   args: [OPERATION_ARGUMENT],
   async run(context, { args: [asked = ''] }) {
-    const { output, format, signal } = context
-    const api = await context.api()
-    const { name } = await findOperation(asked, { api, signal, orLast: true })
-    const explanation = await api.call('explainOperation', { params: { name } }, { signal })
-    if (format === 'json' || format === 'yaml') {
-      await output.data(explanation, format)
-      return 0
-    }
-    const { operation, notes } = explanation
-    printOperation(context, operation)
-    printNotes(output, notes, format === 'wide')
-    return 0
+    const { output, format } = context
+    const { name } = await findOperation(context, asked, { orLast: true })
+    const explanation = await context.call('explainOperation', { params: { name } })
+    await output.result(explanation, ({ operation, notes }) => {
+      printOperation(context, operation)
+      printNotes(output, notes, format === 'wide')
+    })
   },
 })

@@ -1,9 +1,8 @@
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
-import { aboutCluster } from '../../nodes/about-cluster.ts'
-import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
-import { type ClusterView, type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { defineCommand, stringOption } from '../../define-command.ts'
+import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { type FreezeView, freezeOrigin } from '../../nodes/cluster-table.ts'
+import { UserError } from '../../user-error.ts'
 
 export const freezeCommand = defineCommand({
   details: [
@@ -15,14 +14,10 @@ export const freezeCommand = defineCommand({
   options: [{ flags: '--reason <text>', description: 'shown in the status (default: who requested it)' }],
   async run(context, input) {
     const [name = ''] = input.args
-    const api = await context.api()
     const body = omitUndefined<{ reason?: string }>({ reason: stringOption(input, 'reason') })
-    const cluster = await aboutCluster(
-      name,
-      api.call('freezeCluster', { params: { name }, body }, { signal: context.signal }),
-    )
+    const cluster = await aboutCluster(name, context.call('freezeCluster', { params: { name }, body }))
     const pausing = cluster.operation ? `; ${cluster.operation.name} pauses after the nodes in progress` : ''
-    return await report(context, cluster, `${name} is frozen (${cluster.frozen})${pausing}`)
+    await context.output.result(cluster, () => context.output.line(`${name} is frozen (${cluster.frozen})${pausing}`))
   },
 })
 
@@ -40,15 +35,8 @@ export const unfreezeCommand = defineCommand({
   async run(context, input) {
     const [name = ''] = input.args
     const all = input.options['all'] === true
-    const api = await context.api()
-    const cluster = await aboutCluster(
-      name,
-      api.call(
-        'unfreezeCluster',
-        { params: { name }, ...(all && { query: { all: 'true' } }) },
-        { signal: context.signal },
-      ),
-    )
+    const query = all ? ({ all: 'true' } as const) : {}
+    const cluster = await aboutCluster(name, context.call('unfreezeCluster', { params: { name }, query }))
     const lifted = (cluster.lifted ?? []).map((freeze) => `lifted: ${describe(freeze)}`)
     if (cluster.frozen !== undefined) {
       const holding = cluster.freezes?.map((freeze) => `holds: ${describe(freeze)}`) ?? [cluster.frozen]
@@ -58,12 +46,8 @@ export const unfreezeCommand = defineCommand({
       throw new UserError(`${name} is still frozen`, { why: [...lifted, ...holding].join('; '), fix })
     }
     const continues = cluster.operation ? `; ${cluster.operation.name} continues` : ''
-    return await report(context, cluster, ...lifted, `${name} is not frozen${continues}`)
+    await context.output.result(cluster, () => {
+      for (const line of [...lifted, `${name} is not frozen${continues}`]) context.output.line(line)
+    })
   },
 })
-
-async function report({ output, format }: CommandContext, cluster: ClusterView, ...lines: string[]): Promise<number> {
-  if (format === 'json' || format === 'yaml') await output.data(cluster, format)
-  else for (const line of lines) output.line(line)
-  return EXIT.ok
-}

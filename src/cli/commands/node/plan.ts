@@ -17,12 +17,10 @@ export const planRolloutCommand = defineCommand({
   args: [CLUSTER_ARGUMENT],
   options: ROLLOUT_OPTIONS,
   async run(context, input) {
-    const { output, format, signal } = context
+    const { output } = context
     const params = { name: input.args[0] ?? '' }
     const body = rolloutRequest(input)
-    const plan = await (await context.api()).call('planRolloutOfSettings', { params, body }, { signal })
-    if (format === 'json' || format === 'yaml') await output.data(plan, format)
-    else printPlan(context, plan)
-    return 0
+    const plan = await context.call('planRolloutOfSettings', { params, body })
+    await output.result(plan, () => printPlan(context, plan))
   },
 })

@@ -1,11 +1,9 @@
 import { formatDuration } from '../../../api/duration.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Input } from '../../../client/api.ts'
-import { type CommandInput, defineCommand, stringOption } from '../../define-command.ts'
-import { durationOption } from '../../duration-option.ts'
-import { aboutCluster } from '../../nodes/about-cluster.ts'
+import { type CommandInput, defineCommand, durationOption, stringOption } from '../../define-command.ts'
 import { createAndFollow, followingOf } from '../../nodes/begin-operation.ts'
-import { CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
+import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { OVERRIDE_OPTIONS } from '../../nodes/override-options.ts'
 import { announcePlan, PREVIEW_OR_RUN_OPTIONS, printDryRun } from '../../nodes/preview-or-run.ts'
 import { SCOPE_OPTIONS, scopeOf } from '../../nodes/rollout-options.ts'
@@ -53,12 +51,11 @@ export const rotateCommand = defineCommand({
     const following = followingOf(input)
     const params = { name: input.args[0] ?? '' }
     const body = rotateBody(input)
-    const api = await context.api()
-    const plan = await aboutCluster(params.name, api.call('planRotation', { params, body }, { signal: context.signal }))
+    const plan = await aboutCluster(params.name, context.call('planRotation', { params, body }))
     if (input.options['dryRun'] === true) return await printDryRun(context, plan)
     const expectedMs = announcePlan(context, plan, 'Rollout')
     return await createAndFollow(context, params.name, { ...following, expectedMs }, (idempotencyKey, options) =>
-      api.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
+      context.call('rotateCluster', { params, body: { ...body, idempotencyKey } }, options),
     )
   },
 })

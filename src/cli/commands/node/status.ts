@@ -1,12 +1,10 @@
-import type { KobeApi } from '../../../client/api.ts'
-import { type CommandContext, defineCommand, stringOption } from '../../define-command.ts'
-import { durationOption } from '../../duration-option.ts'
+import { type CommandContext, defineCommand, durationOption, stringOption } from '../../define-command.ts'
 import { watchOperation } from '../../live/watch-operation.ts'
 import { EXIT_ON_FREEZE } from '../../nodes/begin-operation.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
 import { showFleet } from '../../nodes/fleet-status.ts'
 import { printOperation, printOperations } from '../../nodes/operation-table.ts'
-import { EXIT, UserError } from '../../user-error.ts'
+import { usageError } from '../../user-error.ts'
 
 export const nodeStatusCommand = defineCommand({
   details: [
@@ -39,50 +37,44 @@ export const nodeStatusCommand = defineCommand({
     const fleet = stringOption(input, 'fleet')
     if (fleet !== undefined) {
       if (name === undefined && !isFollowed) return await showFleet(context, fleet)
-      throw new UserError('--fleet cannot go with a name or --follow', {
-        fix: 'leave one of them out',
-        exitCode: EXIT.usage,
-      })
+      throw usageError('--fleet cannot go with a name or --follow', 'leave one of them out')
     }
-    const api = await context.api()
     if (name === undefined) {
-      if (isFollowed)
-        throw new UserError('--follow needs a cluster or an operation', { fix: 'name a cluster', exitCode: EXIT.usage })
-      return await showAll(context, api)
+      if (isFollowed) throw usageError('--follow needs a cluster or an operation', 'name a cluster')
+      return await showAll(context)
     }
-    const operation = await findOperation(name, { api, signal: context.signal, orLast: true })
+    const operation = await findOperation(context, name, { orLast: true })
     const exitOnFreeze = input.options['exitOnFreeze'] === true
-    if (isFollowed) return await watchOperation(context, api, { operation, timeoutMs, exitOnFreeze })
-    return await showOne(context, api, operation)
+    if (isFollowed) return await watchOperation(context, { operation, timeoutMs, exitOnFreeze })
+    return await showOne(context, operation)
   },
 })
 
 const SHOWN = '50'
 
-async function showAll(context: CommandContext, api: KobeApi): Promise<number> {
-  const { output, format, signal } = context
-  const answer = await api.call('listOperations', { query: { limit: SHOWN } }, { signal })
+async function showAll(context: CommandContext): Promise<undefined> {
+  const { output, call } = context
+  const answer = await call('listOperations', { query: { limit: SHOWN } })
   const operations = [...answer.operations].sort((one, other) => Number(one.ended) - Number(other.ended))
-  if (format === 'json' || format === 'yaml') await output.data({ operations }, format)
-  else if (operations.length > 0) printOperations(context, operations)
-  else
-    output.note('No operation on clusters that you may see. `kobe node plan <cluster>` shows what a rollout would do.')
-  return EXIT.ok
+  await output.result({ operations }, () => {
+    if (operations.length > 0) printOperations(context, operations)
+    else
+      output.note(
+        'No operation on clusters that you may see. `kobe node plan <cluster>` shows what a rollout would do.',
+      )
+  })
 }
 
-async function showOne(context: CommandContext, api: KobeApi, operation: OperationAnswer): Promise<number> {
-  const { output, format, signal } = context
-  const { cluster, name } = operation
-  const { operations } = await api.call('listOperations', { query: { cluster } }, { signal })
+async function showOne(context: CommandContext, operation: OperationAnswer): Promise<undefined> {
+  const { output, call } = context
+  const { cluster, name, lastError, message } = operation
+  const { operations } = await call('listOperations', { query: { cluster } })
   const others = operations.filter((other) => other.name !== name)
-  if (format === 'json' || format === 'yaml') {
-    await output.data({ operation, others }, format)
-    return EXIT.ok
-  }
-  printOperation(context, operation)
-  if (operation.lastError !== undefined && operation.lastError !== operation.message) output.line(operation.lastError)
-  if (others.length === 0) return EXIT.ok
-  output.line()
-  printOperations(context, others)
-  return EXIT.ok
+  await output.result({ operation, others }, () => {
+    printOperation(context, operation)
+    if (lastError !== undefined && lastError !== message) output.line(lastError)
+    if (others.length === 0) return
+    output.line()
+    printOperations(context, others)
+  })
 }
