@@ -2,6 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { someOf } from '../some-of.ts'
 import { budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
 import { isPermanent } from './memory.ts'
@@ -66,8 +67,6 @@ function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly Trim
   })
 }
 
-const MOST_NAMES = 3
-
 /** `BudgetExhausted: default/web-1 (PodDisruptionBudget default/web; 12 attempts; last answer: ...)` */
 export function describeBlockers(blockers: readonly Blocker[]): string {
   return blockers.map(describe).join('; ')
@@ -80,10 +79,4 @@ function describe({ cause, pods, budgets, lastAnswer, attempts }: Blocker): stri
     ...(lastAnswer === undefined ? [] : [`last answer: ${lastAnswer}`]),
   ]
   return `${cause}: ${someOf(pods)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`
-}
-
-/** A sentence stays readable with a hundred pods. */
-export function someOf(names: readonly string[]): string {
-  const more = names.length - MOST_NAMES
-  return more > 0 ? `${names.slice(0, MOST_NAMES).join(', ')} and ${more} more` : names.join(', ')
 }

@@ -4,7 +4,7 @@
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
-import { someOf } from './blockers.ts'
+import { someOf } from '../some-of.ts'
 import type { Answer, EvictionAnswer, PodRef } from './model.ts'
 import { controllerOf, podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'

@@ -1,7 +1,9 @@
 /** Reports once which source of the spec hash changed, which explains every rolling upgrade. */
+
 import type { SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
+import { someOf } from '../some-of.ts'
 import type { PoolObserved } from './observed.ts'
 import { type InputChange, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
 
@@ -13,8 +15,6 @@ const MEANING: Readonly<Record<SpecSource, string>> = {
   workload: 'what the backend makes of it',
 }
 
-/** How many changes are spelled out. */
-const SHOWN = 3
 /** Longer values are cut, in characters. */
 const VALUE_LENGTH = 60
 
@@ -34,11 +34,8 @@ export function specChangedNotes({ pool, specHash }: PoolObserved): Note[] {
   return [{ reason: Reason.SpecChanged, message, level: 'Info' }]
 }
 
-function detail(changes: readonly InputChange[]): string {
-  if (changes.length === 0) return ''
-  const rest = changes.length > SHOWN ? ` and ${changes.length - SHOWN} more` : ''
-  return `: ${changes.slice(0, SHOWN).map(describeChange).join(', ')}${rest}`
-}
+const detail = (changes: readonly InputChange[]): string =>
+  changes.length === 0 ? '' : `: ${someOf(changes.map(describeChange))}`
 
 /** Such as `cluster.version "v1.36.0" -> "v1.36.1"`. */
 export function describeChange(change: InputChange): string {

@@ -25,8 +25,8 @@ export const SCALE_UPGRADE_DEFECTS: readonly PlantedDefect[] = [
     name: 'a scaling group replaces the removed machines',
     breaks: 'ESR',
     file: DOWN,
-    find: 'shrinkTo: to,',
-    replace: '',
+    find: 'terminateMachine(node, machineId, to)',
+    replace: 'terminateMachine(node, machineId)',
     worlds: ['scale-down-group'],
   },
   {

@@ -1,12 +1,12 @@
 /** How an operation claims its cluster, or why it is refused. */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
-import { OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
+import { type OperationOutcome, OperationPhase, type OperationType } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData } from '../limits/problem.ts'
+import { missingData, type Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
@@ -14,9 +14,10 @@ import { replaceRefusal } from '../replace/refusal.ts'
 import { isReplace } from '../replace/strategy.ts'
 import { awaitPredecessor } from '../rotation/plan-requests.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
+import { fitStatus } from '../run/outcome.ts'
 import { overrideNotes, overrideRefusal } from '../run/overrides.ts'
-import { momentOf, nodeTimeoutMs } from '../run/run-facts.ts'
-import { note, POLL_MS, type Step } from '../run/step.ts'
+import { nodeDeadline } from '../run/run-facts.ts'
+import { note, POLL_MS, report, type Step } from '../run/step.ts'
 import { scaleRefusal, scaleTarget } from '../scale/scale-target.ts'
 import { refuseStored } from '../settings/store-settings.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
@@ -33,11 +34,7 @@ export function settingsRefusal(observed: NodesObserved): Problem | undefined {
   if (type !== 'Rollout' || !settingsStored || known === 'unknown') return undefined
   const problems = refuseStored(observed, known, !isReplace(observed))
   if (problems.length === 0) return undefined
-  const message = problems
-    .map((problem) => problem.message)
-    .join('; ')
-    .slice(0, 4_000)
-  return { reason: NodeReason.SettingsRefused, message }
+  return { reason: NodeReason.SettingsRefused, message: fitStatus(problems.map(({ message }) => message).join('; ')) }
 }
 
 /** Types with rules of their own. They need the nodes and machines to decide. */
@@ -72,7 +69,8 @@ const refuse = (observed: NodesObserved, { reason, message }: Problem): Step =>
   awaitPredecessor(observed) ?? over('Failed', reason, message)
 
 function waitOrFail({ operation, cluster }: NodesObserved, why: string, now: number): Step {
-  if (now < momentOf(operation.metadata.creationTimestamp, now) + nodeTimeoutMs(cluster)) return waitForData(why, now)
+  if (now < nodeDeadline({ spec: cluster.spec, now }, operation.metadata.creationTimestamp))
+    return waitForData(why, now)
   return over('Failed', NodeReason.NoData, `could not start within ${nodeTimeoutOf(cluster.spec)}: ${why}`)
 }
 
@@ -84,25 +82,14 @@ export function cannotCheckYet(observed: NodesObserved): string | undefined {
   return unreadable ?? `the provider could not validate the settings: ${observed.problemsError ?? 'no answer'}`
 }
 
-export function waitForData(why: string, now: number): Step {
-  const message = `waiting: ${why}`
-  return {
-    reason: NodeReason.NoData,
-    message,
-    notes: [note(NodeReason.NoData, message, 'Warning')],
-    wakeAt: [now + POLL_MS],
-  }
-}
+export const waitForData = (why: string, now: number): Step => ({
+  ...report(NodeReason.NoData, `waiting: ${why}`, 'Warning'),
+  wakeAt: [now + POLL_MS],
+})
 
-const over = (
-  phase: 'Succeeded' | 'Failed' | 'Cancelled' | 'Superseded',
-  reason: NodeReason,
-  message: string,
-): Step => ({
+const over = (phase: OperationOutcome, reason: NodeReason, message: string): Step => ({
+  ...report(reason, message, phase === 'Failed' ? 'Warning' : 'Info'),
   phase,
-  reason,
-  message,
-  notes: [note(reason, message, phase === 'Failed' ? 'Warning' : 'Info')],
 })
 
 /** Why an operation may not take the cluster now; undefined when it may. */

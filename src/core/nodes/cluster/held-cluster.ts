@@ -1,10 +1,5 @@
 /** Changes of the claim that an operation has on its cluster: each is one write of the status, fenced by its version. */
-import type {
-  ManagedCluster,
-  ManagedClusterStatus,
-  OperationHolder,
-  Outcome,
-} from '../../../api/v1alpha1/managed-cluster.ts'
+import type { ManagedCluster, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { NodeAction } from '../run/action.ts'
 
@@ -21,7 +16,3 @@ export const setCluster = (cluster: ManagedCluster, status: ManagedClusterStatus
 
 export const setHolder = (cluster: ManagedCluster, operation: OperationHolder): NodeAction =>
   setCluster(cluster, { ...cluster.status, operation })
-
-/** The end is written before anything is released: it does not change any more, whatever a restart finds. */
-export const setOutcome = (cluster: ManagedCluster, holder: OperationHolder, outcome: Outcome): NodeAction =>
-  setHolder(cluster, { ...holder, outcome })

@@ -4,16 +4,13 @@ import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { DEFAULT_JOB_TIMEOUT } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../drain/blockers.ts'
+import { someOf } from '../../some-of.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import { isReplace } from '../replace/strategy.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { isServing, momentOf } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
-import { note, POLL_MS } from '../run/step.ts'
-import type { Problem } from './problem.ts'
-import { named } from './problem.ts'
+import { isServing, momentOf, type RunFacts } from '../run/run-facts.ts'
+import { POLL_MS, report, type Step } from '../run/step.ts'
+import { named, type Problem } from './problem.ts'
 
 /** Epoch milliseconds; undefined if the operation does not postpone nodes. It runs from the start, so new jobs cannot extend it. */
 export function jobDeadline(
@@ -46,12 +43,10 @@ export function awaitJobs(facts: RunFacts, { members }: { readonly members: read
   const problem = jobsProblem(facts, members)
   if (problem === undefined) return undefined
   const { holdSince, ...holder } = facts.holder
-  const message = `waiting for long jobs: ${problem.message}`
   return {
+    ...report(problem.reason, `waiting for long jobs: ${problem.message}`),
     actions: holdSince === undefined ? [] : [setHolder(facts.observed.cluster, holder)],
-    reason: problem.reason,
-    message,
-    notes: [note(problem.reason, message)],
+
     wakeAt: [facts.now + POLL_MS],
   }
 }

@@ -1,5 +1,7 @@
 /** Why a rule holds an operation back. */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { someOf } from '../../some-of.ts'
 import type { ClusterFacts } from '../model.ts'
 
 export interface Problem {
@@ -21,7 +23,8 @@ export function missingData(facts: ClusterFacts): Problem | undefined {
 /** Maximum number of names in a message. */
 const NAMED = 5
 
-export function named(members: readonly { readonly name: string }[]): string {
-  const names = members.slice(0, NAMED).map(({ name }) => name)
-  return members.length > NAMED ? `${names.join(', ')} and ${members.length - NAMED} more` : names.join(', ')
-}
+export const named = (items: readonly (string | { readonly name: string })[]): string =>
+  someOf(
+    items.map((item) => (typeof item === 'string' ? item : item.name)),
+    NAMED,
+  )

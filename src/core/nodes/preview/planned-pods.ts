@@ -1,9 +1,9 @@
 /** What a plan says about pods and volumes: where pods go, which have no place, and what could not be judged. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../drain/blockers.ts'
 import type { PodPlacement, SchedulingFacts, Verdict } from '../../placement/model.ts'
 import { unlocatedVolumes } from '../../placement/only-copies.ts'
 import type { Note } from '../../plan.ts'
+import { someOf } from '../../some-of.ts'
 import type { Problem } from '../limits/problem.ts'
 import { note } from '../run/step.ts'
 import type { PlannedNode } from './cluster-insight.ts'

@@ -12,10 +12,8 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import type { Problem } from '../limits/problem.ts'
 import { freezeName } from '../rotation/freeze.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { momentOf } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
-import { note } from '../run/step.ts'
+import { momentOf, type RunFacts } from '../run/run-facts.ts'
+import { report, type Step } from '../run/step.ts'
 import { truncate } from '../run/step-view.ts'
 
 /** Phase Frozen waits this long for the batch to uncordon its nodes. An unreachable cluster must not delay the alert further. */
@@ -46,7 +44,7 @@ export function planAutoFreeze(
   const showAt = momentOf(freeze.at, facts.now) + CLEANUP_MS
   if (cleanup !== undefined && facts.now < showAt) return { ...cleanup, ...freezing }
   const message = `frozen: ${freeze.message}. To continue, fix the cause and run \`kobe node unfreeze ${cluster.metadata.name}\``
-  return { ...cleanup, phase: OperationPhase.Frozen, reason, message, notes: [note(reason, message, 'Warning')] }
+  return { ...cleanup, ...report(reason, message, 'Warning'), phase: OperationPhase.Frozen }
 }
 
 function resume({ holder, observed, now }: RunFacts): Step {
@@ -57,10 +55,5 @@ function resume({ holder, observed, now }: RunFacts): Step {
     batch: batch && { ...batch, startedAt: formatTimestamp(now) },
   })
   const message = 'the freeze was deleted: resuming with fresh timeouts'
-  return {
-    actions: [setHolder(observed.cluster, next)],
-    reason: NodeReason.Resumed,
-    message,
-    notes: [note(NodeReason.Resumed, message)],
-  }
+  return { ...report(NodeReason.Resumed, message), actions: [setHolder(observed.cluster, next)] }
 }

@@ -11,24 +11,21 @@ import { setCluster } from '../cluster/held-cluster.ts'
 import { newMachineName } from '../cluster/machine-name.ts'
 import { beforeBatch } from '../limits/evicted-pods.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
-import type { BatchSelection, Work } from '../limits/pick-batch.ts'
-import { bootIdOf, pickBatch } from '../limits/pick-batch.ts'
+import { type BatchSelection, bootIdOf, pickBatch, type Work } from '../limits/pick-batch.ts'
 import { named } from '../limits/problem.ts'
 import { imageChangesWith } from '../limits/repair.ts'
 import type { Member } from '../model.ts'
 import { leavesOut } from '../run/left-out.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { differs, hasMachine } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
-import { note } from '../run/step.ts'
+import { differs, hasMachine, type RunFacts } from '../run/run-facts.ts'
+import { report, type Step } from '../run/step.ts'
 import { needsRepair } from '../run/work.ts'
 import { withExpectations } from '../successors/expectations.ts'
-import type { Ledger } from './ledger.ts'
 import {
   aliveIn,
   baseSize,
   isInLedger,
   isSpare,
+  type Ledger,
   notInService,
   replacementsOf,
   scalingGroupOf,
@@ -90,12 +87,7 @@ export function claimReplacements(facts: RunFacts, pick: BatchSelection): Step {
     operation: { ...beforeBatch(facts.holder), batch },
   })
   const message = `next: ${named(members) || 'no node'} (${pick.message})`
-  return {
-    actions: [setCluster(observed.cluster, status)],
-    reason: NodeReason.BatchClaimed,
-    message,
-    notes: [note(NodeReason.BatchClaimed, message)],
-  }
+  return { ...report(NodeReason.BatchClaimed, message), actions: [setCluster(observed.cluster, status)] }
 }
 
 const entryFor = (facts: RunFacts, member: Member): BatchNode =>

@@ -4,18 +4,23 @@ import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster-sta
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData } from '../limits/problem.ts'
+import { missingData, type Problem } from '../limits/problem.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
 import { guardNode } from '../neighbours/guards.ts'
 import type { MachineFailure, ScalingGroupFacts } from '../provider-facts.ts'
-import type { NewMachine, NodeAction, ProviderAction } from '../run/action.ts'
-import { lastFailure } from '../run/action.ts'
+import { lastFailure, type NewMachine, type NodeAction, type ProviderAction } from '../run/action.ts'
 import { isLeftover } from '../run/left-out.ts'
-import { isPermanent } from '../run/machine-step.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { batchDeadline, differs, momentOf, PROVIDER_PATIENCE_MS, reasonsToUpdate } from '../run/run-facts.ts'
+import { askProvider, isPermanent } from '../run/machine-step.ts'
+import {
+  batchDeadline,
+  differs,
+  momentOf,
+  PROVIDER_PATIENCE_MS,
+  type RunFacts,
+  reasonsToUpdate,
+} from '../run/run-facts.ts'
+import { terminateMachine } from '../run/terminate.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
 import { carryOver } from '../successors/inheritance.ts'
 import { withLeadingV } from '../upgrade/version.ts'
@@ -97,19 +102,16 @@ function unverified(facts: RunFacts, member: Member): string | undefined {
   return isHealthy ? undefined : 'its etcd member is not healthy'
 }
 
-export function providerProblem(what: string, { code, message }: MachineFailure): Problem {
+function providerProblem(what: string, { code, message }: MachineFailure): Problem {
   const reason = code === 'InsufficientCapacity' ? NodeReason.InsufficientCapacity : NodeReason.ProviderRefused
   return { reason, message: `${what} (${code}): ${message}` }
 }
 
 /** `what` completes "the provider could not ...". */
-export function requestSupply({ observed }: RunFacts, action: ProviderAction, what: string): Supply {
-  const failure = lastFailure(observed, action)
-  if (failure === undefined) return { actions: [action], waits: `asking the provider to ${what}` }
-  const problem = providerProblem(`the provider could not ${what}`, failure)
-  return isPermanent(failure)
-    ? { actions: [], failure: problem }
-    : { actions: [action], waits: `retrying: ${problem.message}` }
+export function requestSupply(facts: RunFacts, action: ProviderAction, what: string): Supply {
+  const explain = (failure: MachineFailure): Problem => providerProblem(`the provider could not ${what}`, failure)
+  const { refusal, waits = `asking the provider to ${what}` } = askProvider(facts, action, explain)
+  return refusal === undefined ? { actions: [action], waits } : { actions: [], failure: refusal }
 }
 
 function createdByKobe(facts: RunFacts, batch: Batch): Supply {
@@ -205,9 +207,7 @@ export function cancelFailedLaunches({ observed, holder, now }: RunFacts): Provi
   const terminations = replacementsOf(observed).flatMap((replacement): ProviderAction[] => {
     const { name = '', machine, node } = successorOf(observed, replacement) ?? {}
     const hasJoined = node !== undefined || observed.etcd?.members.some(({ machineId }) => machineId === machine?.id)
-    return machine?.state === 'Error' && !hasJoined
-      ? [{ kind: 'TerminateMachine', node: name, machineId: machine.id }]
-      : []
+    return machine?.state === 'Error' && !hasJoined ? [terminateMachine(name, machine.id)] : []
   })
   const resizes = (observed.scalingGroups ?? []).flatMap((group): ProviderAction[] => {
     const size = Math.max(baseSize(observed, group), aliveIn(observed, group.name).length)

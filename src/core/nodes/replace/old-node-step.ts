@@ -12,13 +12,12 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { etcdUnknown, holdsEtcd } from '../limits/quorum.ts'
 import type { EtcdMemberFacts, Member } from '../model.ts'
-import type { MachineAction } from '../run/action.ts'
-import { lastFailure, nodeFence, releaseNode } from '../run/action.ts'
-import { describeFailure, isPermanent, mayStillRun } from '../run/machine-step.ts'
+import { type MachineAction, releaseNode } from '../run/action.ts'
+import { askProvider } from '../run/machine-step.ts'
 import { drainStep, isHeld, markAndCordon, mayStillGoDown } from '../run/node-step.ts'
 import type { RunFacts } from '../run/run-facts.ts'
-import type { MemberWithMachine, NextStep, StepView } from '../run/step-view.ts'
-import { failStep } from '../run/step-view.ts'
+import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../run/step-view.ts'
+import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import { isAlive, surgeOf } from './ledger.ts'
 import { labelNode } from './node-labels.ts'
 
@@ -76,23 +75,17 @@ function retire(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextS
 }
 
 const leaveEtcd = (facts: RunFacts, node: string, machineId: string): NextStep =>
-  askProvider(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
+  providerStep(facts, 'LeavingEtcd', { kind: 'RemoveEtcdMember', node, machineId })
 
 function terminate(facts: RunFacts, member: Member, machineId: string): NextStep {
-  const action = { kind: 'TerminateMachine', node: member.name, machineId } as const
   const surge = surgeOf(facts.observed, member.group)
-  return askProvider(
-    facts,
-    'Terminating',
-    surge === undefined || surge.peak === surge.size ? action : { ...action, shrinkTo: surge.size },
-  )
+  const shrinkTo = surge?.peak === surge?.size ? undefined : surge?.size
+  return providerStep(facts, 'Terminating', terminateMachine(member.name, machineId, shrinkTo))
 }
 
-function askProvider({ observed }: RunFacts, step: NodeStep, action: MachineAction): NextStep {
-  const failure = lastFailure(observed, action)
-  if (failure === undefined) return { step, action }
-  if (isPermanent(failure)) return failStep(NodeReason.ProviderRefused, describeFailure(failure))
-  return { step, action, waits: `retrying: ${describeFailure(failure)}` }
+function providerStep(facts: RunFacts, step: NodeStep, action: MachineAction): NextStep {
+  const { refusal, ...retry } = askProvider(facts, action)
+  return refusal === undefined ? { step, action, ...retry } : failStep(refusal.reason, refusal.message)
 }
 
 const UNLISTED: NextStep = {
@@ -111,15 +104,10 @@ function afterTermination(facts: RunFacts, entry: BatchNode, member: Member | un
   if (leaving !== undefined) return leaving
   if (machine !== undefined)
     return { step, waits: `its machine is terminating${machine.activity ? `: ${machine.activity}` : ''}` }
-  return deleteNode(facts, entry, member)
-}
-
-function deleteNode(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   if (member?.node === undefined) return { step: 'Verifying', done: true }
-  const { machineId } = entry
-  if (machineId === undefined || !mayStillRun(facts, member.node, machineId))
-    return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(member.node) } }
-  return isStaying(entry) ? UNLISTED : terminate(facts, member, machineId)
+  return deleteNode(facts, member.node, entry.machineId, (id) =>
+    isStaying(entry) ? UNLISTED : terminate(facts, member, id),
+  )
 }
 
 function removeDeadMember(facts: RunFacts, entry: BatchNode): NextStep | undefined {

@@ -5,13 +5,7 @@
 
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
-import type {
-  Batch,
-  BatchNode,
-  ManagedClusterStatus,
-  OperationHolder,
-} from '../../../api/v1alpha1/managed-cluster-status.ts'
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import type { Batch, BatchNode, ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster, setHolder } from '../cluster/held-cluster.ts'
@@ -19,26 +13,22 @@ import { rivalOperation } from '../cluster/rival-operation.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import { isPostponed } from '../limits/long-jobs.ts'
 import { preflight } from '../limits/preflight.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData, named } from '../limits/problem.ts'
-import { nodeTimeoutOf } from '../limits/timeouts.ts'
+import { missingData, named, type Problem } from '../limits/problem.ts'
 import type { Member } from '../model.ts'
 import { missedWindow } from '../rotation/gate.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { isLeftover } from '../run/left-out.ts'
-import { remaining, tooManySkipped } from '../run/plan-batch.ts'
-import { end, freezesOf } from '../run/plan-next.ts'
+import { end } from '../run/outcome.ts'
+import { finishBatch, remaining } from '../run/plan-batch.ts'
+import { freezesOf } from '../run/plan-next.ts'
 import { releaseHeldNodes } from '../run/release.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { batchDeadline, differs, isProviderLost, isServing } from '../run/run-facts.ts'
-import type { Step } from '../run/step.ts'
-import { note, POLL_MS } from '../run/step.ts'
+import { batchDeadline, differs, isProviderLost, isServing, notDoneInTime, type RunFacts } from '../run/run-facts.ts'
+import { note, POLL_MS, type Step } from '../run/step.ts'
 import type { StepView } from '../run/step-view.ts'
 import { withFailure } from './auto-freeze.ts'
 import { baseSize, isAlive, notInService, scalingGroupOf, settledLedger } from './ledger.ts'
-import type { Supply } from './new-machines.ts'
-import { launchProblem, othersInGroup, supplyOf } from './new-machines.ts'
+import { launchProblem, othersInGroup, type Supply, supplyOf } from './new-machines.ts'
 import { isStaying, oldNodeStep } from './old-node-step.ts'
 
 export function planReplaceBatch(facts: RunFacts, batch: Batch): Step {
@@ -159,7 +149,7 @@ function failureOf(
   const what = open === undefined ? supply.waits : `${open.entry.name}: ${open.waits ?? open.step}`
   if (what === undefined) return undefined
   const reason = hold === undefined || hold.reason === NodeReason.Provisioning ? NodeReason.NodeTimeout : hold.reason
-  return { reason, message: `not done within ${nodeTimeoutOf(facts.spec)}: ${what}` }
+  return notDoneInTime(facts, what, reason)
 }
 
 /** A pause does not count as drain time, or a forced drain would delete pods that it never tried to evict. Undefined: no change. */
@@ -187,23 +177,10 @@ function advance(facts: RunFacts, views: readonly StepView[], supply: Supply): P
 
 function closeBatch(facts: RunFacts, views: readonly StepView[]): Pick<Step, 'actions' | 'notes'> {
   const { cluster } = facts.observed
-  const { batch: _closed, done = 0, batches = 0, skipped: earlier = [], ...holder } = facts.holder
+  const { holder, now } = facts
   const replaced = views.filter((view) => view.done && !view.entry.surplus)
-  const skipped = [
-    ...earlier,
-    ...views.flatMap(({ entry: { name, skipped: why } }) =>
-      why === undefined ? [] : { name, message: why.slice(0, 250) },
-    ),
-  ]
-  const operation = omitUndefined<OperationHolder>({
-    ...holder,
-    done: done + replaced.length,
-    batches: batches + 1,
-    lastBatchAt: formatTimestamp(facts.now),
-    skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
-    outcome: tooManySkipped(skipped.length),
-  })
+  const operation = finishBatch({ ...holder, done: (holder.done ?? 0) + replaced.length }, views, now)
   const status = omitUndefined<ManagedClusterStatus>({ ...cluster.status, ...settledLedger(facts.observed), operation })
-  const message = `batch ${batches + 1} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
+  const message = `batch ${operation.batches} is over: ${named(replaced.map(({ entry }) => entry)) || 'no node'} terminated, ${operation.done} in total`
   return { actions: [setCluster(cluster, status)], notes: [note(NodeReason.BatchDone, message)] }
 }

@@ -8,17 +8,15 @@ import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { pendingProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
-import type { BatchSelection } from '../limits/pick-batch.ts'
-import { workOf } from '../limits/pick-batch.ts'
+import { type BatchSelection, workOf } from '../limits/pick-batch.ts'
 import { preflight } from '../limits/preflight.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData, named } from '../limits/problem.ts'
+import { missingData, named, type Problem } from '../limits/problem.ts'
 import { isAutomatic } from '../rotation/gate.ts'
 import type { NodeAction } from '../run/action.ts'
 import { isCancelled } from '../run/cancellation.ts'
-import { end, freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
-import type { RunFacts } from '../run/run-facts.ts'
-import { coversGroup, isSelected } from '../run/run-facts.ts'
+import { fail } from '../run/outcome.ts'
+import { freezesOf, frozen, giveUp, planNext, wait } from '../run/plan-next.ts'
+import { coversGroup, isSelected, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { settingsDrift } from '../settings/out-of-date.ts'
 import { planAutoFreeze } from './auto-freeze.ts'
@@ -124,5 +122,5 @@ function learners({ observed }: RunFacts): Problem[] {
 function allLeftOut(facts: RunFacts): Step | undefined {
   const [first] = workOf(facts).leftOut
   if (first === undefined || facts.holder.done || isAutomatic(facts.observed.operation)) return undefined
-  return end(facts, { phase: 'Failed', reason: first.reason, message: 'none of the outdated nodes can be replaced' })
+  return fail(facts, { reason: first.reason, message: 'none of the outdated nodes can be replaced' })
 }

@@ -1,7 +1,8 @@
 /** Windows and waves bind automatic operations only. A requested operation is the operator's override. */
+
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
-import { setOutcome } from '../cluster/held-cluster.ts'
+import { succeed } from '../run/outcome.ts'
 import { momentOf, type RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { waveHold } from './waves.ts'
@@ -10,13 +11,12 @@ import { windowHold } from './windows.ts'
 export const isAutomatic = ({ metadata }: NodeOperation): boolean => metadata.labels?.[Label.automatic] === 'true'
 
 /** Ends an operation that may start no further batch. Waiting would keep the cluster claimed and its nodes tainted for days. */
-export function deferred({ observed, holder, now }: RunFacts): Step | undefined {
+export function deferred(facts: RunFacts): Step | undefined {
+  const { observed, holder, now } = facts
   const { operation, cluster, earlierWaves = [] } = observed
   const hold = isAutomatic(operation) ? (waveHold(cluster, earlierWaves, now) ?? windowHold(cluster, now)) : undefined
   if (hold === undefined) return undefined
-  const { reason } = hold
-  const message = `${holder.done ?? 0} node(s) done, the rest is deferred: ${hold.message}`
-  return { actions: [setOutcome(cluster, holder, { phase: 'Succeeded', reason, message })], reason, message }
+  return succeed(facts, `${holder.done ?? 0} node(s) done, the rest is deferred: ${hold.message}`, hold.reason)
 }
 
 /** Resuming from a freeze restarts the batch's clock, at any time of day. */

@@ -2,13 +2,11 @@
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { someOf } from '../../drain/blockers.ts'
 import type { Note } from '../../plan.ts'
+import { someOf } from '../../some-of.ts'
 import type { NodeAction } from './action.ts'
-import type { Step } from './step.ts'
-import { aboutNode, note } from './step.ts'
-import type { StepView } from './step-view.ts'
-import { truncate } from './step-view.ts'
+import { aboutNode, note, type Step } from './step.ts'
+import { type StepView, truncate } from './step-view.ts'
 
 const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
   MarkNode: NodeReason.Marking,

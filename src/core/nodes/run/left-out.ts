@@ -1,6 +1,6 @@
 /** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { someOf } from '../../drain/blockers.ts'
+import { someOf } from '../../some-of.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import { isDead } from '../limits/repair.ts'

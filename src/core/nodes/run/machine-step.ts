@@ -5,18 +5,17 @@
  *   change or start refused, or no capacity  -> the previous settings are restored and the machine is started, once
  *   throttled, no answer, any other error    -> retried; the status quotes the provider
  */
+
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
-import type { NodeFacts } from '../model.ts'
+import type { Problem } from '../limits/problem.ts'
 import type { MachineFacts, MachineFailure, MachineRequestKind } from '../provider-facts.ts'
 import { changesOf, hasSettings } from '../settings/out-of-date.ts'
-import type { MachineAction } from './action.ts'
-import type { RunFacts } from './run-facts.ts'
-import { batchDeadline, nodeTimeoutMs, wantedOf } from './run-facts.ts'
-import type { MemberWithMachine, NextStep } from './step-view.ts'
-import { failStep, truncate } from './step-view.ts'
+import { lastFailure, type MachineAction, type ProviderAction } from './action.ts'
+import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from './run-facts.ts'
+import { failStep, type MemberWithMachine, type NextStep, truncate } from './step-view.ts'
 
 const VERBS: Readonly<Record<MachineRequestKind, string>> = {
   UpgradeCluster: 'upgrade the cluster from',
@@ -41,6 +40,26 @@ export function request(step: NodeStep, { failure, awaitingAnswer }: MachineFact
   return awaitingAnswer ? { step, action, waits: 'the provider has not answered yet' } : { step, action }
 }
 
+export const refusedStep = (failure: MachineFailure): NextStep =>
+  failStep(NodeReason.ProviderRefused, describeFailure(failure))
+
+const refusalOf = (failure: MachineFailure): Problem => ({
+  reason: NodeReason.ProviderRefused,
+  message: describeFailure(failure),
+})
+
+/** Judges the last attempt at a request. With a `refusal` it must not be sent again; `waits` says why it is being repeated. */
+export function askProvider(
+  { observed }: RunFacts,
+  action: ProviderAction,
+  explain = refusalOf,
+): { readonly refusal?: Problem; readonly waits?: string } {
+  const failure = lastFailure(observed, action)
+  if (failure === undefined) return {}
+  const problem = explain(failure)
+  return isPermanent(failure) ? { refusal: problem } : { waits: `retrying: ${problem.message}` }
+}
+
 const targetOf = ({ member, machine }: MemberWithMachine) => ({ node: member.name, machineId: machine.id })
 
 export const restartsInPlace = ({ observed: { capabilities } }: RunFacts): boolean =>
@@ -50,7 +69,7 @@ export function takeDown(facts: RunFacts, { bootId }: BatchNode, on: MemberWithM
   const { failure } = on.machine
   const inPlace = restartsInPlace(facts)
   if (failure !== undefined && (isPermanent(failure) || (inPlace && failure.afterAccepting)))
-    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+    return refusedStep(failure)
   if (!inPlace)
     return { ...request('Stopping', on.machine, { kind: 'StopMachine', ...targetOf(on) }), beforeStop: true }
   if (bootId === undefined)
@@ -99,7 +118,3 @@ function restore({ before = {}, restoreCause }: BatchNode, on: MemberWithMachine
   if (isRestored) return request('Restoring', machine, { kind: 'StartMachine', ...targetOf(on) })
   return request('Restoring', machine, { kind: 'ApplySettings', ...targetOf(on), settings: before })
 }
-
-/** A provider's list can be incomplete, and a running kubelet does not register again once its Node is deleted. */
-export const mayStillRun = ({ observed }: RunFacts, node: NodeFacts, machineId: string): boolean =>
-  node.ready && observed.acceptedTerminations?.has(machineId) === false

@@ -9,6 +9,7 @@
  *
  * An external etcd machine has no Node, so no mark, cordon, drain or boot ID: its state, settings and endpoint verify it.
  */
+
 import { parseDuration } from '../../../api/duration.ts'
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -26,7 +27,6 @@ import { drainOverrides } from './drain-overrides.ts'
 import { isLeftover } from './left-out.ts'
 import { bringUp, restartsInPlace, takeDown } from './machine-step.ts'
 import { completedRestart, isRestart, restartIdOf } from './restart.ts'
-import type { RunFacts } from './run-facts.ts'
 import {
   batchDeadline,
   differs,
@@ -36,10 +36,10 @@ import {
   isStopped,
   momentOf,
   PROVIDER_PATIENCE_MS,
+  type RunFacts,
   reasonsToUpdate,
 } from './run-facts.ts'
-import type { MemberWithMachine, NextStep, StepView } from './step-view.ts'
-import { failStep, truncate } from './step-view.ts'
+import { failStep, type MemberWithMachine, type NextStep, type StepView, truncate } from './step-view.ts'
 
 export function stepOf(facts: RunFacts, entry: BatchNode): StepView {
   const member = facts.byName.get(entry.name)
@@ -205,13 +205,21 @@ function whileStopped(facts: RunFacts, entry: BatchNode, on: MemberWithMachine):
   return markAndCordon(entry, node) ?? bringUp(facts, entry, on)
 }
 
+/** Undefined once the node is Ready and etcd is healthy. Members of etcd for which `comesNext` holds may still be down. */
+export function awaitHealth(
+  facts: RunFacts,
+  member: Member,
+  comesNext: (other: Member) => boolean,
+): NextStep | undefined {
+  if (hasNode(member) && member.node?.ready !== true) return { step: 'Verifying', waits: 'it is not Ready yet' }
+  if (!holdsEtcd(facts, member) || etcdHealthy(facts, comesNext)) return undefined
+  return { step: 'Verifying', waits: 'etcd is not healthy yet' }
+}
+
 function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
-  const { node } = member
-  if (hasNode(member) && node?.ready !== true) return { step: 'Verifying', waits: 'it is not Ready yet' }
   // Two members that an earlier run left stopped are brought back one after the other.
-  const comesNext = (other: Member): boolean => isStopped(other) && isLeftover(facts, other)
-  if (holdsEtcd(facts, member) && !etcdHealthy(facts, comesNext))
-    return { step: 'Verifying', waits: 'etcd is not healthy yet' }
+  const waiting = awaitHealth(facts, member, (other) => isStopped(other) && isLeftover(facts, other))
+  if (waiting !== undefined) return waiting
   if (entry.restoring) {
     const cause = entry.restoreCause ?? 'it could not start with the new ones'
     return failStep(NodeReason.Restored, `running with its previous settings, because ${cause}`)
@@ -221,18 +229,16 @@ function verify(facts: RunFacts, entry: BatchNode, member: Member): NextStep {
       NodeReason.SettingsNotTaken,
       `it restarted but still differs from the desired settings: the provider reports ${reasonsToUpdate(facts, member).join('; ')}`,
     )
-  return finish(facts, member)
+  const restartId = restartIdOf(facts)
+  if (member.node !== undefined && restartId !== undefined && !completedRestart(facts, member))
+    return { step: 'Uncordoning', action: { ...releaseNode(member.node), restartId } }
+  return uncordon(member)
 }
 
-function finish(facts: RunFacts, member: Member): NextStep {
-  const { node } = member
-  const step = 'Uncordoning'
-  const restartId = restartIdOf(facts)
-  if (node === undefined) return { step, done: true }
-  if (restartId !== undefined && !completedRestart(facts, member))
-    return { step, action: { ...releaseNode(node), restartId } }
-  return isHeld(node) ? { step, action: releaseNode(node) } : { step, done: true }
-}
+export const uncordon = ({ node }: Member): NextStep =>
+  node !== undefined && isHeld(node)
+    ? { step: 'Uncordoning', action: releaseNode(node) }
+    : { step: 'Uncordoning', done: true }
 
 export const isHeld = (node: NodeFacts): boolean =>
   node.mark !== undefined || node.cordon === 'ours' || node.guards?.loadBalancers === 'ours'

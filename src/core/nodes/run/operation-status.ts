@@ -1,4 +1,5 @@
 /** `status` of a NodeOperation: nodes in flight, failed or skipped by name, everything else as counts, so that it stays small. */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { type Condition, ConditionType } from '../../../api/v1alpha1/conditions.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -14,6 +15,7 @@ import { type Finding, withFindings } from '../../findings.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { scaleCounts } from '../scale/scale-progress.ts'
+import { fitStatus } from './outcome.ts'
 import { hasMachine, momentOf, type RunFacts } from './run-facts.ts'
 import type { Step } from './step.ts'
 
@@ -48,7 +50,7 @@ export function operationStatus({ operation, step, now, facts }: StatusInput): N
     ...(facts === undefined ? unheld(before) : held(facts, before, ended)),
     finishedAt: ended ? (before.finishedAt ?? formatTimestamp(now)) : undefined,
     nodes: nodes.length === 0 ? undefined : nodes,
-    message: step.message.slice(0, 4_000),
+    message: fitStatus(step.message),
     conditions: conditionsOf(operation, step, { phase, now }),
   })
 }
@@ -59,11 +61,7 @@ const activePhase = (facts: RunFacts | undefined): OperationPhase =>
 type Progress = Pick<NodeOperationStatus, 'state' | 'startedAt' | 'counts' | 'eta'>
 
 const unheld = ({ state, startedAt, counts }: NodeOperationStatus): Progress =>
-  omitUndefined({
-    state,
-    startedAt,
-    counts,
-  })
+  omitUndefined({ state, startedAt, counts })
 
 function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Progress {
   // Nodes that cannot be read would drop out of the counts.
@@ -81,11 +79,7 @@ function held(facts: RunFacts, before: NodeOperationStatus, ended: boolean): Pro
 
 type Nodes = NonNullable<NodeOperationStatus['nodes']>
 
-function nodesOf(
-  before: Nodes,
-  present: readonly (Omit<Nodes[number], 'since'> & { since?: string })[],
-  now: number,
-): Nodes {
+function nodesOf(before: Nodes, present: NonNullable<Step['nodes']>, now: number): Nodes {
   const known = new Map(before.map((node) => [node.name, node]))
   return present.slice(0, MAX_BATCH).map((node) => {
     const same = known.get(node.name)
@@ -99,14 +93,9 @@ function countsOf(facts: RunFacts): OperationCounts {
   const entries = facts.batch?.nodes ?? []
   const failed = entries.filter((entry) => entry.failed !== undefined).length
   const inFlight = entries.length - failed
-  const waiting = queue.reduce((sum, { candidates }) => sum + candidates.length, 0)
+  const waiting = queue.flatMap(({ candidates }) => candidates).filter(({ name }) => !facts.entries.has(name)).length
   const done = facts.holder.done ?? 0
-  const claimed = new Set(entries.map(({ name }) => name))
-  const again = queue.reduce(
-    (sum, { candidates }) => sum + candidates.filter(({ name }) => claimed.has(name)).length,
-    0,
-  )
-  const outOfDate = waiting + entries.length - again - failed
+  const outOfDate = waiting + inFlight
   return omitUndefined({
     total: done + outOfDate + failed + leftOut.length,
     done,
@@ -138,7 +127,7 @@ function conditionsOf(
   { reason, message }: Step,
   { phase, now }: { phase: OperationPhase; now: number },
 ): Condition[] {
-  const of = (status: Finding['status']): Finding => ({ status, reason, message: message.slice(0, 4_000) })
+  const of = (status: Finding['status']): Finding => ({ status, reason, message: fitStatus(message) })
   const failed = phase === OperationPhase.Failed
   const over = ENDS.has(phase)
   return withFindings(

@@ -3,10 +3,15 @@
  * next step. Steps up to the stop pause while the rest of the cluster is unhealthy or the budget is used up. Nodes that are
  * already down are always brought back.
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { Batch, BatchNode, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
-import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { Outcome } from '../../../api/v1alpha1/managed-cluster-status.ts'
+import {
+  type Batch,
+  type BatchNode,
+  MAX_BATCH,
+  type ManagedClusterStatus,
+  type OperationHolder,
+} from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { setCluster } from '../cluster/held-cluster.ts'
@@ -14,23 +19,23 @@ import { rivalOperation } from '../cluster/rival-operation.ts'
 import { budgetOf, unavailableIn } from '../limits/budget.ts'
 import { preflight } from '../limits/preflight.ts'
 import type { Problem } from '../limits/problem.ts'
-import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { takesNodeDown } from './action.ts'
 import { nodeOf, noteOf, returnedPodsNote, summary } from './batch-report.ts'
 import { stepOf } from './node-step.ts'
 import { notRestartedAfter } from './not-restarted.ts'
+import { fitStatus } from './outcome.ts'
 import { isRestart } from './restart.ts'
-import { batchDeadline, isServing, type RunFacts } from './run-facts.ts'
+import { batchDeadline, isServing, notDoneInTime, type RunFacts } from './run-facts.ts'
 import { note, POLL_MS, type Step } from './step.ts'
-import type { StepView } from './step-view.ts'
+import { failStep, type StepView } from './step-view.ts'
 
 export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): Step {
   const rival = rivalOperation(facts.observed)
   const steps = batch.nodes.map((entry) => nextStepOf(facts, entry))
   const views = steps
     .map((view) => withCause(facts, steps, view, withDeadline(facts, view)))
-    .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival.reason, rival.message) : view))
+    .map((view) => (rival !== undefined && view.beforeStop ? failed(view, rival) : view))
   const failing = views.some(({ entry, change }) => entry.failed !== undefined || change?.failed !== undefined)
   const settled = failing ? views.map(abortWithBatch) : views
   return remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
@@ -41,8 +46,7 @@ function withDeadline(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
   if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
   if (change?.failed !== undefined || facts.now < batchDeadline(facts)) return view
-  const message = `not done within ${nodeTimeoutOf(facts.spec)}: ${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`
-  return failed(view, NodeReason.NodeTimeout, message)
+  return failed(view, notDoneInTime(facts, `${view.step}${view.waits === undefined ? '' : `, ${view.waits}`}`))
 }
 
 /** A node that runs out of time during a pause fails because of the pause, not because of the step that it had reached. */
@@ -50,7 +54,9 @@ function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView
   const failure = view.change?.failed
   if (failure === undefined || !(before.beforeStop || failure.reason === NodeReason.DrainFailed)) return view
   const [cause] = preflight(facts, membersOf(steps))
-  return cause === undefined ? view : failed(view, cause.reason, `paused: ${cause.message}; ${failure.message}`)
+  return cause === undefined
+    ? view
+    : failed(view, { ...cause, message: `paused: ${cause.message}; ${failure.message}` })
 }
 
 const membersOf = (views: readonly StepView[]): Member[] => views.flatMap(({ member }) => member ?? [])
@@ -58,14 +64,17 @@ const membersOf = (views: readonly StepView[]): Member[] => views.flatMap(({ mem
 /** The batch has failed: what has not gone down yet does not go down any more. */
 function abortWithBatch(view: StepView): StepView {
   if (view.beforeStop !== true || view.change !== undefined) return view
-  return failed(view, NodeReason.BatchFailed, 'not taken down, because another node of its batch failed')
+  return failed(view, {
+    reason: NodeReason.BatchFailed,
+    message: 'not taken down, because another node of its batch failed',
+  })
 }
 
-const failed = ({ entry, member, step }: StepView, reason: NodeReason, message: string): StepView => ({
+const failed = ({ entry, member, step }: StepView, { reason, message }: Problem): StepView => ({
+  ...failStep(reason, message),
   entry,
   member,
   step,
-  change: { failed: { reason, message: message.slice(0, 500) } },
 })
 
 /** Stores changes to the batch, or closes it when it is finished. Undefined if there is nothing to write. */
@@ -85,19 +94,15 @@ export const remaining = (batch: Batch, kept: readonly StepView[]): Batch => ({
 function withProgress(facts: RunFacts, views: readonly StepView[]): OperationHolder {
   const { holder } = facts
   const done = views.filter((view) => view.done)
+  const gone = views.filter((view) => view.gone)
+  const withoutNode = isRestart(facts) ? done.filter(({ member }) => member?.node === undefined) : []
   const append = (names: string[] | undefined, more: readonly StepView[]) =>
     more.length === 0 ? names : [...(names ?? []), ...more.map(({ entry }) => entry.name)].slice(0, MAX_BATCH)
   return omitUndefined({
     ...holder,
     done: (holder.done ?? 0) + done.length,
-    gone: append(
-      holder.gone,
-      views.filter(({ gone }) => gone),
-    ),
-    restarted: append(
-      holder.restarted,
-      isRestart(facts) ? done.filter(({ member }) => member?.node === undefined) : [],
-    ),
+    gone: append(holder.gone, gone),
+    restarted: append(holder.restarted, withoutNode),
   })
 }
 
@@ -117,34 +122,48 @@ function write(facts: RunFacts, views: readonly StepView[], holder: OperationHol
 }
 
 function closeBatch(facts: RunFacts, batch: Batch, views: readonly StepView[], kept: readonly StepView[]): Step {
-  const { batch: _closed, ...rest } = withProgress(facts, views)
-  const { done = 0 } = rest
+  const holder = withProgress(facts, views)
   const failures = kept.flatMap(({ entry }) =>
     entry.failed === undefined ? [] : { name: entry.name, ...entry.failed },
   )
-  const over = { done, lastBatchAt: formatTimestamp(facts.now), batches: (facts.holder.batches ?? 0) + 1 }
+
   const [first] = failures.filter(({ reason }) => reason !== NodeReason.BatchFailed)
   if (first !== undefined) {
     const message = failures.map((failure) => `${failure.name}: ${failure.message}`).join('; ')
     const restored = failures.some(({ reason }) => reason === NodeReason.Restored)
     const reason = restored ? NodeReason.Restored : first.reason
-    const outcome = { phase: 'Failed' as const, reason, message: message.slice(0, 4000) }
-    return write(facts, views, { ...rest, batch: remaining(batch, kept), outcome })
+    const outcome = { phase: 'Failed' as const, reason, message: fitStatus(message) }
+    return write(facts, views, { ...holder, batch: remaining(batch, kept), outcome })
   }
-  const skipped = [
-    ...(facts.holder.skipped ?? []),
-    ...kept.map(({ entry }) => ({ name: entry.name, message: (entry.skipped ?? '').slice(0, 250) })),
-  ]
-  const outcome = tooManySkipped(skipped.length)
-  if (outcome !== undefined) return write(facts, views, { ...rest, ...over, outcome })
-  const next = write(facts, views, { ...rest, ...over, ...(skipped.length === 0 ? {} : { skipped }) })
-  const message = `batch ${over.batches} is over: ${done} node(s) of the run are done`
+  const finished = finishBatch(holder, kept, facts.now)
+  const next = write(facts, views, finished)
+  if (finished.outcome !== undefined) return next
+  const message = `batch ${finished.batches} is over: ${finished.done} node(s) of the run are done`
   return { ...next, notes: [...(next.notes ?? []), note(NodeReason.BatchDone, message)] }
 }
 
-export function tooManySkipped(count: number): Outcome | undefined {
-  const message = `${count} nodes were skipped, more than ${MAX_BATCH} are not remembered`
-  return count > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined
+const MAX_SKIP_MESSAGE = 250
+
+/** Returns the claim without its batch. It remembers the skipped nodes, and fails the operation if they are too many. */
+export function finishBatch(
+  { batch: _closed, ...holder }: OperationHolder,
+  views: readonly StepView[],
+  now: number,
+): OperationHolder {
+  const skipped = [
+    ...(holder.skipped ?? []),
+    ...views.flatMap(({ entry: { name, skipped: why } }) =>
+      why === undefined ? [] : { name, message: why.slice(0, MAX_SKIP_MESSAGE) },
+    ),
+  ]
+  const message = `${skipped.length} nodes were skipped, more than ${MAX_BATCH} are not remembered`
+  return omitUndefined<OperationHolder>({
+    ...holder,
+    batches: (holder.batches ?? 0) + 1,
+    lastBatchAt: formatTimestamp(now),
+    skipped: skipped.length === 0 ? undefined : skipped.slice(0, MAX_BATCH),
+    outcome: skipped.length > MAX_BATCH ? { phase: 'Failed', reason: NodeReason.TooManySkipped, message } : undefined,
+  })
 }
 
 /** The intent is stored first: an operator that takes over must know that the machine may be about to go down. */

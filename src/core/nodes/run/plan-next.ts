@@ -5,16 +5,16 @@
 
 import { parseDuration } from '../../../api/duration.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeSettings } from '../../../api/v1alpha1/node-group.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { setHolder, setOutcome } from '../cluster/held-cluster.ts'
+import { setHolder } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { beforeBatch, strandedProblem } from '../limits/evicted-pods.ts'
 import { awaitJobs } from '../limits/long-jobs.ts'
-import type { Work } from '../limits/pick-batch.ts'
-import { type BatchSelection, bootIdOf, pickBatch, workOf } from '../limits/pick-batch.ts'
+import { type BatchSelection, bootIdOf, pickBatch, type Work, workOf } from '../limits/pick-batch.ts'
 import { preflight } from '../limits/preflight.ts'
 import { named, type Problem } from '../limits/problem.ts'
 import { tooManyDead } from '../limits/repair.ts'
@@ -28,17 +28,18 @@ import { describeUnreported, restorable } from '../settings/out-of-date.ts'
 import { releaseNode } from './action.ts'
 import { cancellation, isCancelled } from './cancellation.ts'
 import { isHeld } from './node-step.ts'
+import { end, fail, succeed } from './outcome.ts'
 import { isRestart } from './restart.ts'
 import {
   differs,
   isCordonedInAdvance,
   isSelected,
   momentOf,
-  nodeTimeoutMs,
+  nodeDeadline,
   PROVIDER_PATIENCE_MS,
   type RunFacts,
 } from './run-facts.ts'
-import { aboutNode, foreignCordonNotes, note, POLL_MS, type Step } from './step.ts'
+import { aboutNode, foreignCordonNotes, note, POLL_MS, report, type Step } from './step.ts'
 import { isWork } from './work.ts'
 
 /** Where strategies differ between batches. */
@@ -87,12 +88,6 @@ function isHealthy(facts: RunFacts, member: Member): boolean {
 const isOnItsWay = (facts: RunFacts, member: Member): boolean =>
   isSelected(facts.observed, member) && !isWork(facts, member) && !isHealthy(facts, member)
 
-export const end = (facts: RunFacts, outcome: Outcome): Step => ({
-  actions: [setOutcome(facts.observed.cluster, facts.holder, outcome)],
-  reason: outcome.reason as NodeReason,
-  message: outcome.message,
-})
-
 export function cancelled(facts: RunFacts): Step | undefined {
   if (!isCancelled(facts.observed)) return undefined
   const { done = 0, freeze } = facts.holder
@@ -105,7 +100,7 @@ const fatalProblem = (facts: RunFacts): Problem | undefined => rivalOperation(fa
 function proceed(facts: RunFacts, procedure: Procedure): Step {
   if (!facts.observed.machinesKnown || !facts.observed.nodesKnown) return wait(facts, preflight(facts, []))
   const fatal = fatalProblem(facts)
-  if (fatal !== undefined) return end(facts, { phase: 'Failed', ...fatal })
+  if (fatal !== undefined) return fail(facts, fatal)
   const work = workOf(facts)
   const undecided = awaitRestartAnswers(facts, work)
   if (undecided !== undefined) return undecided
@@ -166,13 +161,10 @@ function nothingLeft(facts: RunFacts, { leftOut }: Work, notes: NonNullable<Step
   const withData = leftOut.filter(({ reason }) => reason === NodeReason.LocalData)
   if (withData.length > 0) {
     const kept = `${message}; kept for their data: ${named(withData)}`
-    return { ...end(facts, { phase: 'Failed', reason: NodeReason.LocalData, message: kept }), notes }
+    return { ...fail(facts, { reason: NodeReason.LocalData, message: kept }), notes }
   }
   const upToDate = done === 0 ? [note(NodeReason.UpToDate, message)] : []
-  return {
-    ...end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message }),
-    notes: [...notes, ...upToDate],
-  }
+  return { ...succeed(facts, message), notes: [...notes, ...upToDate] }
 }
 
 /** A Node or etcd member that the provider omits must not pass as up to date. */
@@ -222,21 +214,20 @@ export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const message = problems.map((problem) => problem.message).join('; ')
   const reason = problems[0]?.reason ?? NodeReason.NoData
   const since = facts.holder.holdSince
-  const base = { reason, message: `waiting: ${message}`, notes: [note(reason, `waiting: ${message}`, 'Warning')] }
+  const base = report(reason, `waiting: ${message}`, 'Warning')
   if (reason === NodeReason.Baking) return { ...base, wakeAt: [facts.now + POLL_MS] }
   if (since === undefined) {
     const holder = { ...facts.holder, holdSince: formatTimestamp(facts.now) }
     return { ...base, actions: [setHolder(cluster, holder)] }
   }
-  const until = momentOf(since, facts.now) + nodeTimeoutMs(facts)
+  const until = nodeDeadline(facts, since)
   if (facts.now < until) return { ...base, wakeAt: [facts.now + POLL_MS, until] }
-  const text = `blocked for ${nodeTimeoutOf(facts.spec)}: ${message}`.slice(0, 4000)
-  return giveUp(facts, { reason, message: text })
+  return giveUp(facts, { reason, message: `blocked for ${nodeTimeoutOf(facts.spec)}: ${message}` })
 }
 
 /** A hard failure between batches freezes a rotation, and ends any other operation. */
 export function giveUp(facts: RunFacts, problem: Problem): Step {
-  if (!isReplace(facts.observed)) return end(facts, { phase: 'Failed', ...problem })
+  if (!isReplace(facts.observed)) return fail(facts, problem)
   return { ...problem, actions: [setHolder(facts.observed.cluster, withFailure(facts, problem))] }
 }
 
@@ -254,15 +245,11 @@ export function claim(facts: RunFacts, pick: BatchSelection): Step {
 }
 
 function entryOf(member: Member): BatchNode {
-  const before = restorable(member.machine?.settings ?? {})
-  const groups = before.affinityGroups
+  const { offering, affinityGroups } = restorable(member.machine?.settings ?? {})
   return omitUndefined({
     name: member.name,
     ...bootIdOf(member),
     machineId: member.machine?.id,
-    before: {
-      ...(before.offering === undefined ? {} : { offering: before.offering }),
-      ...(groups === undefined ? {} : { affinityGroups: [...groups] }),
-    },
+    before: omitUndefined<NodeSettings>({ offering, affinityGroups: affinityGroups?.slice() }),
   })
 }

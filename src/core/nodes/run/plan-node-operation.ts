@@ -6,16 +6,15 @@
 
 import { ConditionType } from '../../../api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../../api/v1alpha1/labels.ts'
-import type { OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationStatus } from '../../../api/v1alpha1/node-operation.ts'
-import type { OperationOutcome } from '../../../api/v1alpha1/node-phases.ts'
-import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
+import { type OperationOutcome, OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Plan } from '../../plan.ts'
 import { requeueAt } from '../../requeue.ts'
 import { cannotCheckYet, planClaim, settingsRefusal, waitForData, wantedNow } from '../cluster/claim-cluster.ts'
-import { holderOf, setHolder, setOutcome } from '../cluster/held-cluster.ts'
+import { holderOf, setHolder } from '../cluster/held-cluster.ts'
 import { recordBeforeEvicting } from '../limits/evicted-pods.ts'
 import { protectData } from '../limits/local-data.ts'
 import { withDeadNodesDrained } from '../limits/repair.ts'
@@ -28,13 +27,14 @@ import { planUpgrade } from '../upgrade/plan-upgrade.ts'
 import type { NodeAction } from './action.ts'
 import { cancellation, isCancelled, withCancellation } from './cancellation.ts'
 import { hasEnded, operationStatus } from './operation-status.ts'
+import { end, fail } from './outcome.ts'
 import { planBatch } from './plan-batch.ts'
 import { freezesOf, planNext } from './plan-next.ts'
 import { planPower } from './plan-power.ts'
 import { lastAction, planRelease, releaseActions } from './release.ts'
-import { momentOf, nodeTimeoutMs, type RunFacts, runFacts } from './run-facts.ts'
+import { nodeDeadline, type RunFacts, runFacts } from './run-facts.ts'
 import { withSettingsWarning } from './settings-warning.ts'
-import { note, type Step } from './step.ts'
+import { note, report, type Step } from './step.ts'
 
 export type NodeOperationPlan = Plan<NodeAction, NodeOperationStatus>
 
@@ -45,12 +45,12 @@ export function planNodeOperation(observed: NodesObserved, now: number): NodeOpe
   if (hasEnded(observed.operation)) return afterTheEnd(observed, facts)
   const step =
     facts === undefined ? planClaim(observed, now) : withSettingsWarning(facts, stayFrozen(facts, planGuarded(facts)))
-  return {
+  return omitUndefined({
     actions: step.actions ?? [],
     notes: step.notes ?? [],
     status: operationStatus(omitUndefined({ operation: observed.operation, step, now, facts })),
-    ...requeue(now, step),
-  }
+    requeueAfterMs: requeueAt(now, step.wakeAt ?? []),
+  })
 }
 
 /** Housekeeping while frozen, and the cleanup after a cancellation, must not look like a resume. */
@@ -61,11 +61,6 @@ function stayFrozen(facts: RunFacts, step: Step): Step {
   if (goesOn && freezesOf(facts).length === 0) return step
   const reason = conditions?.find(({ type }) => type === ConditionType.Ready)?.reason as NodeReason | undefined
   return { ...step, phase, reason: reason ?? NodeReason.Frozen }
-}
-
-function requeue(now: number, step: Step): { requeueAfterMs?: number } {
-  const after = requeueAt(now, step.wakeAt ?? [])
-  return after === undefined ? {} : { requeueAfterMs: after }
 }
 
 /** The status is final. Releases the claim, then the finalizer. */
@@ -107,32 +102,23 @@ function planHeld(facts: RunFacts): Step {
 function whileStoring(facts: RunFacts): Step | undefined {
   const { observed, holder, now } = facts
   if (holder.wanted !== undefined) return undefined
-  const giveUp = (phase: Outcome['phase'], message: string, reason: NodeReason = NodeReason.StoringSettings): Step => ({
-    actions: [setOutcome(observed.cluster, holder, { phase, reason, message })],
-    reason,
-    message,
-  })
+  const giveUp = (phase: Outcome['phase'], message: string): Step =>
+    end(facts, { phase, reason: NodeReason.StoringSettings, message })
   const stopped = cancellation(observed, 'before the settings were stored')
   if (isCancelled(observed)) return giveUp(stopped.phase, stopped.message)
   const { settingsStored } = observed.operation.spec
-  const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
+  const until = nodeDeadline(facts, holder.startedAt)
   const unchecked = settingsStored ? cannotCheckYet(observed) : undefined
   if (unchecked !== undefined) return now < until ? waitForData(unchecked, now) : giveUp('Failed', unchecked)
   if (settingsStored) {
     const refused = settingsRefusal(observed)
-    return refused === undefined ? fix(facts, holder) : giveUp('Failed', refused.message, refused.reason)
+    return refused === undefined ? pinSettings(facts) : fail(facts, refused)
   }
   if (now >= until) return giveUp('Failed', `the settings were not stored within ${nodeTimeoutOf(facts.spec)}`)
-  const message = 'waiting for the requester to store the settings'
-  return {
-    reason: NodeReason.StoringSettings,
-    message,
-    notes: [note(NodeReason.StoringSettings, message)],
-    wakeAt: [until],
-  }
+  return { ...report(NodeReason.StoringSettings, 'waiting for the requester to store the settings'), wakeAt: [until] }
 }
 
-function fix({ observed }: RunFacts, holder: OperationHolder): Step {
+function pinSettings({ observed, holder }: RunFacts): Step {
   const message = 'the settings of the groups are fixed for this run'
   return {
     actions: [setHolder(observed.cluster, { ...holder, wanted: wantedNow(observed) })],

@@ -2,22 +2,21 @@
  * Start, Stop and Destroy act on all machines, tier by tier, without draining. Start goes etcd, control, workers; the others
  * in reverse. A cluster stays Destroying until no machine is left; then its ManagedCluster is deleted.
  */
-import type { Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { setOutcome } from '../cluster/held-cluster.ts'
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { clusterProblem } from '../limits/health.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
-import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodesObserved } from '../model.ts'
 import type { MachineState } from '../provider-facts.ts'
 import type { NodeAction } from './action.ts'
 import { isCancelled } from './cancellation.ts'
 import { describeFailure } from './machine-step.ts'
+import { end, fail, succeed } from './outcome.ts'
 import { freezesOf } from './plan-next.ts'
-import { hasMachine, isRunning, isStopped, momentOf, nodeTimeoutMs, type RunFacts } from './run-facts.ts'
-import { note, POLL_MS, type Step } from './step.ts'
+import { hasMachine, isRunning, isStopped, nodeDeadline, notDoneInTime, type RunFacts } from './run-facts.ts'
+import { POLL_MS, report, type Step } from './step.ts'
 
 const TIERS = ['etcd', 'control', 'worker'] as const
 const LAST_TIER_FIRST = [...TIERS].reverse()
@@ -68,8 +67,8 @@ const DESTROY: PowerProcedure = {
 /** Machines that fit no group are not ours to terminate, and without a ManagedCluster nobody would know of them any more. */
 function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefined {
   if (ungroupedMachines.length === 0) return undefined
-  const names = named(ungroupedMachines.map((name) => ({ name })))
-  const message = `${ungroupedMachines.length} machine(s) fit no group and are left: ${names}; give them a group, or remove them`
+
+  const message = `${ungroupedMachines.length} machine(s) fit no group and are left: ${named(ungroupedMachines)}; give them a group, or remove them`
   return { reason: NodeReason.MachinesLeft, message }
 }
 
@@ -80,17 +79,20 @@ export function planPower(facts: RunFacts): Step {
   const { observed, holder, now } = facts
   const course = courseOf(holder)
   if (isCancelled(observed))
-    return end(facts, 'Cancelled', NodeReason.Cancelled, 'cancelled before all machines were done')
+    return end(facts, {
+      phase: 'Cancelled',
+      reason: NodeReason.Cancelled,
+      message: 'cancelled before all machines were done',
+    })
   const rival = rivalOperation(observed)
-  if (rival !== undefined) return end(facts, 'Failed', rival.reason, rival.message)
+  if (rival !== undefined) return fail(facts, rival)
   const open = openTier(facts, course)
   const refused = providerAnswer(open.filter(({ machine }) => machine?.failure?.code === 'Refused'))
-  if (refused !== undefined) return end(facts, 'Failed', NodeReason.ProviderRefused, refused)
+  if (refused !== undefined) return fail(facts, { reason: NodeReason.ProviderRefused, message: refused })
   const message = missing(facts, course, open)
-  if (message === undefined) return end(facts, 'Succeeded', NodeReason.Succeeded, course.done(observed.members.length))
-  const until = momentOf(holder.startedAt, now) + nodeTimeoutMs(facts)
-  if (now >= until)
-    return end(facts, 'Failed', NodeReason.NodeTimeout, `not done within ${nodeTimeoutOf(facts.spec)}: ${message}`)
+  if (message === undefined) return succeed(facts, course.done(observed.members.length))
+  const until = nodeDeadline(facts, holder.startedAt)
+  if (now >= until) return fail(facts, notDoneInTime(facts, message))
   return proceed(facts, open, message, until)
 }
 
@@ -108,7 +110,7 @@ function proceed(facts: RunFacts, open: readonly Member[], message: string, unti
       ? [{ kind: action, node: name, machineId: machine.id, ...shrink }]
       : [],
   )
-  return { actions, reason, message, notes: [note(reason, message)], wakeAt }
+  return { ...report(reason, message), actions, wakeAt }
 }
 
 /** What is not as it should be at the end; undefined when nothing is. */
@@ -123,12 +125,6 @@ function providerAnswer(members: readonly Member[]): string | undefined {
   for (const { name, machine } of members) if (machine?.failure) return `${name}: ${describeFailure(machine.failure)}`
   return undefined
 }
-
-const end = (facts: RunFacts, phase: Outcome['phase'], reason: NodeReason, message: string): Step => ({
-  actions: [setOutcome(facts.observed.cluster, facts.holder, { phase, reason, message: message.slice(0, 4000) })],
-  reason,
-  message,
-})
 
 /** The first tier that is not where it should be; empty when all are. */
 function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): Member[] {

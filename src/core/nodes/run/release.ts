@@ -7,6 +7,7 @@
  *   the operation's own status -> its end
  *   the cluster -> capacity counted from its machines, Running or Alert, lastError written or cleared, claim gone
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ManagedClusterStatus, OperationHolder, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
@@ -20,17 +21,15 @@ import { capacityOf, clusterProblem } from '../limits/health.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { missingData, named } from '../limits/problem.ts'
 import type { Member, NodeFacts } from '../model.ts'
-import type { Ledger } from '../replace/ledger.ts'
-import { describeLedger, settledLedger } from '../replace/ledger.ts'
+import { describeLedger, type Ledger, settledLedger } from '../replace/ledger.ts'
 import { unmarkOldNodes } from '../replace/node-labels.ts'
 import { isReplace } from '../replace/strategy.ts'
-import type { NodeAction } from './action.ts'
-import { releaseNode } from './action.ts'
+import { type NodeAction, releaseNode } from './action.ts'
 import { hasRestarted, isHeld, neverWentDown } from './node-step.ts'
 import { unlistedMachines } from './plan-next.ts'
 import { restartIdOf } from './restart.ts'
 import { isProviderLost, isServing, isStopped, type RunFacts } from './run-facts.ts'
-import { aboutNode, note, POLL_MS, type Step } from './step.ts'
+import { aboutNode, note, POLL_MS, report, type Step } from './step.ts'
 
 /** Cordons first, then taints and guards: two writes to one node would conflict. */
 export function releaseActions(facts: RunFacts): NodeAction[] {
@@ -74,27 +73,13 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
   const { reason, message } = outcome
   if (isBlind(facts)) {
     const waits = `waiting to clean up: ${missingData(facts.observed)?.message}`
-    return {
-      notes: [note(NodeReason.NoData, waits, 'Warning')],
-      reason: NodeReason.NoData,
-      message: waits,
-      wakeAt: [facts.now + POLL_MS],
-    }
+    return { ...report(NodeReason.NoData, waits, 'Warning'), wakeAt: [facts.now + POLL_MS] }
   }
   const actions = releaseActions(facts)
   if (actions.length > 0) {
-    const notes = actions.flatMap((action) =>
-      action.kind === 'ReleaseNode'
-        ? [
-            note(
-              NodeReason.Uncordoning,
-              `${action.node} is back in service`,
-              'Info',
-              aboutNode(action.node, action.uid),
-            ),
-          ]
-        : [],
-    )
+    const notes = actions
+      .filter((action) => action.kind === 'ReleaseNode')
+      .map(({ node, uid }) => note(NodeReason.Uncordoning, `${node} is back in service`, 'Info', aboutNode(node, uid)))
     return { actions, notes, reason: reason as NodeReason, message }
   }
   // The operation's own end is written now, by this pass; the claim goes in the next one, which sees it.
@@ -219,7 +204,7 @@ function errorAfter(facts: RunFacts, outcome: Outcome, earlier: string | undefin
 }
 
 /** The failure, the skipped nodes and those that need attention; undefined if there are none. */
-export function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
+function lastError(facts: RunFacts, outcome: Outcome): string | undefined {
   const isDeleted = facts.observed.cluster.metadata.deletionTimestamp !== undefined
   const parts = [
     ...(outcome.phase === 'Failed' ? [`${outcome.reason}: ${outcome.message}`] : []),

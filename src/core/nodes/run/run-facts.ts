@@ -11,13 +11,14 @@ import type {
   NodeSelector,
   OperationHolder,
 } from '../../../api/v1alpha1/managed-cluster.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import type { Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member, NodeFacts, NodesObserved } from '../model.ts'
 import type { Settings } from '../provider-facts.ts'
 import { isFailedReplacement, replacementRecordOf, scalingGroupOf } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
-import type { ReplacementTarget } from '../settings/out-of-date.ts'
-import { createdAtOf, outOfDate, replacementReasons } from '../settings/out-of-date.ts'
+import { createdAtOf, outOfDate, type ReplacementTarget, replacementReasons } from '../settings/out-of-date.ts'
 import { isBehind } from '../upgrade/version.ts'
 
 export interface RunFacts {
@@ -160,11 +161,15 @@ export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
 export const momentOf = (text: string | undefined, otherwise: number): number =>
   text === undefined ? otherwise : (parseTimestamp(text) ?? otherwise)
 
+/** When `nodeTimeout` has passed since a stored timestamp. */
+export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: string | undefined): number =>
+  momentOf(since, facts.now) + nodeTimeoutMs(facts)
+
 /** An operation's own `drainTimeout` comes on top once the drain has begun; a long one could never expire otherwise. */
 export function batchDeadline(facts: RunFacts): number {
   const { startedAt, surge, drainStartedAt } = facts.batch ?? {}
   const drainTimeout = surge && drainStartedAt === undefined ? undefined : facts.observed.operation.spec.drainTimeout
-  return momentOf(startedAt, facts.now) + nodeTimeoutMs(facts) + (parseDuration(drainTimeout ?? '') ?? 0)
+  return nodeDeadline(facts, startedAt) + (parseDuration(drainTimeout ?? '') ?? 0)
 }
 
 /** Longer than Kubernetes takes to mark a silent node NotReady (50 s by default). */
@@ -173,3 +178,12 @@ export const PROVIDER_PATIENCE_MS = 120_000
 /** The provider has been down for so long that the Nodes alone show which machines are up. */
 export const isProviderLost = ({ observed }: RunFacts): boolean =>
   (observed.providerDownMs ?? 0) >= PROVIDER_PATIENCE_MS
+
+export const notDoneInTime = (
+  { spec }: RunFacts,
+  what: string,
+  reason: NodeReason = NodeReason.NodeTimeout,
+): Problem => ({
+  reason,
+  message: `not done within ${nodeTimeoutOf(spec)}: ${what}`,
+})

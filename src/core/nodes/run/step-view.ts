@@ -1,7 +1,7 @@
 /** The next step of one node of a batch. */
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
-import type { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Member } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
 import type { NodeAction } from './action.ts'
@@ -53,3 +53,7 @@ export const failStep = (reason: NodeReason, message: string): NextStep => ({
   step: 'Failed',
   change: { failed: { reason, message: truncate(message) } },
 })
+
+/** Fails a step that would skip its node. */
+export const withoutSkipping = (next: NextStep): NextStep =>
+  next.change?.skipped === undefined ? next : failStep(NodeReason.DrainFailed, next.change.skipped)

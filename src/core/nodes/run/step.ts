@@ -1,4 +1,4 @@
-/** What one stage of an operation's plan answers. */
+/** What one stage of an operation's plan returns. */
 import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import type { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -23,19 +23,17 @@ export interface Step {
 /** Requeue interval while waiting for something that sends no event. */
 export const POLL_MS = 5_000
 
-export const note = (
-  reason: NodeReason,
-  message: string,
-  level: Note['level'] = 'Info',
-  about?: { kind: string; name: string; uid?: string },
-): Note => omitUndefined({ reason, message, level, about })
+export const note = (reason: NodeReason, message: string, level: Note['level'] = 'Info', about?: Note['about']): Note =>
+  omitUndefined({ reason, message, level, about })
 
-export const aboutNode = (name: string, uid?: string): { kind: string; name: string; uid?: string } =>
-  omitUndefined({
-    kind: 'Node',
-    name,
-    uid,
-  })
+/** Returns a step whose message is both the status and a note. */
+export const report = (reason: NodeReason, message: string, level: Note['level'] = 'Info'): Step => ({
+  reason,
+  message,
+  notes: [note(reason, message, level)],
+})
+
+export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })
 
 /** Of nodes that are about to be rolled. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {

@@ -1,8 +1,9 @@
 /** One pass of a Scale. Until its work has begun it can be cancelled or frozen, and waits for the cluster to be readable. */
-import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+
 import { rivalOperation } from '../cluster/rival-operation.ts'
 import { missingData } from '../limits/problem.ts'
-import { cancelled, end, freezesOf, frozen, wait } from '../run/plan-next.ts'
+import { fail, succeed } from '../run/outcome.ts'
+import { cancelled, freezesOf, frozen, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { beginScaleDown, planScaleDown } from './scale-down.ts'
@@ -12,16 +13,13 @@ import { beginScaleUp, planScaleUp } from './scale-up.ts'
 export function planScale(facts: RunFacts, scale: ScaleTarget): Step {
   if (facts.batch !== undefined) return planScaleDown(facts, scale, facts.batch)
   if (scale.creatingSince !== undefined) return planScaleUp(facts, scale)
-  if (scale.to === scale.from) {
-    const message = `group ${scale.group} already has ${scale.to} node(s)`
-    return end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message })
-  }
+  if (scale.to === scale.from) return succeed(facts, `group ${scale.group} already has ${scale.to} node(s)`)
   return cancelled(facts) ?? notYet(facts) ?? (scale.to > scale.from ? beginScaleUp : beginScaleDown)(facts, scale)
 }
 
 function notYet(facts: RunFacts): Step | undefined {
   const rival = rivalOperation(facts.observed)
-  if (rival !== undefined) return end(facts, { phase: 'Failed', ...rival })
+  if (rival !== undefined) return fail(facts, rival)
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, [])
   const unreadable = missingData(facts.observed)

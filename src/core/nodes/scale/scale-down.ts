@@ -7,8 +7,9 @@
  * No drain starts before all are cordoned, so that no pod moves to a node that is about to go. No machine is terminated before
  * the evicted pods have a place, because until then giving up costs nothing.
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
-import type { Batch, BatchNode, Outcome } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { Batch, BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { OperationPhase } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
@@ -19,17 +20,19 @@ import { preflight } from '../limits/preflight.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
 import { isDead } from '../limits/repair.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
-import type { Member, NodeFacts } from '../model.ts'
+import type { Member } from '../model.ts'
 import type { MachineFacts } from '../provider-facts.ts'
-import { type MachineAction, nodeFence } from '../run/action.ts'
+import type { MachineAction } from '../run/action.ts'
 import { nodeOf, noteOf, summary } from '../run/batch-report.ts'
 import { isCancelled } from '../run/cancellation.ts'
-import { describeFailure, isPermanent, mayStillRun, request } from '../run/machine-step.ts'
+import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
 import { drainStep, markAndCordon } from '../run/node-step.ts'
-import { cancelled, claim, end, freezesOf, wait } from '../run/plan-next.ts'
+import { fail, succeed } from '../run/outcome.ts'
+import { cancelled, claim, freezesOf, wait } from '../run/plan-next.ts'
 import { batchDeadline, isServing, type RunFacts } from '../run/run-facts.ts'
-import { note, POLL_MS, type Step } from '../run/step.ts'
-import { failStep, type NextStep, type StepView } from '../run/step-view.ts'
+import { POLL_MS, report, type Step } from '../run/step.ts'
+import { failStep, type NextStep, type StepView, withoutSkipping } from '../run/step-view.ts'
+import { deleteNode, terminateMachine } from '../run/terminate.ts'
 import { isOverdue, storeScale } from './scale-progress.ts'
 import { noWorkerRemains, type ScaleTarget } from './scale-target.ts'
 
@@ -56,7 +59,7 @@ export function beginScaleDown(facts: RunFacts, scale: ScaleTarget): Step {
   const members = leavingMembers(facts, scale)
   if (group === undefined || members.length < scale.nodes.length || members.some((one) => one.group !== group.name)) {
     const message = `group ${scale.group} changed before the scale-down began; no node was removed`
-    return end(facts, { phase: 'Failed', reason: NodeReason.ScaleRefused, message })
+    return fail(facts, { reason: NodeReason.ScaleRefused, message })
   }
   const blockers = removalBlockers(facts, scale)
   if (blockers.length > 0) return wait(facts, blockers)
@@ -72,7 +75,7 @@ export function planScaleDown(facts: RunFacts, scale: ScaleTarget, batch: Batch)
 function emptying(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep | undefined {
   if (member?.node === undefined) return undefined
   const next = markAndCordon(entry, member.node) ?? drainStep(facts, member)
-  return next?.change?.skipped === undefined ? next : failStep(NodeReason.DrainFailed, next.change.skipped)
+  return next && withoutSkipping(next)
 }
 
 const withoutAction = ({ action: _withheld, ...view }: StepView): StepView => view
@@ -85,14 +88,14 @@ function drainAll(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
     return { entry, member, ...(emptying(facts, entry, member) ?? { step: 'Draining', waits: 'it is drained' }) }
   })
   const failAll = (reason: NodeReason, message: (view: StepView) => string): Step =>
-    fail(
+    failBatch(
       facts,
       batch,
       views.map((view) => ({ ...view, ...failStep(reason, message(view)) })),
     )
   const fatal = rivalOperation(facts.observed) ?? dataAtRisk(facts.observed, leavingMembers(facts, scale))
   if (fatal !== undefined) return failAll(fatal.reason, () => fatal.message)
-  if (views.some(hasFailed)) return fail(facts, batch, views)
+  if (views.some(hasFailed)) return failBatch(facts, batch, views)
   const isDrained = views.every(({ action }) => action === undefined)
   const blocker = blockerOf(facts, scale, isDrained)
   if (blocker === undefined && isDrained) {
@@ -126,15 +129,11 @@ function blockerOf(facts: RunFacts, scale: ScaleTarget, isDrained: boolean): Pro
 
 function paused(facts: RunFacts, views: readonly StepView[], { reason, message: why }: Problem): Step {
   const message = `paused: ${why}`
+  const waiting = views.map((view) => ({ ...withoutAction(view), waits: message }))
   return {
-    ...progress(
-      facts,
-      reason,
-      views.map((view) => ({ ...withoutAction(view), waits: message })),
-    ),
+    ...progress(facts, reason, waiting),
+    ...report(reason, message, 'Warning'),
     phase: reason === NodeReason.Frozen ? OperationPhase.Frozen : OperationPhase.Running,
-    notes: [note(reason, message, 'Warning')],
-    message,
   }
 }
 
@@ -148,17 +147,18 @@ const progress = (facts: RunFacts, reason: NodeReason, views: readonly StepView[
 })
 
 /** The nodes stay in the batch, which is how the release knows that it may uncordon them. */
-function fail(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
+function failBatch(facts: RunFacts, batch: Batch, views: readonly StepView[]): Step {
   const bystander = { reason: NodeReason.BatchFailed, message: 'kept, because another node could not be drained' }
   const nodes = views.map(({ entry, change }) => ({ ...entry, failed: change?.failed ?? bystander }))
   const causes = nodes.filter(({ failed }) => failed !== bystander)
   const details = causes.map(({ name, failed }) => `${name}: ${failed.message}`).join('; ')
-  const outcome: Outcome = {
-    phase: 'Failed',
-    reason: causes[0]?.failed.reason ?? bystander.reason,
-    message: `${facts.holder.done ?? 0} node(s) removed; ${details}`.slice(0, 4_000),
-  }
-  const step = end({ ...facts, holder: { ...facts.holder, batch: { ...batch, nodes } } }, outcome)
+  const step = fail(
+    { ...facts, holder: { ...facts.holder, batch: { ...batch, nodes } } },
+    {
+      reason: (causes[0]?.failed.reason ?? bystander.reason) as NodeReason,
+      message: `${facts.holder.done ?? 0} node(s) removed; ${details}`,
+    },
+  )
   return { ...step, notes: views.filter(hasFailed).flatMap(noteOf) }
 }
 
@@ -169,10 +169,9 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
   })
   if (views.length === 0) {
     const size = facts.byGroup.get(scale.group)?.length ?? 0
-    const message = `removed ${named(scale.nodes.map((name) => ({ name })))}; group ${scale.group} has ${size} node(s)`
-    return end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message })
+    return succeed(facts, `removed ${named(scale.nodes)}; group ${scale.group} has ${size} node(s)`)
   }
-  if (views.every(hasFailed)) return fail(facts, batch, views)
+  if (views.every(hasFailed)) return failBatch(facts, batch, views)
   const step = progress(facts, NodeReason.Terminating, views)
   const nodes = views.filter(({ done }) => !done).map(({ entry }) => entry)
   if (nodes.length < views.length) {
@@ -186,19 +185,18 @@ function remove(facts: RunFacts, scale: ScaleTarget, batch: Batch): Step {
   return { ...step, actions: [...unlisted, ...(step.actions ?? [])] }
 }
 
-const terminate = ({ to }: ScaleTarget, node: string, machineId: string): MachineAction => ({
-  kind: 'TerminateMachine',
-  node,
-  machineId,
-  shrinkTo: to,
-})
+const terminate = ({ to }: ScaleTarget, node: string, machineId: string): MachineAction =>
+  terminateMachine(node, machineId, to)
 
 function removalStep(facts: RunFacts, scale: ScaleTarget, entry: BatchNode, member: Member | undefined): NextStep {
   const step = 'Terminating'
   const unreadable = missingData(facts.observed)
   if (unreadable !== undefined) return waitForRemoval(facts, scale, unreadable.message)
   const { machine, node } = member ?? {}
-  if (machine === undefined) return node === undefined ? { step, done: true } : deleteNode(facts, scale, entry, node)
+  if (machine === undefined)
+    return node === undefined
+      ? { step, done: true }
+      : deleteNode(facts, node, entry.machineId, (id) => confirmTermination(facts, scale, entry.name, id))
   // A new machine has taken over the name.
   if (machine.id !== entry.machineId) return { step, done: true }
   if (machine.state === 'Terminating') return waitForRemoval(facts, scale, 'its machine is terminating')
@@ -218,9 +216,7 @@ function keptForData(facts: RunFacts, scale: ScaleTarget, member: Member | undef
     : waitForRemoval(facts, scale, problem.message)
 }
 
-function deleteNode(facts: RunFacts, scale: ScaleTarget, { name, machineId }: BatchNode, node: NodeFacts): NextStep {
-  if (machineId === undefined || !mayStillRun(facts, node, machineId))
-    return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(node) } }
+function confirmTermination(facts: RunFacts, scale: ScaleTarget, name: string, machineId: string): NextStep {
   const waiting = waitForRemoval(facts, scale, 'the provider neither lists its machine nor confirms its termination')
   return waiting.change === undefined ? { ...waiting, action: terminate(scale, name, machineId) } : waiting
 }
@@ -235,7 +231,6 @@ function waitForRemoval(facts: RunFacts, scale: ScaleTarget, waits: string): Nex
 
 function givenUp(facts: RunFacts, scale: ScaleTarget, { failure }: MachineFacts): NextStep | undefined {
   const overdue = isOverdue(facts, scale)
-  if (failure?.request === 'TerminateMachine' && (isPermanent(failure) || overdue))
-    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  if (failure?.request === 'TerminateMachine' && (isPermanent(failure) || overdue)) return refusedStep(failure)
   return overdue && isCancelled(facts.observed) ? waitForRemoval(facts, scale, 'its machine still exists') : undefined
 }

@@ -1,21 +1,20 @@
 /** How a Scale stores and reports its progress. */
+
 import type { OperationCounts } from '../../../api/v1alpha1/node-operation.ts'
 import { setHolder } from '../cluster/held-cluster.ts'
 import type { Problem } from '../limits/problem.ts'
-import { momentOf, nodeTimeoutMs, type RunFacts } from '../run/run-facts.ts'
-import { note, type Step } from '../run/step.ts'
+import { nodeDeadline, type RunFacts } from '../run/run-facts.ts'
+import { report, type Step } from '../run/step.ts'
 import type { ScaleTarget } from './scale-target.ts'
 
 export const storeScale = ({ observed, holder }: RunFacts, scale: ScaleTarget, { reason, message }: Problem): Step => ({
   actions: [setHolder(observed.cluster, { ...holder, scale })],
-  notes: [note(reason, message)],
-  reason,
-  message,
+  ...report(reason, message),
 })
 
 /** Machines have been in removal for longer than `nodeTimeout`. */
 export const isOverdue = (facts: RunFacts, { removingSince }: ScaleTarget): boolean =>
-  facts.now >= momentOf(removingSince, facts.now) + nodeTimeoutMs(facts)
+  facts.now >= nodeDeadline(facts, removingSince)
 
 export function scaleCounts(
   { holder, batch }: RunFacts,

@@ -2,6 +2,7 @@
  * Adds workers: creates machines, or raises the size of a scaling group, and waits until their Nodes are Ready. After a failure,
  * the deadline or a cancellation, nodes that joined stay and machines that did not are terminated, so the cluster ends healthy.
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -9,7 +10,7 @@ import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
-import { isAlive } from '../replace/ledger.ts'
+import { isAlive, scalingGroupOf } from '../replace/ledger.ts'
 import {
   isProviderAction,
   lastFailure,
@@ -19,11 +20,12 @@ import {
   type ProviderAction,
 } from '../run/action.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
-import { describeFailure, isPermanent } from '../run/machine-step.ts'
-import { end } from '../run/plan-next.ts'
-import { isServing, momentOf, nodeTimeoutMs, type RunFacts } from '../run/run-facts.ts'
+import { askProvider } from '../run/machine-step.ts'
+import { end, succeed } from '../run/outcome.ts'
+import { isServing, momentOf, nodeDeadline, type RunFacts } from '../run/run-facts.ts'
 import { POLL_MS, type Step } from '../run/step.ts'
 import { truncate } from '../run/step-view.ts'
+import { terminateMachine } from '../run/terminate.ts'
 import { oldestKubelet } from '../upgrade/version.ts'
 import { zonesForNew } from './placement.ts'
 import { isOverdue, storeScale } from './scale-progress.ts'
@@ -55,7 +57,7 @@ export function planScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
   const pending = pendingOf(facts, scale)
   if (pending.length === 0) {
     const message = `added ${scale.to - scale.from} node(s); group ${scale.group} has ${membersOf(facts, scale).length}`
-    return end(facts, { phase: 'Succeeded', reason: NodeReason.Succeeded, message })
+    return succeed(facts, message)
   }
   const aborted = whyAbort(facts, scale, pending)
   if (aborted !== undefined)
@@ -77,7 +79,7 @@ export function planScaleUp(facts: RunFacts, scale: ScaleTarget): Step {
 const membersOf = (facts: RunFacts, { group }: ScaleTarget): readonly Member[] => facts.byGroup.get(group) ?? []
 const machineName = ({ name, machine }: Member): string => machine?.name ?? name
 const describe = (pending: readonly Pending[]): string =>
-  named(pending.map(({ name, message }) => ({ name: `${name} (${message})` })))
+  named(pending.map(({ name, message }) => `${name} (${message})`))
 
 /** Between the provider's clock and ours. */
 const CLOCK_SKEW_MS = 30_000
@@ -116,7 +118,7 @@ function pendingInGroup(facts: RunFacts, scale: ScaleTarget): Pending[] {
     isServing(member) || (isAlive(member) && momentOf(member.node?.createdAt, since) < since)
   const ready = membersOf(facts, scale).filter(isThere).length
   if (ready >= size) return []
-  const group = facts.observed.scalingGroups?.find((one) => one.name === name)
+  const group = scalingGroupOf(facts.observed, name)
   if (group === undefined || group.size < size)
     return [requested(facts, name, { kind: 'UpdateGroup', group: name, update: { size, settings } })]
   // A scaling group keeps retrying by itself, so its failure is not final.
@@ -137,11 +139,9 @@ export function newMachines(facts: RunFacts, scale: ScaleTarget): NewMachine[] {
   )
 }
 
-function requested({ observed }: RunFacts, name: string, action: ProviderAction): Pending {
-  const failure = lastFailure(observed, action)
-  if (failure === undefined) return { name, action, message: 'requested from the provider' }
-  const message = describeFailure(failure)
-  return isPermanent(failure) ? { name, message, hasFailed: true } : { name, action, message: `retrying: ${message}` }
+function requested(facts: RunFacts, name: string, action: ProviderAction): Pending {
+  const { refusal, waits: message = 'requested from the provider' } = askProvider(facts, action)
+  return refusal === undefined ? { name, action, message } : { name, message: refusal.message, hasFailed: true }
 }
 
 function booting({ name, machine, node }: Member): Pending {
@@ -155,7 +155,7 @@ function whyAbort(facts: RunFacts, scale: ScaleTarget, pending: readonly Pending
   if (isCancelled(facts.observed)) return { reason: NodeReason.Cancelled, message: 'cancelled' }
   if (pending.every(({ hasFailed }) => hasFailed))
     return { reason: NodeReason.ProviderRefused, message: truncate(`could not add ${describe(pending)}`) }
-  if (facts.now < momentOf(scale.creatingSince, facts.now) + nodeTimeoutMs(facts)) return undefined
+  if (facts.now < nodeDeadline(facts, scale.creatingSince)) return undefined
   const message = truncate(`not Ready within ${nodeTimeoutOf(facts.spec)}: ${describe(pending)}`)
   return { reason: NodeReason.NodeTimeout, message }
 }
@@ -197,10 +197,8 @@ function keepsTrying(facts: RunFacts, scale: ScaleTarget, actions: readonly Node
 function removals(facts: RunFacts, scale: ScaleTarget, surplus: readonly Member[]): NodeAction[] {
   const members = membersOf(facts, scale)
   const size = Math.max(scale.from, members.filter((member) => member.machine && !surplus.includes(member)).length)
-  const terminations = surplus.flatMap(({ name, machine }): NodeAction[] =>
-    machine === undefined || machine.state === 'Terminating'
-      ? []
-      : [{ kind: 'TerminateMachine', node: name, machineId: machine.id, shrinkTo: size }],
+  const terminations = surplus.flatMap(({ name, machine }) =>
+    machine === undefined || machine.state === 'Terminating' ? [] : terminateMachine(name, machine.id, size),
   )
   if (terminations.length > 0) return terminations
   if (facts.observed.scalingGroups?.some((group) => group.name === scale.group && group.size > size))

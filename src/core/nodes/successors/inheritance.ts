@@ -5,7 +5,7 @@
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
-import { someOf } from '../../drain/blockers.ts'
+import { someOf } from '../../some-of.ts'
 import type { Member, NodeFacts, Taint } from '../model.ts'
 import { type NodeAction, nodeFence } from '../run/action.ts'
 

@@ -1,10 +1,12 @@
 /** One pass of an upgrade. It is a rollout whose work is the nodes behind the target version, with two more gates between batches. */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { clusterProblem } from '../limits/health.ts'
 import { workOf } from '../limits/pick-batch.ts'
 import { isCancelled } from '../run/cancellation.ts'
+import { fail } from '../run/outcome.ts'
 import { planBatch } from '../run/plan-batch.ts'
-import { end, healthyLeftovers, planNext, wait } from '../run/plan-next.ts'
+import { healthyLeftovers, planNext, wait } from '../run/plan-next.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import type { Step } from '../run/step.ts'
 import { upgradeStepOf } from './upgrade-step.ts'
@@ -16,7 +18,7 @@ export function planUpgrade(facts: RunFacts): Step {
   const control = leftOut.find(({ name }) => facts.byName.get(name)?.type === 'control')
   if (control !== undefined) {
     const message = `control node ${control.name} cannot be upgraded, and no kubelet may be newer than its API server`
-    return end(facts, { phase: 'Failed', reason: NodeReason.VersionSkew, message })
+    return fail(facts, { reason: NodeReason.VersionSkew, message })
   }
   // A node at the target version counts as done only if it is Ready.
   const problem = queue.length === 0 ? clusterProblem(facts.observed) : undefined

@@ -50,7 +50,7 @@ function unsupportedRequest({ operation, cluster, capabilities }: NodesObserved,
 const minorOf = (version: string | undefined): number => parseVersion(version)?.minor ?? 0
 
 const withVersions = (nodes: readonly NodeVersion[]): string =>
-  named(nodes.map(({ name, version }) => ({ name: `${name} (${version || 'no version'})` })))
+  named(nodes.map(({ name, version }) => `${name} (${version || 'no version'})`))
 
 /** How many minor releases a kubelet may be older than its API server. */
 const allowedSkew = ({ version }: NodeVersion): number => (minorOf(version) < 25 ? 2 : 3)
@@ -141,10 +141,10 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
     if (removedApiError !== undefined)
       return refuse(NodeReason.RemovedApis, `cannot check for removed APIs: ${removedApiError}; you can ${override}`)
     if (removedApiUses.length === 0) return undefined
-    const objects = named(removedApiUses.map((name) => ({ name })))
+
     return refuse(
       NodeReason.RemovedApis,
-      `${target} no longer serves the API version of ${objects}: apply them in a current version, or ${override}`,
+      `${target} no longer serves the API version of ${named(removedApiUses)}: apply them in a current version, or ${override}`,
     )
   },
 ]

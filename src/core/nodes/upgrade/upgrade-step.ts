@@ -6,17 +6,17 @@
  * An upgrade need not change the machine's state or boot ID, so nothing observable shows that one is in progress. The stage is
  * therefore stored in the batch before the provider is called.
  */
+
 import type { BatchNode } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { preflight } from '../limits/preflight.ts'
 import { missingData } from '../limits/problem.ts'
-import { etcdHealthy, holdsEtcd } from '../limits/quorum.ts'
 import type { Member, NodeFacts } from '../model.ts'
 import { releaseNode } from '../run/action.ts'
-import { describeFailure, isPermanent, request } from '../run/machine-step.ts'
-import { drainStep, giveBack, isHeld, markAndCordon, stepOf } from '../run/node-step.ts'
+import { isPermanent, refusedStep, request } from '../run/machine-step.ts'
+import { awaitHealth, drainStep, giveBack, isHeld, markAndCordon, stepOf, uncordon } from '../run/node-step.ts'
 import { isServing, type RunFacts } from '../run/run-facts.ts'
-import { failStep, type MemberWithMachine, type NextStep, type StepView } from '../run/step-view.ts'
+import { type MemberWithMachine, type NextStep, type StepView, withoutSkipping } from '../run/step-view.ts'
 import { isAtVersion, withLeadingV } from './version.ts'
 
 interface UpgradingNode extends MemberWithMachine {
@@ -53,11 +53,10 @@ function releaseAfterFailure(entry: BatchNode, member: Member, version: string):
 
 function nextStep(facts: RunFacts, entry: BatchNode, on: UpgradingNode): NextStep {
   const { member, machine, node, version } = on
-  if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, on)
+  if (entry.upgrade !== 'Cluster' && isAtVersion(member, version)) return verify(facts, member)
   if (entry.upgrade === 'Cluster' && machine.clusterStepDone) return { step: 'Upgrading', change: { upgrade: 'Node' } }
   const { failure } = machine
-  if (failure !== undefined && (isPermanent(failure) || failure.afterAccepting))
-    return failStep(NodeReason.ProviderRefused, describeFailure(failure))
+  if (failure !== undefined && (isPermanent(failure) || failure.afterAccepting)) return refusedStep(failure)
   const preparation = markAndCordon(entry, node) ?? drainStep(facts, member)
   if (entry.upgrade === undefined) return begin(facts, entry, on, preparation)
   return preparation === undefined ? callProvider(facts, entry, on) : afterBeginning(preparation)
@@ -80,10 +79,7 @@ function begin(
 }
 
 /** The provider may be at work, so the node can be neither skipped nor given up with its batch. */
-function afterBeginning({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep {
-  const skipped = preparation.change?.skipped
-  return skipped === undefined ? preparation : failStep(NodeReason.DrainFailed, skipped)
-}
+const afterBeginning = ({ beforeStop: _tooLate, ...preparation }: NextStep): NextStep => withoutSkipping(preparation)
 
 /** The batch was sized to the budget, so the budget holds as long as every node outside the batch serves. */
 function paused(facts: RunFacts): NextStep | undefined {
@@ -103,11 +99,10 @@ function callProvider(facts: RunFacts, entry: BatchNode, { machine, node, versio
   return paused(facts) ?? { waits, ...request('Upgrading', machine, action) }
 }
 
-function verify(facts: RunFacts, { member, node }: UpgradingNode): NextStep {
-  const step = 'Verifying'
-  if (!node.ready) return { step, waits: 'it is not Ready yet' }
-  if (holdsEtcd(facts, member) && !etcdHealthy(facts, () => false)) return { step, waits: 'etcd is not healthy yet' }
-  if (member.type === 'control' && !facts.observed.serving.has(member.name))
-    return { step, waits: 'its API server does not answer yet' }
-  return isHeld(node) ? { step: 'Uncordoning', action: releaseNode(node) } : { step: 'Uncordoning', done: true }
+function verify(facts: RunFacts, member: Member): NextStep {
+  const isSilent = member.type === 'control' && !facts.observed.serving.has(member.name)
+  return (
+    awaitHealth(facts, member, () => false) ??
+    (isSilent ? { step: 'Verifying', waits: 'its API server does not answer yet' } : uncordon(member))
+  )
 }

@@ -1,0 +1,24 @@
+/** The last steps of a node that a rotation or a Scale removes: terminate its machine, then delete its Node. */
+import { omitUndefined } from '../../../base/omit-undefined.ts'
+import type { NodeFacts } from '../model.ts'
+import { type MachineAction, nodeFence } from './action.ts'
+import type { RunFacts } from './run-facts.ts'
+import type { NextStep } from './step-view.ts'
+
+export const terminateMachine = (node: string, machineId: string, shrinkTo?: number): MachineAction =>
+  omitUndefined({ kind: 'TerminateMachine', node, machineId, shrinkTo })
+
+/**
+ * Deletes the Node of a machine that is no longer listed, or returns `ifRunning` while that machine may still run. A provider's
+ * list can be incomplete, and a running kubelet does not register again once its Node is deleted.
+ */
+export function deleteNode(
+  { observed }: RunFacts,
+  node: NodeFacts,
+  machineId: string | undefined,
+  ifRunning: (machineId: string) => NextStep,
+): NextStep {
+  if (machineId !== undefined && node.ready && observed.acceptedTerminations?.has(machineId) === false)
+    return ifRunning(machineId)
+  return { step: 'Terminating', action: { kind: 'DeleteNode', ...nodeFence(node) } }
+}
