@@ -11,6 +11,7 @@ import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { claimsOf, controllerOf, ephemeralClaimsOf, podName } from '../drain/pod.ts'
+import { memoize } from '../memoize.ts'
 import { someOf } from '../some-of.ts'
 import { identifies } from './future-nodes.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
@@ -76,13 +77,7 @@ export function describeOnlyCopies(copies: readonly OnlyCopy[]): string {
 /** By node name. */
 type Locations = ReadonlyMap<string | undefined, readonly Located[]>
 
-const locations = new WeakMap<SchedulingFacts, Locations>()
-
-function locationsOf(facts: SchedulingFacts): Locations {
-  const known = locations.get(facts) ?? locateAll(facts)
-  locations.set(facts, known)
-  return known
-}
+const locationsOf = memoize(locateAll)
 
 function locateAll(facts: SchedulingFacts): Locations {
   const byNode = new Map<string | undefined, Located[]>()

@@ -5,6 +5,7 @@ import type { CsiNode, PersistentVolume } from '../../api/builtin/storage.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { isFinished } from '../drain/pod.ts'
+import { memoize } from '../memoize.ts'
 import type { PlacementNode, SchedulingFacts } from './model.ts'
 import { PodIndex } from './pod-index.ts'
 import { type Amounts, addQuantities, requestsOf } from './requests.ts'
@@ -188,11 +189,5 @@ export function tally(counts: Map<string, number>, key: string | undefined, chan
   else counts.set(key, count)
 }
 
-const snapshots = new WeakMap<SnapshotFacts, Snapshot>()
-
 /** Built once for each observation, however many questions a planner asks. */
-export function snapshotOf(facts: SnapshotFacts): Snapshot {
-  const snapshot = snapshots.get(facts) ?? new Snapshot(facts)
-  snapshots.set(facts, snapshot)
-  return snapshot
-}
+export const snapshotOf = memoize((facts: SnapshotFacts) => new Snapshot(facts))

@@ -9,6 +9,7 @@ import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { controllerOf, isFinished, isTerminating, podName } from '../../drain/pod.ts'
+import { memoize } from '../../memoize.ts'
 import type { SchedulingFacts } from '../../placement/model.ts'
 import { judgePod, schedulingFailureOf } from '../../placement/pending-pods.ts'
 import { someOf } from '../../some-of.ts'
@@ -46,8 +47,16 @@ const failureOf = ({ status }: TrimmedPod): string | undefined =>
     .map(({ state }) => state?.waiting?.reason)
     .find((reason) => FAILURES.has(reason))
 
-const byController = ({ observed }: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
-  Map.groupBy((observed.scheduling?.pods ?? []).filter(matches), (pod) => controllerOf(pod)?.uid)
+/** The rules below concern only pods that are not simply Ready on a node. One scan of each observation finds them. */
+const unsettledIn = memoize(({ pods }: SchedulingFacts) =>
+  pods.filter((pod) => !pod.spec?.nodeName || isTerminating(pod) || !hasReadyCondition(pod)),
+)
+
+const unsettledPods = ({ observed: { scheduling } }: RunFacts): readonly TrimmedPod[] =>
+  scheduling === undefined ? [] : unsettledIn(scheduling)
+
+const byController = (facts: RunFacts, matches: (pod: TrimmedPod) => boolean) =>
+  Map.groupBy(unsettledPods(facts).filter(matches), (pod) => controllerOf(pod)?.uid)
 
 /** Turns a step that would evict pods of controllers that are not stored yet into the write that stores them. */
 export function recordBeforeEvicting(facts: RunFacts, step: Step): Step {
@@ -92,17 +101,16 @@ export const hasDisplacedPods = (facts: RunFacts): boolean =>
   facts.batch !== undefined && displacedPods(facts).length > 0
 
 /** Pods that the running batch evicted are still shutting down. */
-export function isEvicting({ observed, holder, entries }: RunFacts): boolean {
+export function isEvicting(facts: RunFacts): boolean {
+  const { holder, entries } = facts
   const evicted = new Set<string | undefined>(holder.evicted?.map(({ uid }) => uid))
-  return (observed.scheduling?.pods ?? []).some(
+  return unsettledPods(facts).some(
     (pod) => isTerminating(pod) && entries.has(pod.spec?.nodeName ?? '') && evicted.has(controllerOf(pod)?.uid),
   )
 }
 
 /** Nothing that the operation does would give such a pod a node. */
-function isBehindForeignCordon({ byName }: RunFacts, scheduling: SchedulingFacts, pod: TrimmedPod): boolean {
-  const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
-  const uncordoned = new Set(cordoned.filter((name) => byName.get(name)?.node?.cordon !== 'ours'))
+function isBehindForeignCordon(scheduling: SchedulingFacts, uncordoned: ReadonlySet<string>, pod: TrimmedPod): boolean {
   return (
     uncordoned.size > 0 &&
     judgePod(scheduling, pod).verdict === 'DoesNotFit' &&
@@ -135,8 +143,10 @@ export function pendingProblem(facts: RunFacts, leaving: readonly string[] = [])
   if (scheduling === undefined || overridesOf(facts.observed).allowPendingPods) return undefined
   const later = leaving.length === 0 ? undefined : withoutNodes(scheduling, leaving)
   const givenUp = podsGivenUp(facts.observed)
+  const cordoned = scheduling.nodes.filter(({ spec }) => spec?.unschedulable).map(({ metadata }) => metadata.name)
+  const foreign = new Set(cordoned.filter((name) => facts.byName.get(name)?.node?.cordon !== 'ours'))
   const pods = displacedPods(facts)
-    .filter((pod) => !givenUp.has(podName(pod)) && !isBehindForeignCordon(facts, scheduling, pod))
+    .filter((pod) => !givenUp.has(podName(pod)) && !isBehindForeignCordon(scheduling, foreign, pod))
     .filter((pod) => later === undefined || !waitsForRemoval(scheduling, later, pod))
   if (pods.length === 0) return undefined
   const [why = 'the scheduler has not placed them yet'] = pods.flatMap((pod) => schedulingFailureOf(pod) ?? [])

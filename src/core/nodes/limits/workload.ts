@@ -8,7 +8,12 @@ import { controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
-export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly TrimmedPod[]): WorkloadFacts {
+/** Controllers matter only for the nodes of a batch. For all nodes of a large cluster, they would be megabytes in every pass. */
+export function workloadOf(
+  { order, drain }: ManagedClusterSpec,
+  pods: readonly TrimmedPod[],
+  isInBatch = true,
+): WorkloadFacts {
   // Daemons run on every node, so they say nothing about this one.
   const moved = pods.filter((pod) => !isFinished(pod) && !isMirror(pod) && controllerOf(pod)?.kind !== 'DaemonSet')
   const runsTier = (entry: string): boolean => {
@@ -19,7 +24,7 @@ export function workloadOf({ order, drain }: ManagedClusterSpec, pods: readonly 
     longJobs: moved.filter((pod) => isLongJob(pod, drain.waitCompleted?.matchLabels)).map(podName),
     tier: order.findLastIndex(runsTier) + 1,
     stateful: moved.some((pod) => servedClaims(pod).length > 0),
-    controllers: moved.flatMap((pod) => controllerOf(pod)?.uid ?? []),
+    controllers: isInBatch ? moved.flatMap((pod) => controllerOf(pod)?.uid ?? []) : [],
     protectedPods: protectedPods(pods),
   }
 }
