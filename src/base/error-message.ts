@@ -2,3 +2,5 @@
 export function errorMessage(error: unknown): string {
   return error instanceof Error ? error.message : String(error)
 }
+
+export const toError = (error: unknown): Error => (error instanceof Error ? error : new Error(String(error)))

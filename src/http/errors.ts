@@ -42,6 +42,9 @@ export class ApiError extends Error {
   }
 }
 
+export const invalidRequest = (field: string, detail: string): ApiError =>
+  new ApiError('invalid_request', { detail, field })
+
 /** Converts a refusal from src/core. */
 export const toApiError = ({ reason, ...details }: ApiErrorDetails & { readonly reason: ApiErrorReason }): ApiError =>
   new ApiError(reason, details)
@@ -55,10 +58,5 @@ export interface ErrorBody {
 
 export function errorBody(error: ApiError): ErrorBody {
   const { detail, field } = error.details
-  return omitUndefined({
-    error: error.message,
-    detail,
-    reason: error.reason,
-    field,
-  })
+  return omitUndefined({ error: error.message, detail, reason: error.reason, field })
 }

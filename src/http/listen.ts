@@ -8,6 +8,7 @@ import { createServer as createHttpsServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { createSecureContext } from 'node:tls'
 import type { FastifyInstance } from 'fastify'
+import { toError } from '../base/error-message.ts'
 import { readThroughStream } from '../base/read-through-stream.ts'
 import { answerClientErrors, refuseLongUrl } from './server/client-error.ts'
 import type { ServingTls } from './serving-tls.ts'
@@ -115,7 +116,7 @@ function withConnect(app: FastifyInstance): RequestListener {
     if (route === undefined)
       return (incoming.url ?? '').length > LONGEST_URL ? refuseLongUrl(outgoing) : app.routing(incoming, outgoing)
     // The proxy handles expected errors itself. Anything else is a bug, which must not leak the socket.
-    app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(asError(error)))
+    app.connectProxy.handle(route, incoming, outgoing).catch((error: unknown) => outgoing.destroy(toError(error)))
   }
 }
 
@@ -125,7 +126,7 @@ function acceptUpgrades(app: FastifyInstance, server: Server): void {
     if (route !== undefined) {
       app.connectProxy
         .handleUpgrade(route, incoming, socket, head)
-        .catch((error: unknown) => socket.destroy(asError(error)))
+        .catch((error: unknown) => socket.destroy(toError(error)))
     } else {
       socket.end('HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\nconnection: close\r\n\r\n')
     }
@@ -165,8 +166,4 @@ function urlOf(scheme: 'http' | 'https', server: Server): string {
   // No certificate covers a wildcard address.
   const address = { '0.0.0.0': '127.0.0.1', '::': '::1' }[bound] ?? bound
   return `${scheme}://${family === 'IPv6' ? `[${address}]` : address}:${port}`
-}
-
-function asError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

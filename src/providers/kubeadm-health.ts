@@ -5,8 +5,10 @@
  * asked directly, through the pod proxy. With stacked etcd it talks only to the member on its own node, which makes its `/readyz`
  * a live check of that member. Members of etcd that have no Node are not seen.
  */
+
 import type { Node } from '../api/builtin/node.ts'
 import { hasReadyCondition, isControlNode } from '../api/node-facts.ts'
+import { omitUndefined } from '../base/omit-undefined.ts'
 import { isKubeError } from '../kube/errors.ts'
 import type { ClusterApi, ClusterPod, ClusterTarget, EtcdHealth, EtcdMember } from './provider.ts'
 import { withClusterApi } from './with-cluster-api.ts'
@@ -28,6 +30,16 @@ export const kubeadmEtcdHealth = (cluster: ClusterTarget): Promise<EtcdHealth> =
     })
     return { members: await Promise.all(members) }
   })
+
+/** Replaces the node names in a result of `kubeadmEtcdHealth` with a provider's own machine IDs. */
+export function withMachineIds(
+  { members }: EtcdHealth,
+  idsByNode: ReadonlyMap<string | undefined, string | undefined>,
+): EtcdHealth {
+  return {
+    members: members.map((member) => omitUndefined<EtcdMember>({ ...member, machineId: idsByNode.get(member.name) })),
+  }
+}
 
 export async function kubeadmServes({ api }: ClusterTarget, nodeName: string | undefined): Promise<boolean> {
   const node = api?.nodes.list().find(({ metadata }) => metadata.name === nodeName)

@@ -1,8 +1,16 @@
 /** Reads a provider's credentials, and reports failures as ProviderErrors. */
+
 import type { KubeClient } from '../kube/client/client.ts'
+import type { Clock } from '../kube/clock.ts'
 import { readClusterSecret, UnusableSecret } from '../kube/cluster-secret.ts'
 import { isKubeError } from '../kube/errors.ts'
 import { type ClusterTarget, ProviderError } from './provider.ts'
+
+export interface ProviderDeps {
+  /** The client of the host cluster, which holds the Secrets. */
+  readonly client: KubeClient
+  readonly clock: Clock
+}
 
 type Cluster = Pick<ClusterTarget, 'namespace' | 'name'>
 

@@ -22,15 +22,6 @@ export function responseParser<S extends TSchema>(
   }
 }
 
-/** Undefined if it is not JSON. */
-export function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
-
 /** For outside text, which ends up in statuses and on terminals. */
 export const oneLine = (text: string): string =>
   text

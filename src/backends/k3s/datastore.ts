@@ -1,6 +1,6 @@
 /** A PostgreSQL database and login role for each member of a pool with `backend.datastore`. */
 
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Sql } from 'postgres'
 import { SECRETS } from '../../api/builtin/core.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -14,7 +14,7 @@ const TIMEOUT_SECONDS = 10
 
 /** At most 63 bytes. The UID keeps apart members of the same name whose operators share a server. */
 export function databaseName({ name, uid }: Pick<MemberTarget, 'name' | 'uid'>): string {
-  const suffix = createHash('sha256').update(uid).digest('hex').slice(0, 12)
+  const suffix = hash('sha256', uid).slice(0, 12)
   return `k3s_${name.replace(/[^a-z0-9]/g, '_').slice(0, 46)}_${suffix}`
 }
 

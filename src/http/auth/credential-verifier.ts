@@ -17,3 +17,8 @@ export interface CredentialVerifier {
   /** Describes what the policy lacks for this method, if anything. */
   missing?(policy: AccessPolicy): string | undefined
 }
+
+/** The token of `Authorization: Bearer <token>`; `undefined` for any other header. The scheme is case-insensitive. */
+export function bearerOf(authorization: string | undefined): string | undefined {
+  return /^bearer +(\S+) *$/i.exec(authorization ?? '')?.[1]
+}

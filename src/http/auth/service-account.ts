@@ -2,18 +2,17 @@
  * `auth.serviceAccount`: a ServiceAccount token, verified by a TokenReview on the host. It must carry one of Kobe's
  * audiences, so that tokens for the API server do not work here and tokens for Kobe do not work there.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { decodeJwt } from 'jose'
+import { LRUCache } from 'lru-cache'
 import type { AccessPolicy, ServiceAccountAuth } from '../../api/v1alpha1/access-policy.ts'
 import type { Proof } from '../../core/access/principal.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
-import { bearerOf } from './bearer.ts'
-import type { CredentialVerifier } from './credential-verifier.ts'
+import { bearerOf, type CredentialVerifier } from './credential-verifier.ts'
 
 /** How long a review is cached, and so how long a deleted ServiceAccount or pod keeps access. */
 const CACHE_MS = 10_000
-/** Cache size; the oldest entries are evicted first. */
 const CACHE_ENTRIES = 1024
 const REVIEWS = '/apis/authentication.k8s.io/v1/tokenreviews'
 
@@ -32,20 +31,15 @@ interface ServiceAccountDeps {
 }
 
 export function createServiceAccountVerifier({ client, clock }: ServiceAccountDeps): CredentialVerifier {
-  const remembered = new Map<string, CachedReview>()
+  const remembered = new LRUCache<string, CachedReview>({ max: CACHE_ENTRIES })
   const review = (token: string, audiences: readonly string[]): Promise<Review> => {
-    const key = createHash('sha256')
-      .update(JSON.stringify([token, audiences]))
-      .digest('hex')
+    const key = hash('sha256', JSON.stringify([token, audiences]))
     const known = remembered.get(key)
     if (known !== undefined && clock.monotonic() < known.until) return known.review
     const asked = askForReview(client, token, audiences)
-    remembered.delete(key)
     remembered.set(key, { review: asked, until: clock.monotonic() + CACHE_MS })
     // Do not cache failures.
     asked.catch(() => remembered.delete(key))
-    const [oldest] = remembered.keys()
-    if (remembered.size > CACHE_ENTRIES && oldest !== undefined) remembered.delete(oldest)
     return asked
   }
   return {

@@ -1,11 +1,10 @@
 /** `auth.token`: a static token in a Secret. It is read from the cache on each request, so a rotation applies immediately. */
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { hash, timingSafeEqual } from 'node:crypto'
 import type { Secret } from '../../api/builtin/core.ts'
 import type { AccessPolicy } from '../../api/v1alpha1/access-policy.ts'
 import { POLICY_TOKEN_KEY } from '../../api/v1alpha1/labels.ts'
 import { secretText } from '../../kube/secret-data.ts'
-import { bearerOf } from './bearer.ts'
-import type { CredentialVerifier } from './credential-verifier.ts'
+import { bearerOf, type CredentialVerifier } from './credential-verifier.ts'
 
 export type SecretReader = (name: string) => Secret | undefined
 
@@ -42,10 +41,6 @@ export function credentialText(
 
 /** In constant time. An empty secret matches nothing. */
 export function matchesSecret(presented: string, expected: string | undefined): boolean {
-  const same = timingSafeEqual(sha256(presented), sha256(expected ?? ''))
+  const same = timingSafeEqual(hash('sha256', presented, 'buffer'), hash('sha256', expected ?? '', 'buffer'))
   return same && expected !== undefined && expected !== ''
-}
-
-function sha256(text: string): Buffer {
-  return createHash('sha256').update(text).digest()
 }

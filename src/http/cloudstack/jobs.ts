@@ -2,7 +2,7 @@
  * Async jobs, which need no storage of their own, so any replica answers for them after any restart. The ID of a job is the UID of
  * its NodeOperation. A request that was complete when it was answered gets an ID derived from its cluster and command.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OPERATION_TYPES, type OperationType } from '../../api/v1alpha1/node-phases.ts'
@@ -19,7 +19,7 @@ const PENDING = { jobstatus: 0, jobresultcode: 0 }
 const VERBS: Partial<Record<OperationType, string>> = { Rollout: 'Update', Destroy: 'Delete' }
 
 export function completedJob({ metadata }: ManagedCluster, type: OperationType): { readonly jobid: string } {
-  const hex = createHash('sha256').update(`${metadata.uid} ${type}`).digest('hex')
+  const hex = hash('sha256', `${metadata.uid} ${type}`)
   return { jobid: hex.replace(/^(.{8})(.{4})(.{3})(.{3})(.{12}).*/, '$1-$2-4$3-8$4-$5') }
 }
 

@@ -1,5 +1,7 @@
 /** `/client/api`: CloudStack's cluster API over the managed clusters. `listApis` describes it, not the OpenAPI document. */
+
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { isRecord } from '../../base/is-record.ts'
 import { parameter } from '../auth/cloudstack-keys.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { ApiError } from '../errors.ts'
@@ -7,7 +9,6 @@ import { reportError } from '../server/error-handler.ts'
 import { COMMANDS } from './commands.ts'
 import { errorResponse } from './errors.ts'
 import { CommandParameters } from './parameters.ts'
-import { renderXml } from './xml.ts'
 
 /** The body holds the credential, so it is read from anybody. */
 const MAX_BODY_BYTES = 64 * 1024
@@ -57,3 +58,16 @@ function send(reply: FastifyReply, received: URLSearchParams, body: object): Fas
   if (parameter(received, 'response')?.toLowerCase() === 'json') return reply.send({ [key]: body })
   return reply.type('text/xml; charset=utf-8').send(renderXml(key, body))
 }
+
+/** Renders CloudStack's default response format, in which a list repeats its element. */
+const renderXml = (root: string, body: object): string =>
+  `<?xml version="1.0" encoding="UTF-8"?>${element([root, body])}`
+
+function element([name, value]: readonly [string, unknown]): string {
+  if (value === undefined) return ''
+  if (Array.isArray(value)) return value.map((item) => element([name, item])).join('')
+  return `<${name}>${isRecord(value) ? Object.entries(value).map(element).join('') : escaped(String(value))}</${name}>`
+}
+
+const escaped = (text: string): string =>
+  text.replace(/[\p{Cc}\ufffe\uffff]/gu, ' ').replace(/[<>&]/g, (char) => `&#${char.charCodeAt(0)};`)

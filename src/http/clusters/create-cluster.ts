@@ -19,15 +19,15 @@ import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch } from '../../kube/fenced-patch.ts'
 import { encodeSecretData } from '../../kube/secret-data.ts'
 import { requireAuthority, requireVerbs } from '../auth/cluster-access.ts'
-import { ApiError } from '../errors.ts'
+import { ApiError, invalidRequest } from '../errors.ts'
 import { DNS_LABEL } from '../leases/lease-request.ts'
+import { refusedByServer } from '../server/error-handler.ts'
 import { readObject } from '../server/read-object.ts'
-import { refusedByServer } from '../server/refused-by-server.ts'
 import { type CreateClusterBody, SPEC_FIELD_NAMES } from './cluster-schema.ts'
 import type { ClusterServices } from './cluster-services.ts'
 import { isHttpsUrl, refuseKubeconfig } from './kubeconfig-check.ts'
 import { providerSecrets } from './provider-secrets.ts'
-import { invalid, webhookCredentials } from './webhook-credentials.ts'
+import { webhookCredentials } from './webhook-credentials.ts'
 
 type Stores = Pick<ClusterServices, 'deps' | 'clusters'>
 
@@ -44,7 +44,7 @@ export async function createCluster(
   const { deps } = services
   requireVerbs(principal, body.name, 'create')
   if (!DNS_LABEL.test(body.name))
-    throw invalid('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
+    throw invalidRequest('name', `name '${body.name.slice(0, 80)}' is not a DNS label: 1 to 63 of a-z, 0-9 and '-'`)
   // This precedes every read of a Secret, so that no answer reveals which ones exist.
   const named = decidedFields({ ...body, ...parsedUpload(body) })
   requireAuthority(principal, body.name, named)
@@ -59,7 +59,7 @@ export async function createCluster(
   refuseUnknownProviderFields(cluster)
   const { type } = cluster.spec.provider
   if (!deps.providerTypes.includes(type))
-    throw invalid('provider.type', unavailableMessage('provider', type, deps.providerTypes))
+    throw invalidRequest('provider.type', unavailableMessage('provider', type, deps.providerTypes))
   await refuseReservedSecrets(services, named)
   await checkConnection(services, body)
   await checkProviderSecrets(services, cluster, secretName)
@@ -122,7 +122,7 @@ function parseCluster({ deps }: Stores, body: CreateClusterBody, secretName: str
   const [first] = parsed.errors
   const field = (first?.field ?? '').replace(/^spec\./, '')
   const shown = parsed.errors.slice(0, MOST_ERRORS)
-  throw invalid(field, shown.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
+  throw invalidRequest(field, shown.map((one) => `${one.field.replace(/^spec\./, '')} ${one.message}`).join('; '))
 }
 
 /** The API server would drop a misspelt `command`, and the default one would run on the nodes. */
@@ -132,7 +132,7 @@ function refuseUnknownProviderFields(cluster: ManagedCluster): void {
   const unknown = strict.ok ? undefined : strict.errors.find(({ field }) => field.startsWith('spec.provider.'))
   if (unknown === undefined) return
   const field = unknown.field.slice('spec.'.length)
-  throw invalid(field, `${field} ${unknown.message}`)
+  throw invalidRequest(field, `${field} ${unknown.message}`)
 }
 
 /** Drops unknown fields, which the `Warning` header has already reported. */
@@ -156,13 +156,13 @@ async function checkConnection(services: Stores, body: CreateClusterBody): Promi
   const { kubeconfig, kubeconfigSecret, inCluster, endpoints = [] } = body
   const plain = endpoints.findIndex((endpoint) => !isHttpsUrl(endpoint))
   if (plain >= 0)
-    throw invalid(
+    throw invalidRequest(
       `endpoints[${plain}]`,
       `endpoints[${plain}] must be an https:// URL: it gets the credentials of the kubeconfig`,
     )
   const ways = [kubeconfig !== undefined, kubeconfigSecret !== undefined, inCluster === true].filter(Boolean)
   if (ways.length !== 1)
-    throw invalid('kubeconfig', 'set exactly one of kubeconfig, kubeconfigSecret and inCluster: true')
+    throw invalidRequest('kubeconfig', 'set exactly one of kubeconfig, kubeconfigSecret and inCluster: true')
   if (kubeconfigSecret !== undefined) requireSafe(await kubeconfigIn(services, kubeconfigSecret), 'kubeconfigSecret')
 }
 
@@ -183,7 +183,7 @@ async function kubeconfigIn(services: Stores, name: string): Promise<string> {
 async function checkProviderSecrets(services: Stores, { spec }: ManagedCluster, ownSecret: string): Promise<void> {
   for (const { field, name, key } of providerSecrets(spec)) {
     if (name !== ownSecret && (await readUserSecret(services, name, key)) === undefined)
-      throw invalid(`provider.${field}`, noSuchSecret(name, key))
+      throw invalidRequest(`provider.${field}`, noSuchSecret(name, key))
   }
 }
 
@@ -218,9 +218,8 @@ async function setSecretOwner({ deps }: Stores, secret: Secret, { metadata }: Ma
 }
 
 async function drop({ deps }: Stores, secret: Secret): Promise<void> {
-  const { uid } = secret.metadata
   try {
-    await deps.client.delete(SECRETS, refOf(secret), uid === undefined ? {} : { uid })
+    await deps.client.delete(SECRETS, refOf(secret), { uid: secret.metadata.uid })
   } catch (error) {
     deps.log.error(
       { Secret: secret.metadata.name, err: error },

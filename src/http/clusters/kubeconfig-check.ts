@@ -1,5 +1,7 @@
 /** Validates an uploaded kubeconfig. The operator will use it, so it must be self-contained: no programs and no file paths. */
+
 import { Lexer } from 'yaml'
+import { isRecord } from '../../base/is-record.ts'
 import { KubeconfigError } from '../../kube/client/connection.ts'
 import { kubeconfigConnection, parseKubeconfig } from '../../kube/client/kubeconfig.ts'
 import { systemClock } from '../../kube/clock.ts'
@@ -65,8 +67,7 @@ function refusedFields(list: 'users' | 'clusters', fields: Readonly<Record<strin
     .map(([name, why]) => `${list}[].${PARTS[list]}.${name} is refused: ${why}`)
 }
 
-const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) ? { ...value } : {}
+const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> => (isRecord(value) ? value : {})
 
 const entriesOf = (value: unknown): Readonly<Record<string, unknown>>[] =>
   Array.isArray(value) ? value.map(fieldsOf) : []

@@ -1,9 +1,10 @@
 /** The Secrets that a provider block refers to. */
+
 import { AWS_SECRET_KEYS, type AwsSettings, awsSettingsProblem } from '../../api/v1alpha1/aws-settings.ts'
 import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1/cloudstack-settings.ts'
 import type { ManagedClusterSpec } from '../../api/v1alpha1/managed-cluster.ts'
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
-import { invalid } from './webhook-credentials.ts'
+import { invalidRequest } from '../errors.ts'
 
 export interface SecretUse {
   /** Below `provider`. */
@@ -21,7 +22,7 @@ export function providerSecrets(spec: ManagedClusterSpec): SecretUse[] {
   const { type, webhook, cloudstack } = spec.provider
   if (type === 'awsAutoScaling') return awsSecrets(parseAwsSettings(spec))
   if (type === 'cloudstack')
-    return cloudStackSecrets(parseCloudStackSettings(cloudstack, (why) => invalid('provider.cloudstack', why)))
+    return cloudStackSecrets(parseCloudStackSettings(cloudstack, (why) => invalidRequest('provider.cloudstack', why)))
   return [...uses('webhook.secretRef', webhook?.secretRef), ...uses('webhook.caSecretRef', webhook?.caSecretRef)]
 }
 
@@ -43,11 +44,11 @@ const awsSecrets = ({ credentialsSecretRef }: AwsSettings): SecretUse[] =>
 
 function parseAwsSettings({ provider, nodeGroups }: ManagedClusterSpec): AwsSettings {
   const problem = awsSettingsProblem(provider.awsAutoScaling)
-  if (problem !== undefined) throw invalid(problem.field, problem.message)
+  if (problem !== undefined) throw invalidRequest(problem.field, problem.message)
   const settings = provider.awsAutoScaling as AwsSettings
   const stray = Object.keys(settings.groupNames).find((group) => !nodeGroups.some(({ name }) => name === group))
   if (stray === undefined) return settings
-  throw invalid(
+  throw invalidRequest(
     'provider.awsAutoScaling.groupNames',
     `there is no node group ${stray.slice(0, 80)}: add it (--group NAME=worker)`,
   )

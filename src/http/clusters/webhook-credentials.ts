@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto'
 import { parseWebhookSecret, WEBHOOK_SECRET_FORMAT } from '../../api/v1alpha1/provider-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
-import { ApiError } from '../errors.ts'
+import { invalidRequest } from '../errors.ts'
 import type { CreateClusterBody } from './cluster-schema.ts'
 
 const CREDENTIALS = [
@@ -22,8 +22,6 @@ const CREDENTIALS = [
   },
 ] as const
 
-export const invalid = (field: string, detail: string): ApiError => new ApiError('invalid_request', { detail, field })
-
 /** The entries for the Secret `secretName`, and the provider that refers to them. @throws ApiError */
 export function webhookCredentials(body: CreateClusterBody, secretName: string) {
   const entries: Record<string, string> = {}
@@ -32,8 +30,8 @@ export function webhookCredentials(body: CreateClusterBody, secretName: string) 
   for (const { field, ref, key, isValid, format } of CREDENTIALS) {
     const text = body[field]
     if (text === undefined) continue
-    if (provider.type !== 'webhook') throw invalid(field, `${field} is only for provider webhook`)
-    if (!isValid(text)) throw invalid(field, `${field} must be ${format}`)
+    if (provider.type !== 'webhook') throw invalidRequest(field, `${field} is only for provider webhook`)
+    if (!isValid(text)) throw invalidRequest(field, `${field} must be ${format}`)
     entries[key] = text
     webhook[ref] = { name: secretName, key }
   }
@@ -45,7 +43,7 @@ export function webhookCredentials(body: CreateClusterBody, secretName: string) 
 
 function requireSecret(webhook: Record<string, unknown>): Record<string, unknown> {
   if (webhook['secretRef'] !== undefined) return webhook
-  throw invalid(
+  throw invalidRequest(
     'webhookSecret',
     'provider webhook needs a signing secret: webhookSecret (--webhook-secret-file) or provider.webhook.secretRef',
   )

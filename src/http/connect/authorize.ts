@@ -4,12 +4,12 @@
  * get the same answer; only the holder of a lease is told what state it is in.
  */
 
-import { createHash, timingSafeEqual } from 'node:crypto'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import { usableUntil } from '../../core/lease/lease-state.ts'
 import { endedByOperator, whyNotReady } from '../../core/lease/trouble.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { matchesSecret } from '../auth/static-token.ts'
 import type { ConnectTokens } from '../leases/connect-token.ts'
 import type { LeaseAccess } from '../leases/lease-access.ts'
 import type { LeaseStore } from '../leases/lease-store.ts'
@@ -84,7 +84,7 @@ async function admit(deps: AuthorizeDeps, lease: ClusterLease, token: string): P
   const expected = await deps.tokens.find(lease)
   const ended = expected === undefined ? await revokedOn(deps, lease, token) : undefined
   if (ended !== undefined) throw new ConnectError(unusableRefusal(ended))
-  if (!equals(token, expected)) return await asServiceAccount(deps, lease, token)
+  if (!matchesSecret(token, expected)) return await asServiceAccount(deps, lease, token)
   const current = await deps.store.recheck(lease)
   if (usableUntil(current, deps.clock.now()) === undefined) throw new ConnectError(unusableRefusal(current))
   const access = await asAdministrator(deps, current)
@@ -145,13 +145,4 @@ function withCause({ store, clock }: AuthorizeDeps, leaseName: string, refusal: 
     return endedByOperator(lease) ? { ...refusal, status: 410, message: unusableRefusal(lease).message } : refusal
   const outage = refusal.status === 502 || refusal.status === 504 ? whyNotReady(lease) : undefined
   return outage === undefined ? refusal : { ...refusal, message: `${refusal.message} The ${outage.message}` }
-}
-
-function equals(presented: string, expected: string | undefined): boolean {
-  const same = timingSafeEqual(sha256(presented), sha256(expected ?? ''))
-  return same && expected !== undefined
-}
-
-function sha256(text: string): Buffer {
-  return createHash('sha256').update(text).digest()
 }

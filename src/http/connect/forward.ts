@@ -1,8 +1,10 @@
 /** Proxies one ordinary request, streaming both directions without buffering or decoding. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { request as httpsRequest } from 'node:https'
 import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
+import { toError } from '../../base/error-message.ts'
 import { type Guest, requestOptions } from './guest.ts'
 import { requestHeaders, responseHeaders, valuesOf } from './headers.ts'
 import { ConnectError, type ConnectErrorReason } from './status-body.ts'
@@ -100,8 +102,4 @@ export function unreachable(cause: unknown, reason: ConnectErrorReason): Connect
     { status: 502, message: `Failed to reach the leased cluster${code}.`, outcome: 'backend_error', reason },
     cause,
   )
-}
-
-function toError(error: unknown): Error {
-  return error instanceof Error ? error : new Error(String(error))
 }

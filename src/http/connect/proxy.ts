@@ -16,10 +16,9 @@ import type { Authorize, AuthorizedAccess } from './authorize.ts'
 import { forward } from './forward.ts'
 import type { Guests } from './guest.ts'
 import type { TakePlace } from './places.ts'
-import { refusalOf } from './refusal.ts'
 import { type ConnectRoute, routeOf } from './route.ts'
 import type { ConnectSessions } from './sessions.ts'
-import { ConnectError, type Refusal, rawRefusal, refusalHeaders, statusBody } from './status-body.ts'
+import { ConnectError, type Refusal, rawRefusal, refusalHeaders, refusalOf, statusBody } from './status-body.ts'
 import { tunnel } from './upgrade.ts'
 
 export interface ConnectProxy {

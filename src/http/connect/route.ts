@@ -3,7 +3,7 @@
  * and several client libraries drop the path of a server URL. Their requests are recognised by the token.
  */
 import type { IncomingMessage } from 'node:http'
-import { bearerOf } from '../auth/bearer.ts'
+import { bearerOf } from '../auth/credential-verifier.ts'
 import { subprotocolToken } from './headers.ts'
 
 export interface ConnectRoute {

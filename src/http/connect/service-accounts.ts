@@ -1,9 +1,12 @@
 /** What a leased cluster says about the tokens of its ServiceAccounts. Its answers are a tenant's input: bounded in size and time. */
+
 import { hash } from 'node:crypto'
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { request } from 'node:https'
+import { LRUCache } from 'lru-cache'
 import { isRecord } from '../../base/is-record.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { unreachable } from './forward.ts'
 import { type Guest, requestOptions } from './guest.ts'
@@ -31,21 +34,24 @@ const MAX_ANSWER_BYTES = 1 << 16
 export function keyIdOf(token: string): string | undefined {
   const header = token.length > MAX_TOKEN_LENGTH ? undefined : /^([\w-]+)\.[\w-]+\.[\w-]+$/.exec(token)?.[1]
   if (header === undefined) return undefined
-  const kid = member(parseJson(Buffer.from(header, 'base64url')), 'kid')
+  const kid = member(parseJson(Buffer.from(header, 'base64url').toString()), 'kid')
   return typeof kid === 'string' ? kid : undefined
 }
 
 interface GuestState {
   /** Both by the digest of the token. */
   readonly pending: Map<string, Promise<string | undefined>>
-  readonly accepted: Map<string, { readonly user: string; readonly until: number }>
+  readonly accepted: LRUCache<string, { readonly user: string; readonly until: number }>
   keys?: { readonly ids: Promise<readonly unknown[]>; until: number }
 }
 
 export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceAccounts {
   const states = new WeakMap<Guest, GuestState>()
   const stateOf = (guest: Guest): GuestState => {
-    const state = states.get(guest) ?? { pending: new Map(), accepted: new Map() }
+    const state: GuestState = states.get(guest) ?? {
+      pending: new Map(),
+      accepted: new LRUCache({ max: MAX_ACCEPTED_TOKENS }),
+    }
     states.set(guest, state)
     return state
   }
@@ -56,7 +62,6 @@ export function createServiceAccounts(clock: Clock, timeoutMs: number): ServiceA
       const cached = accepted.get(digest)
       if (cached !== undefined && cached.until > clock.monotonic()) return cached.user
       const user = await (pending.get(digest) ?? track(pending, digest, () => reviewToken(guest, token, timeoutMs)))
-      if (accepted.size >= MAX_ACCEPTED_TOKENS) accepted.clear()
       if (user !== undefined) accepted.set(digest, { user, until: clock.monotonic() + REVIEW_TTL_MS })
       return user
     },
@@ -107,7 +112,7 @@ async function ask(guest: Guest, path: string, timeoutMs: number, body?: object)
     upstream.on('error', (error) => response?.destroy(error))
     const content = await readBounded(response ?? [])
     if ((response?.statusCode ?? 500) >= 300) throw new Error(`${path} answered ${response?.statusCode}`)
-    return parseJson(content)
+    return parseJson(content.toString())
   } catch (error) {
     throw unreachable(error, 'upstream_response')
   }
@@ -120,15 +125,6 @@ async function readBounded(body: AsyncIterable<Buffer> | Iterable<Buffer>): Prom
     if (content.length > MAX_ANSWER_BYTES) throw new Error(`the answer is longer than ${MAX_ANSWER_BYTES} bytes`)
   }
   return content
-}
-
-function parseJson(content: Buffer): unknown {
-  try {
-    return JSON.parse(content.toString())
-  } catch {
-    // The error would quote the text, which may hold the token.
-    return undefined
-  }
 }
 
 const member = (value: unknown, key: string): unknown => (isRecord(value) ? value[key] : undefined)

@@ -1,5 +1,7 @@
 /** Refusals of the proxy, as the Kubernetes `Status` that kubectl knows how to print. */
+
 import { STATUS_CODES } from 'node:http'
+import { isKubeError } from '../../kube/errors.ts'
 
 /** Outcome label of `kobe_connect_proxy_request_outcome_total`. */
 export const CONNECT_OUTCOMES = [
@@ -101,4 +103,14 @@ export function rawRefusal(refusal: Refusal, requestId: string): string {
   const headers = { ...refusalHeaders(refusal, requestId, body), connection: 'close' }
   const lines = Object.entries(headers).map(([name, value]) => `${name}: ${value}`)
   return [`HTTP/1.1 ${refusal.status} ${STATUS_CODES[refusal.status] ?? ''}`, ...lines, '', body].join('\r\n')
+}
+
+/** Maps any failure of the proxy to a response. Unexpected errors reveal nothing about their cause. */
+export function refusalOf(error: unknown): Refusal {
+  if (error instanceof ConnectError) return error.refusal
+  if (isKubeError(error)) {
+    const message = 'the operator cannot read the lease right now; try again in a moment'
+    return { status: 503, message, outcome: 'backend_error', reason: 'lease_lookup', retryAfterSeconds: 1 }
+  }
+  return { status: 500, message: 'internal error in the proxy', outcome: 'backend_error', reason: 'other' }
 }

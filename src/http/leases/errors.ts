@@ -1,4 +1,4 @@
-import { define } from '../server/define-error.ts'
+import { define } from '../server/errors.ts'
 
 export const LEASE_ERRORS = {
   invalid_alias: define(

@@ -18,7 +18,7 @@ import { isKubeError } from '../../kube/errors.ts'
 import type { ClusterServices } from '../clusters/cluster-services.ts'
 import { acceptedGroups, requireFree } from '../clusters/refusals.ts'
 import { ApiError } from '../errors.ts'
-import { refusedByServer } from '../server/refused-by-server.ts'
+import { refusedByServer } from '../server/error-handler.ts'
 import type { OperationRequest } from './operation-request.ts'
 import { scaleUpgradeFields } from './scale-upgrade-fields.ts'
 

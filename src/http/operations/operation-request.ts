@@ -1,14 +1,14 @@
 /** Parses and validates `POST /v1/operations` without reading the cluster. */
-import { createHash } from 'node:crypto'
+
+import { hash } from 'node:crypto'
 import type { NodeSelector } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec, RestartRequest } from '../../api/v1alpha1/node-operation.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
 import type { Principal } from '../../core/access/principal.ts'
 import type { SettingsChanges } from '../../core/nodes/preview/cluster-insight.ts'
-import { ApiError } from '../errors.ts'
+import { invalidRequest } from '../errors.ts'
 import { idempotencyKeyOf, sorted } from '../leases/lease-request.ts'
-import { amountOf } from './amount.ts'
 import type { CreateOperationBody } from './operation-schema.ts'
 import { requireTarget, type ScaleUpgradeFields, scaleUpgradeFields } from './scale-upgrade-fields.ts'
 
@@ -50,7 +50,7 @@ export function requireFieldsOfType(type: OperationRequest['type'], body: Reques
   for (const [field, types] of Object.entries(TYPES_BY_FIELD)) {
     if (body[field as keyof RequestFields] === undefined || types.includes(type)) continue
     const detail = `${field} is only for an operation of type ${types.join(' or ')}`
-    throw new ApiError('invalid_request', { detail, field })
+    throw invalidRequest(field, detail)
   }
   requireTarget(type, body)
 }
@@ -90,9 +90,20 @@ function idempotencyOf(principal: Principal, body: CreateOperationBody, header: 
   )
   const parts = [cluster, type, settings, maxUnavailable, allowLastWorker, selector, ...restart, ...target]
   return {
-    keyHash: sha256(`${ownerKey(principal)}\n${key}`),
-    requestHash: sha256(JSON.stringify(parts.map((part) => sorted(part) ?? null))),
+    keyHash: hash('sha256', `${ownerKey(principal)}\n${key}`),
+    requestHash: hash('sha256', JSON.stringify(parts.map((part) => sorted(part) ?? null))),
   }
 }
 
-const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex')
+const AMOUNT = /^([1-9][0-9]{0,4}|([1-9][0-9]?|100)%)$/
+
+/** Parses `maxUnavailable`: a whole number of at least 1, also as text, or 1% to 100%. @throws ApiError `invalid_request` */
+export function amountOf(value: number | string | undefined): number | string | undefined {
+  if (value === undefined) return undefined
+  const text = String(value)
+  if (AMOUNT.test(text)) return text.endsWith('%') ? text : Number(text)
+  throw invalidRequest(
+    'maxUnavailable',
+    `maxUnavailable '${text.slice(0, 20)}' is neither a whole number of at least 1 nor a percentage such as '10%'`,
+  )
+}

@@ -4,7 +4,7 @@ import { type Static, Type } from '@sinclair/typebox'
 import { flag, optional, text } from '../../api/field.ts'
 import type { OperationType } from '../../api/v1alpha1/node-phases.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { ApiError } from '../errors.ts'
+import { invalidRequest } from '../errors.ts'
 import { array } from '../server/schema.ts'
 
 export const ScaleUpgradeFields = Type.Object({
@@ -33,8 +33,7 @@ export function scaleUpgradeFields(from: ScaleUpgradeFields): ScaleUpgradeFields
 
 /** @throws ApiError `invalid_request` */
 export function requireTarget(type: OperationType, { version, size, nodes }: ScaleUpgradeFields): void {
-  if (type === 'Upgrade' && version === undefined)
-    throw new ApiError('invalid_request', { detail: 'an Upgrade needs a version', field: 'version' })
+  if (type === 'Upgrade' && version === undefined) throw invalidRequest('version', 'an Upgrade needs a version')
   if (type === 'Scale' && (size === undefined) === (nodes === undefined))
-    throw new ApiError('invalid_request', { detail: 'a Scale needs either size or nodes', field: 'size' })
+    throw invalidRequest('size', 'a Scale needs either size or nodes')
 }

@@ -1,5 +1,5 @@
 /** Checks a rotate request and creates its operation. The rotation controller does the rest. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { Annotation } from '../../api/v1alpha1/labels.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -12,10 +12,10 @@ import type { RolloutPlan, RotateRequest } from '../../core/nodes/preview/cluste
 import { imageChanges, renderRotation } from '../../core/nodes/rotation/rotate-request.ts'
 import { invalidOption } from '../../core/nodes/rotation/validate-request.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { ApiError } from '../errors.ts'
+import { ApiError, invalidRequest } from '../errors.ts'
 import { refusalError } from '../operations/await-operation.ts'
 import type { Stores } from '../operations/create-operation.ts'
-import { refusedByServer } from '../server/refused-by-server.ts'
+import { refusedByServer } from '../server/error-handler.ts'
 
 export interface RotateCall {
   readonly principal: Principal
@@ -23,7 +23,7 @@ export interface RotateCall {
   readonly idempotencyKey: string | undefined
 }
 
-const sha256 = (value: unknown): string => createHash('sha256').update(canonicalJson(value)).digest('hex')
+const sha256 = (value: unknown): string => hash('sha256', canonicalJson(value))
 
 /** Returns a new operation, or the existing one with the same idempotency key. @throws ApiError */
 export async function requestRotation(
@@ -61,7 +61,7 @@ function sameRequest(operation: NodeOperation | undefined, mark: string): NodeOp
 
 function requireValid(request: RotateRequest): void {
   const invalid = invalidOption(request)
-  if (invalid !== undefined) throw new ApiError('invalid_request', { detail: invalid.message, field: invalid.field })
+  if (invalid !== undefined) throw invalidRequest(invalid.field, invalid.message)
 }
 
 /** Like any plan, except that a running rotation is no obstacle. @throws ApiError `invalid_request` */

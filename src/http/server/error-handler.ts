@@ -1,8 +1,9 @@
 /** The only place that turns a failure into a response and logs it. */
+
 import type { FastifyError, FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
-import { ApiError, type ApiErrorReason, errorBody } from '../errors.ts'
+import { ApiError, type ApiErrorReason, errorBody, invalidRequest } from '../errors.ts'
 
 /** Fastify errors raised before a handler runs, by code. */
 const FRAMEWORK: Readonly<Record<string, ApiErrorReason>> = {
@@ -82,12 +83,18 @@ function shapeProblem(error: unknown): ApiError | undefined {
   const { missingProperty: missing, additionalProperty: unknown } = finding?.params ?? {}
   const field = [path, String(missing ?? unknown ?? '').slice(0, 80)].filter(Boolean).join('.') || 'body'
   const problem = unknown === undefined ? (finding?.message ?? 'has the wrong shape') : 'is not a known field'
-  return new ApiError('invalid_request', {
-    detail: `${field} ${missing === undefined ? problem : 'is required'}`,
-    field,
-  })
+  return invalidRequest(field, `${field} ${missing === undefined ? problem : 'is required'}`)
 }
 
 function pathOf(request: FastifyRequest): string {
   return request.url.split('?')[0] ?? request.url
+}
+
+/** Turns a validation error of the API server into `invalid_request`, with the request's field name; other errors pass through. */
+export function refusedByServer(error: unknown, what: string): unknown {
+  if (!isKubeError(error, 'Invalid', 'BadRequest')) return error
+  const [cause] = error.details.causes ?? []
+  const detail = cause?.message ?? `The API server refused the ${what}`
+  const field = (cause?.field ?? 'body').replace(/^spec\./, '')
+  return new ApiError('invalid_request', { detail, field, cause: error })
 }

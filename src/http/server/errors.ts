@@ -1,4 +1,12 @@
-import { define } from './define-error.ts'
+interface ErrorDefinition {
+  readonly status: number
+  /** The default of `error`. */
+  readonly error: string
+  /** When it occurs and what to do; shown in the reference. */
+  readonly meaning: string
+}
+
+export const define = (status: number, error: string, meaning: string): ErrorDefinition => ({ status, error, meaning })
 
 export const SERVER_ERRORS = {
   invalid_json: define(

@@ -19,19 +19,8 @@ const REQUEST_BUCKETS = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5
 const CONNECT_BUCKETS = [0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5]
 
 export function createHttpMetrics(registry: Registry): HttpMetrics {
-  const metrics = registerMetrics(registry)
-  initSeries(metrics.authFailure, {
-    provider: ['all'],
-    reason: ['no_credential', 'no_matching_policy', 'no_matching_rule'],
-  })
-  initSeries(metrics.connectOutcomes, { outcome: CONNECT_OUTCOMES })
-  initSeries(metrics.connectErrors, { reason: CONNECT_ERROR_REASONS })
-  return metrics
-}
-
-function registerMetrics(registry: Registry): HttpMetrics {
   const registers = [registry]
-  return {
+  const metrics: HttpMetrics = {
     requests: new Counter({
       name: 'kobe_http_requests_total',
       help: 'API requests, by route pattern and status.',
@@ -58,21 +47,6 @@ function registerMetrics(registry: Registry): HttpMetrics {
       registers,
     }),
     claims: claims(registry),
-    ...connectMetrics(registry),
-  }
-}
-
-/** Shared with the controllers, which count `bound`, `released` and `expired`. Whichever starts first registers it. */
-function claims(registry: Registry): Counter<'profile' | 'event'> {
-  const name = 'kobe_claims_total'
-  const existing = registry.getSingleMetric(name)
-  if (existing instanceof Counter) return existing
-  return new Counter({ name, help: 'Lease events by pool.', labelNames: ['profile', 'event'], registers: [registry] })
-}
-
-function connectMetrics(registry: Registry) {
-  const registers = [registry]
-  return {
     connectOutcomes: new Counter({
       name: 'kobe_connect_proxy_request_outcome_total',
       help: 'Requests and tunnels through /connect, by outcome.',
@@ -99,4 +73,19 @@ function connectMetrics(registry: Registry) {
       registers,
     }),
   }
+  initSeries(metrics.authFailure, {
+    provider: ['all'],
+    reason: ['no_credential', 'no_matching_policy', 'no_matching_rule'],
+  })
+  initSeries(metrics.connectOutcomes, { outcome: CONNECT_OUTCOMES })
+  initSeries(metrics.connectErrors, { reason: CONNECT_ERROR_REASONS })
+  return metrics
+}
+
+/** Shared with the controllers, which count `bound`, `released` and `expired`. Whichever starts first registers it. */
+function claims(registry: Registry): Counter<'profile' | 'event'> {
+  const name = 'kobe_claims_total'
+  const existing = registry.getSingleMetric(name)
+  if (existing instanceof Counter) return existing
+  return new Counter({ name, help: 'Lease events by pool.', labelNames: ['profile', 'event'], registers: [registry] })
 }

@@ -1,5 +1,5 @@
 /** Parses a JSON body, rejecting what `JSON.parse` would silently alter: duplicate keys and numbers that lose precision. */
-import { ApiError } from '../errors.ts'
+import { ApiError, invalidRequest } from '../errors.ts'
 
 /** No valid body is deeper, and later processing is recursive. */
 const DEEPEST = 64
@@ -53,7 +53,7 @@ function countField(fields: FieldCounts, levels: readonly Level[]): void {
   fields[part] += 1
   if (fields[part] <= MOST_FIELDS[part]) return
   const field = part === 'metadata' ? part : 'body'
-  throw new ApiError('invalid_request', { detail: `${field} has more than ${MOST_FIELDS[part]} fields`, field })
+  throw invalidRequest(field, `${field} has more than ${MOST_FIELDS[part]} fields`)
 }
 
 function moveOn(char: string, levels: Level[], fields: FieldCounts): void {

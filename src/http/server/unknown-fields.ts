@@ -7,7 +7,7 @@ import { Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { choice, optional } from '../../api/field.ts'
 import { isRecord } from '../../base/is-record.ts'
-import { ApiError } from '../errors.ts'
+import { type ApiError, invalidRequest } from '../errors.ts'
 
 /** The query of the routes that take a body. */
 export const FieldValidation = Type.Object({
@@ -58,7 +58,7 @@ function firstUnknownFields({ body, routeOptions: { config, schema } }: FastifyR
 function refusal(field: string, names: readonly string[]): ApiError {
   const problem = names.length === 1 ? 'is not a field' : 'are not fields'
   const detail = `${names.join(', ')} ${problem} of this request; GET /openapi.json lists them`
-  return new ApiError('invalid_request', { detail, field })
+  return invalidRequest(field, detail)
 }
 
 function* unknownFields(

@@ -1,31 +1,22 @@
 /** Instances of EC2 Auto Scaling groups, one per node group. They are only ever replaced. */
 
-import { omitUndefined } from '../../base/omit-undefined.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import type { Clock } from '../../kube/clock.ts'
 import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
-import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
+import { kubeadmEtcdHealth, kubeadmServes, withMachineIds } from '../kubeadm-health.ts'
 import {
   type ClusterTarget,
   type EtcdHealth,
-  type EtcdMember,
   type Machine,
   type Provider,
   type ProviderCapabilities,
   ProviderError,
   type TerminateOptions,
 } from '../provider.ts'
+import type { ProviderDeps } from '../read-secret.ts'
 import { describeGroups, describeInstances } from './describe.ts'
 import { listGroups, terminateInstance, updateGroup } from './groups.ts'
 import { settingsProblems } from './launch-template.ts'
 import { nodesByInstanceId, toMachine } from './machine.ts'
 import { type AwsSession, createSessions } from './session.ts'
-
-export interface AwsDeps {
-  /** Of the host cluster, which holds the Secrets. */
-  readonly client: KubeClient
-  readonly clock: Clock
-}
 
 const CAPABILITIES: ProviderCapabilities = {
   restart: false,
@@ -43,7 +34,7 @@ const unsupported = () =>
     ),
   )
 
-export function createAwsProvider({ client, clock }: AwsDeps): Provider {
+export function createAwsProvider({ client, clock }: ProviderDeps): Provider {
   const connect = createSessions(client)
   // Two terminations that both read the size before either has lowered it would shrink the group too far.
   const writes = createKeyedQueue()
@@ -96,7 +87,7 @@ async function terminate(
 }
 
 async function etcdHealth(cluster: ClusterTarget): Promise<EtcdHealth> {
-  const { members } = await kubeadmEtcdHealth(cluster)
+  const health = await kubeadmEtcdHealth(cluster)
   const ids = new Map([...nodesByInstanceId(cluster)].map(([id, node]) => [node.metadata.name, id]))
-  return { members: members.map((member) => omitUndefined<EtcdMember>({ ...member, machineId: ids.get(member.name) })) }
+  return withMachineIds(health, ids)
 }

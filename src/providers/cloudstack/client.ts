@@ -4,21 +4,13 @@ import { API_KEY, type CloudStackSettings, SECRET_KEY } from '../../api/v1alpha1
 import { parseCloudStackSettings } from '../../api/v1alpha1/parse-cloudstack-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
 import { once } from '../../base/once.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
-import type { Clock } from '../../kube/clock.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import { cloudStackSignature, cloudStackTime } from '../../net/cloudstack-signature.ts'
 import { type OutsideResponse, RequestError, request } from '../../net/request.ts'
 import { type ClusterTarget, ProviderError } from '../provider.ts'
-import { readSecret, readSecretKeys } from '../read-secret.ts'
-import { parseJson } from '../response-parser.ts'
+import { type ProviderDeps, readSecret, readSecretKeys } from '../read-secret.ts'
 import { CloudStackError } from './errors.ts'
 import { invalidResponse, type Listing } from './responses.ts'
-
-export interface CloudStackDeps {
-  /** Of the host cluster, which holds the Secrets. */
-  readonly client: KubeClient
-  readonly clock: Clock
-}
 
 /** Names in lower case. Undefined values are left out. */
 export type Params = Readonly<Record<string, string | number | boolean | undefined>>
@@ -29,11 +21,11 @@ const MAX_RESPONSE_BYTES = 64 * 2 ** 20
 
 /** Made for each provider call, so that rotated keys apply at once. All methods throw ProviderError. */
 export class CloudStackClient {
-  readonly deps: CloudStackDeps
+  readonly deps: ProviderDeps
   readonly target: ClusterTarget
   readonly settings: CloudStackSettings
 
-  constructor(deps: CloudStackDeps, target: ClusterTarget) {
+  constructor(deps: ProviderDeps, target: ClusterTarget) {
     this.deps = deps
     this.target = target
     this.settings = parseCloudStackSettings(target.config['cloudstack'], (why) => new ProviderError('Refused', why))

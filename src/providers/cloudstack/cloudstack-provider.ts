@@ -9,7 +9,8 @@ import {
   type Provider,
   type ProviderCapabilities,
 } from '../provider.ts'
-import { CloudStackClient, type CloudStackDeps } from './client.ts'
+import type { ProviderDeps } from '../read-secret.ts'
+import { CloudStackClient } from './client.ts'
 import { etcdHealth } from './etcd-health.ts'
 import { type Inventory, readCluster, readInstance, readInstances } from './inventory.ts'
 import { Jobs } from './jobs.ts'
@@ -19,7 +20,7 @@ import { applySettings, CHANGEABLE, start, stop } from './restart.ts'
 import { runUpgradeStep } from './upgrade.ts'
 import { validateSettings } from './validate-settings.ts'
 
-export function createCloudStackProvider(deps: CloudStackDeps): Provider {
+export function createCloudStackProvider(deps: ProviderDeps): Provider {
   const jobs = new Jobs()
   const connect = (target: ClusterTarget) => new CloudStackClient(deps, target)
   const upgrade = async (target: ClusterTarget, id: string, step: 'cluster' | 'node', version: string) => {
@@ -27,10 +28,41 @@ export function createCloudStackProvider(deps: CloudStackDeps): Provider {
     const { vm, machine } = await readInstance(cloud, jobs, id)
     return { machine, done: await runUpgradeStep(cloud, vm, step, version) }
   }
+  // A target lives for one reconcile, whose questions all share one reading of the VMs. The probes themselves are live.
+  const snapshots = new WeakMap<ClusterTarget, ReturnType<typeof readSnapshot>>()
+  const refresh = (target: ClusterTarget) => {
+    const snapshot = readSnapshot(deps, jobs, target)
+    snapshots.set(target, snapshot)
+    return snapshot
+  }
+  const shared = (target: ClusterTarget) => snapshots.get(target) ?? refresh(target)
+  const cannotProbe = ({ config }: ClusterTarget) => capabilities(config).controlPlaneSkipped !== undefined
   return {
     type: 'cloudstack',
     capabilities,
-    ...readers(deps, jobs),
+    listMachines: async (target) => (await refresh(target)).instances.map(({ machine }) => machine),
+    clusterSettings: async (target) => clusterSettings(await shared(target)),
+    async validateSettings(target, type, settings) {
+      const snapshot = await shared(target)
+      return await validateSettings(snapshot.cloud, snapshot, type, settings)
+    },
+    async etcdHealth(target) {
+      // Without members no quorum check passes, while the API server's own check of etcd still judges the cluster's health.
+      if (cannotProbe(target)) return { members: [] }
+      const { probes, instances } = await shared(target)
+      return await etcdHealth(await probes(), instances)
+    },
+    async serves(target, id) {
+      if (cannotProbe(target)) return false
+      try {
+        const { probes, instances } = await shared(target)
+        const running = instances.find(({ machine }) => machine.id === id && machine.state === 'Running')
+        return running !== undefined && (await (await probes()).readyz(running.vm)) === 'ok'
+      } catch (error) {
+        if (isProviderError(error)) return false
+        throw error
+      }
+    },
     stop: async (target, id) => stop(connect(target), jobs, id),
     start: async (target, id) => start(connect(target), jobs, id),
     applySettings: async (target, id, settings) => applySettings(connect(target), jobs, id, settings),
@@ -55,51 +87,12 @@ function capabilities(config: ClusterTarget['config']): ProviderCapabilities {
   })
 }
 
-async function readSnapshot(deps: CloudStackDeps, jobs: Jobs, target: ClusterTarget) {
+async function readSnapshot(deps: ProviderDeps, jobs: Jobs, target: ClusterTarget) {
   const cloud = new CloudStackClient(deps, target)
   const cluster = await readCluster(cloud)
   const instances = await readInstances(cloud, jobs, cluster)
   const controlPlane = instances.filter(({ machine }) => machine.type !== 'worker').map(({ vm }) => vm)
   return { cloud, cluster, instances, probes: once(() => probesFor(cloud, controlPlane)) }
-}
-
-type Readers = Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves' | 'clusterSettings' | 'validateSettings'>
-
-function readers(deps: CloudStackDeps, jobs: Jobs): Readers {
-  // A target lives for one reconcile, whose questions all share one reading of the VMs. The probes themselves are live.
-  const snapshots = new WeakMap<ClusterTarget, ReturnType<typeof readSnapshot>>()
-  const refresh = (target: ClusterTarget) => {
-    const snapshot = readSnapshot(deps, jobs, target)
-    snapshots.set(target, snapshot)
-    return snapshot
-  }
-  const shared = (target: ClusterTarget) => snapshots.get(target) ?? refresh(target)
-  const cannotProbe = ({ config }: ClusterTarget) => capabilities(config).controlPlaneSkipped !== undefined
-  return {
-    listMachines: async (target) => (await refresh(target)).instances.map(({ machine }) => machine),
-    clusterSettings: async (target) => clusterSettings(await shared(target)),
-    async validateSettings(target, type, settings) {
-      const snapshot = await shared(target)
-      return await validateSettings(snapshot.cloud, snapshot, type, settings)
-    },
-    async etcdHealth(target) {
-      // Without members no quorum check passes, while the API server's own check of etcd still judges the cluster's health.
-      if (cannotProbe(target)) return { members: [] }
-      const { probes, instances } = await shared(target)
-      return await etcdHealth(await probes(), instances)
-    },
-    async serves(target, id) {
-      if (cannotProbe(target)) return false
-      try {
-        const { probes, instances } = await shared(target)
-        const running = instances.find(({ machine }) => machine.id === id && machine.state === 'Running')
-        return running !== undefined && (await (await probes()).readyz(running.vm)) === 'ok'
-      } catch (error) {
-        if (isProviderError(error)) return false
-        throw error
-      }
-    },
-  }
 }
 
 /** CloudStack's record of the offering goes stale and may be overridden per type. Copying it then would change other nodes. */

@@ -1,8 +1,9 @@
 /** Asks each VM that hosts etcd for its own health, and a healthy one for the member list. */
 import { Type } from '@sinclair/typebox'
 import { isRecord } from '../../base/is-record.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import { type EtcdHealth, type EtcdMember, isProviderError, ProviderError } from '../provider.ts'
-import { oneLine, parseJson, responseParser } from '../response-parser.ts'
+import { oneLine, responseParser } from '../response-parser.ts'
 import type { Instance } from './inventory.ts'
 import type { Probes } from './probes.ts'
 import type { Vm } from './responses.ts'

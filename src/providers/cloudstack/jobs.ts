@@ -2,6 +2,7 @@
  * The last async job of each VM. CloudStack lists a pending job on its VM or volume, so a new process resumes it by ID instead of
  * submitting it again. A job only tells that a VM is busy or why a request failed: success is read from the VM.
  */
+import { backoffMs } from '../../base/backoff.ts'
 import type { MachineState, ProviderError } from '../provider.ts'
 import type { CloudStackClient, Params } from './client.ts'
 import { ACCOUNT_ERROR, absentOn, CloudStackError, INTERNAL_ERROR, PARAM_ERROR } from './errors.ts'
@@ -83,11 +84,11 @@ export class Jobs {
   /** Whether the VM's job ended by `deadline` (monotonic). @throws its failure */
   async finish(cloud: CloudStackClient, vmId: string, deadline: number): Promise<boolean> {
     const { clock } = cloud.deps
-    for (let pauseMs = 100; ; pauseMs = Math.min(pauseMs * 2, 2_000)) {
+    for (let polls = 1; ; polls += 1) {
       const job = await this.poll(cloud, vmId)
       if (job?.failure !== undefined) throw job.failure
       if (job === undefined || clock.monotonic() >= deadline) return job === undefined
-      await clock.after(pauseMs)
+      await clock.after(backoffMs(polls, { baseMs: 100, maxMs: 2_000 }))
     }
   }
 }

@@ -4,7 +4,7 @@
  * When the file appears or goes, the container exits once and says so in its termination message. That needs no credentials on
  * the nodes and, unlike a failing readiness probe, leaves no pod unready for weeks.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { posix } from 'node:path'
 import { DAEMON_SETS } from '../../api/builtin/apps.ts'
 import type { Node } from '../../api/builtin/node.ts'
@@ -69,8 +69,8 @@ export async function observeMarkers(
       pods.filter(({ metadata }) => markerFile === undefined || metadata.namespace !== namespace),
     )
     if (markerFile === undefined) return () => ({})
-    const hash = await applyDaemonSet(api, renderDaemonSet(name, settings, markerFile))
-    const current = pods.filter(({ metadata }) => metadata.annotations?.[HASH_ANNOTATION] === hash)
+    const templateHash = await applyDaemonSet(api, renderDaemonSet(name, settings, markerFile))
+    const current = pods.filter(({ metadata }) => metadata.annotations?.[HASH_ANNOTATION] === templateHash)
     const byNode = new Map(current.map((pod) => [pod.spec?.nodeName, pod]))
     return (node) => restartRequest(node, byNode.get(node.metadata.name), markerFile)
   } catch (error) {
@@ -97,24 +97,19 @@ async function removeUnwanted({ client }: ClusterApi, pods: readonly ClusterPod[
     pods.find(({ metadata }) => metadata.deletionTimestamp === undefined)?.metadata ?? {}
   const owner = ownerReferences?.[0]
   if (owner === undefined || namespace === undefined) return
-  try {
-    await client.delete(DAEMON_SETS, { name: owner.name, namespace }, { uid: owner.uid })
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-  }
+  await deleteExact(client, DAEMON_SETS, { name: owner.name, namespace }, owner.uid)
 }
 
 /** Answers the hash that its up-to-date pods carry. */
 async function applyDaemonSet({ client }: ClusterApi, wanted: ReturnType<typeof renderDaemonSet>): Promise<string> {
-  const hash = wanted.metadata.annotations[HASH_ANNOTATION]
+  const templateHash = wanted.metadata.annotations[HASH_ANNOTATION]
   const present = await getIfPresent(client, DAEMON_SETS, wanted.metadata)
-  if (present?.metadata.annotations?.[HASH_ANNOTATION] !== hash)
+  if (present?.metadata.annotations?.[HASH_ANNOTATION] !== templateHash)
     await client.patch(DAEMON_SETS, wanted.metadata, { type: 'apply', body: wanted }, { force: true })
-  return hash
+  return templateHash
 }
 
-const shortHash = (value: unknown): string =>
-  createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 16)
+const shortHash = (value: unknown): string => hash('sha256', JSON.stringify(value)).slice(0, 16)
 
 function renderDaemonSet(name: string, settings: RebootSettings, markerFile: string) {
   const spec = renderPodSpec(settings, markerFile)

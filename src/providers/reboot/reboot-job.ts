@@ -4,7 +4,7 @@
  * A restart kills the pod that asked for it, so a failed Job proves nothing. A restart counts as failed only when the script says
  * so, or when the node is still Ready well after the last moment at which the script would have acted.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { parseDuration } from '../../api/duration.ts'
@@ -44,8 +44,8 @@ status=$?
 
 /** The same for every attempt on one boot: two operators cannot make two Jobs. */
 export function rebootJobName({ metadata: { name }, status }: Node): string {
-  const hash = createHash('sha256').update(`${name}/${status?.nodeInfo?.bootID}`).digest('hex')
-  return `kobe-reboot-${name.slice(0, 30).replaceAll('.', '-')}-${hash.slice(0, 10)}`
+  const digest = hash('sha256', `${name}/${status?.nodeInfo?.bootID}`)
+  return `kobe-reboot-${name.slice(0, 30).replaceAll('.', '-')}-${digest.slice(0, 10)}`
 }
 
 export function renderRebootJob(settings: RebootSettings, node: Node, now: number) {

@@ -1,4 +1,5 @@
 /** Restarts nodes from the inside, with a Job. Every Node is a machine, and its name is the machine's ID. */
+
 import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { PODS } from '../../api/builtin/pod.ts'
@@ -11,6 +12,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { deleteExact } from '../../kube/delete-exact.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
@@ -109,13 +111,8 @@ async function ensureJob(api: ClusterApi, settings: RebootSettings, node: Node, 
   }
 }
 
-async function deleteJob(client: KubeClient, job: Job): Promise<void> {
-  try {
-    await client.delete(JOBS, refOf(job), { uid: job.metadata.uid, propagationPolicy: 'Background' })
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-  }
-}
+const deleteJob = (client: KubeClient, job: Job): Promise<void> =>
+  deleteExact(client, JOBS, refOf(job), job.metadata.uid)
 
 function machineOf(node: Node): Machine {
   const { metadata, spec, status } = node

@@ -10,21 +10,14 @@ import {
   WebhookSettingsSchema,
 } from '../../api/v1alpha1/provider-settings.ts'
 import { isRecord } from '../../base/is-record.ts'
-import type { KubeClient } from '../../kube/client/client.ts'
+import { parseJson } from '../../base/parse-json.ts'
 import { answerOf, type HttpAnswer } from '../../kube/client/http-request.ts'
-import type { Clock } from '../../kube/clock.ts'
 import { RequestError, request } from '../../net/request.ts'
 import { signatureHeaders } from '../../net/webhook-signature.ts'
 import { type ClusterTarget, ProviderError, type ProviderErrorCode } from '../provider.ts'
-import { readSecret } from '../read-secret.ts'
-import { oneLine, parseJson } from '../response-parser.ts'
+import { type ProviderDeps, readSecret } from '../read-secret.ts'
+import { oneLine } from '../response-parser.ts'
 import { ERROR_CODES, invalidResponse, PROTOCOL_VERSION, type WebhookRequest } from './protocol.ts'
-
-export interface WebhookDeps {
-  /** Of the host cluster, which holds the Secrets. */
-  readonly client: KubeClient
-  readonly clock: Clock
-}
 
 const MAX_RESPONSE_MIB = 16
 const DEFAULT_RETRY_AFTER_SECONDS = 5
@@ -36,7 +29,7 @@ export const webhookSettings = (config: ClusterTarget['config']) =>
 
 /** Answers the parsed JSON of the response. @throws ProviderError */
 export async function callWebhook(
-  { client, clock }: WebhookDeps,
+  { client, clock }: ProviderDeps,
   cluster: ClusterTarget,
   message: WebhookRequest,
 ): Promise<unknown> {

@@ -3,10 +3,9 @@ import type { Node } from '../../api/builtin/node.ts'
 import { isControlNode, nodeCapacity } from '../../api/node-facts.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { kubeadmEtcdHealth, kubeadmServes } from '../kubeadm-health.ts'
+import { kubeadmEtcdHealth, kubeadmServes, withMachineIds } from '../kubeadm-health.ts'
 import {
   type ClusterTarget,
-  type EtcdMember,
   isProviderError,
   type Machine,
   type MachineSettings,
@@ -15,8 +14,9 @@ import {
   ProviderError,
   type SettingsProblem,
 } from '../provider.ts'
+import type { ProviderDeps } from '../read-secret.ts'
 import { oneLine } from '../response-parser.ts'
-import { callWebhook, type WebhookDeps, webhookSettings } from './call-webhook.ts'
+import { callWebhook, webhookSettings } from './call-webhook.ts'
 import {
   invalidResponse,
   parseDone,
@@ -30,7 +30,7 @@ import {
 
 const CHANGEABLE = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 
-export function createWebhookProvider(deps: WebhookDeps): Provider {
+export function createWebhookProvider(deps: ProviderDeps): Provider {
   const act = async (cluster: ClusterTarget, request: WebhookRequest): Promise<Machine> =>
     toMachine(parseMachine(await callWebhook(deps, cluster, request)).machine, nodesByName(cluster))
   const reads = createReads(deps)
@@ -84,7 +84,7 @@ function capabilities(config: ClusterTarget['config']): ProviderCapabilities {
   return { restart: true, replace: allowTerminate, etcdMembership, changes: new Set(CHANGEABLE), upgrade: allowUpgrade }
 }
 
-function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves'> {
+function createReads(deps: ProviderDeps): Pick<Provider, 'listMachines' | 'etcdHealth' | 'serves'> {
   /** Control machines of the last list, by cluster: pairing them with their Nodes is not worth another request. */
   const controls = new Map<string, readonly Machine[]>()
   /** One pass asks about etcd and about every API server at once; one request answers all. */
@@ -116,11 +116,8 @@ function createReads(deps: WebhookDeps): Pick<Provider, 'listMachines' | 'etcdHe
         return {
           members: (await health(cluster)).etcd.map((member) => ({ ...member, message: oneLine(member.message) })),
         }
-      const [machines, { members }] = await Promise.all([controlsOf(cluster), kubeadmEtcdHealth(cluster)])
-      const ids = new Map(machines.map(({ nodeName, id }) => [nodeName, id]))
-      return {
-        members: members.map((member) => omitUndefined<EtcdMember>({ ...member, machineId: ids.get(member.name) })),
-      }
+      const [machines, byNode] = await Promise.all([controlsOf(cluster), kubeadmEtcdHealth(cluster)])
+      return withMachineIds(byNode, new Map(machines.map(({ nodeName, id }) => [nodeName, id])))
     },
     async serves(cluster, machineId) {
       try {
@@ -200,13 +197,8 @@ function evidentProblems(machines: readonly Machine[], wanted: MachineSettings):
   const problems = CHANGEABLE.flatMap((field): SettingsProblem[] => {
     const silent = machines.find(({ settings }) => settings[field] === undefined)
     if (wanted[field] === undefined || silent === undefined) return []
-    return [
-      {
-        field,
-        message: `the webhook reports no ${field} for ${silent.name}, so a change cannot be verified`,
-        onlyForExisting: true,
-      },
-    ]
+    const message = `the webhook reports no ${field} for ${silent.name}, so a change cannot be verified`
+    return [{ field, message, onlyForExisting: true }]
   })
   const larger = machines.find(({ settings }) => (settings.rootDiskSizeGB ?? 0) > (wanted.rootDiskSizeGB ?? Infinity))
   if (larger === undefined) return problems
