@@ -54,7 +54,8 @@ class Comparing {
   }
 
   #compareBoth(type: ValueType, before: unknown, after: unknown): void {
-    const [old, current] = [shapeOf(type, before), shapeOf(type, after)]
+    const old = shapeOf(type, before)
+    const current = shapeOf(type, after)
     this.#compareAs(current, type, before, after)
     if (old !== current) this.#compareAs(old, type, before, after)
   }

@@ -20,20 +20,30 @@ export function isEmptySet(set: FieldSet): boolean {
   return !set.member && (set.children === undefined || set.children.size === 0)
 }
 
-/** What is in either. */
+/** What is in either. Returns `left` itself if `right` adds nothing. */
 export function unionOf(left: FieldSet, right: FieldSet): FieldSet {
-  if (right.children === undefined && right.member === false) return left
-  if (left.children === undefined && left.member === false) return right
-  const children = new Map(left.children ?? NONE)
-  for (const [element, child] of right.children ?? NONE) {
-    const known = children.get(element)
-    children.set(element, known === undefined ? child : unionOf(known, child))
+  if (isEmptySet(left)) return right
+  const children = uniteChildren(left.children ?? NONE, right.children ?? NONE)
+  if (children === undefined && (left.member || !right.member)) return left
+  return node(left.member || right.member, children ?? left.children)
+}
+
+/** Returns undefined if `right` adds nothing. */
+function uniteChildren(left: Children, right: Children): Children | undefined {
+  let children: Map<PathElement, FieldSet> | undefined
+  for (const [element, child] of right) {
+    const known = left.get(element)
+    const united = known === undefined ? child : unionOf(known, child)
+    if (united === known) continue
+    children ??= new Map(left)
+    children.set(element, united)
   }
-  return node(left.member || right.member, children)
+  return children
 }
 
 /** What is in both. */
 export function intersectionOf(left: FieldSet, right: FieldSet): FieldSet {
+  if (isApart(left, right)) return NO_FIELDS
   return node(left.member && right.member, filterChildren(left, right, intersectionWith))
 }
 

@@ -19,19 +19,39 @@ export function parseFieldsV1(fields: unknown, origin: Origin): FieldSet {
 function parseNode(value: unknown, origin: Origin, depth: number): FieldSet {
   if (!isObject(value)) throw new SyntaxError('a set of fields is no object')
   if (depth > MAX_DEPTH) throw new SyntaxError(`a set of fields nests deeper than ${MAX_DEPTH} levels`)
-  let member = false
+  const children = parseChildren(value, origin, depth)
+  if (children === undefined) return LEAF
+  const member = Object.hasOwn(value, '.')
+  return origin === 'stored' ? new StoredNode(member, children, value) : { member, children }
+}
+
+function parseChildren(value: JsonObject, origin: Origin, depth: number): FieldSet['children'] {
   let children: Map<PathElement, FieldSet> | undefined
   for (const text in value) {
-    if (text === '.') {
-      member = true
-      continue
-    }
+    if (text === '.') continue
     const element = origin === 'stored' ? text : canonicalElement(text)
     if (element === undefined) continue
     children ??= new Map()
     children.set(element, parseNode(value[text], origin, depth + 1))
   }
-  return children === undefined ? LEAF : { member, children }
+  return children
+}
+
+/** Keeps the JSON that it was read from, so that a write renders only the branches that it changes. */
+class StoredNode implements FieldSet {
+  readonly member: boolean
+  readonly children: FieldSet['children']
+  readonly #json: JsonObject
+
+  constructor(member: boolean, children: FieldSet['children'], json: JsonObject) {
+    this.member = member
+    this.children = children
+    this.#json = json
+  }
+
+  get json(): JsonObject {
+    return this.#json
+  }
 }
 
 /** The canonical form: names in the order of the path elements, `.` first. */
@@ -47,7 +67,8 @@ function* toNode(set: FieldSet): Steps<JsonObject> {
   const children = sortedChildren(set)
   for (const [element, child] of children) {
     if (children.length > WIDE) yield
-    node[element] = child.children?.size ? yield* toNode(child) : {}
+    if (child instanceof StoredNode) node[element] = child.json
+    else node[element] = child.children?.size ? yield* toNode(child) : {}
   }
   return node
 }

@@ -32,7 +32,7 @@ function follow(type: ValueType | undefined, set: FieldSet, isRoot = false): Fie
   return children === undefined ? set : { member: set.member, children }
 }
 
-/** Of a part without a type nothing is known that could have changed. */
+/** A field without a type is never treated as atomic. */
 function isAtomic({ scalar, list, map }: ValueType): boolean {
   if (scalar !== undefined) return false
   return map === undefined ? list?.atomic === true : map.atomic

@@ -75,10 +75,10 @@ export type Managers = Map<string, Manager>
 /** What tells managers apart. An applier keeps its identity when it goes on to another version of the kind. */
 export function managerKey({ manager, operation, apiVersion, subresource }: ManagerId): string {
   return JSON.stringify({
-    ...(manager === '' ? {} : { manager }),
+    manager: manager || undefined,
     operation,
-    ...(operation === 'Apply' ? {} : { apiVersion }),
-    ...(subresource === '' ? {} : { subresource }),
+    apiVersion: operation === 'Apply' ? undefined : apiVersion,
+    subresource: subresource || undefined,
   })
 }
 

@@ -86,14 +86,16 @@ function addWritten(managers: Managers, updater: Updater, apiVersion: string, wr
   const id: ManagerId = { manager, operation: 'Update', apiVersion, subresource }
   const key = managerKey(id)
   const previous = managers.get(key)
-  const set = previous === undefined ? written : unionOf(written, previous.set)
+  const set = previous === undefined ? written : unionOf(previous.set, written)
   managers.set(key, new Manager(id, subresource === TIMELESS ? previous?.time : now, set))
 }
 
 /** The list itself is not tracked; a field that is null says nothing. */
 export function comparable(object: StoredObject): JsonObject {
   const { managedFields: _owners, ...metadata } = object.metadata
-  return { ...Object.fromEntries(Object.entries(object).filter(([, field]) => field !== null)), metadata }
+  const fields: JsonObject = { ...object, metadata }
+  for (const name in fields) if (fields[name] === null) delete fields[name]
+  return fields
 }
 
 interface Start {

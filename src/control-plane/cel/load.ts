@@ -5,8 +5,8 @@ import { extname } from 'node:path'
 import { invalidError } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
+import { hasRulesBelow } from '../schema/schema-search.ts'
 import type { Steps } from '../turns.ts'
-import { hasRulesBelow } from './has-rules.ts'
 import type * as Cel from './index.ts'
 
 type CelModule = Pick<typeof Cel, 'compileErrors' | 'evaluateRules'>

@@ -8,10 +8,10 @@ import { type Correlated, correlateField, isUnchanged, itemCorrelator } from '..
 import { childPath, indexPath, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from '../schema/json.ts'
 import type { FieldError, Schema } from '../schema/schema.ts'
+import { hasRulesBelow } from '../schema/schema-search.ts'
 import type { Steps } from '../turns.ts'
 import type { CelValue } from './cel-value.ts'
 import { CALL_COST_LIMIT, CostMeter, REQUEST_COST_LIMIT, REQUEST_TIME_LIMIT_MS } from './cost.ts'
-import { hasRulesBelow } from './has-rules.ts'
 import { judge, type Subject } from './judge.ts'
 import { type CompiledRule, compiledRules } from './schema-rules.ts'
 import { toCelValue } from './values.ts'
@@ -33,7 +33,7 @@ export function* evaluateRules({ schema, value, old }: RuleRequest): Steps<Field
     deadline: performance.now() + REQUEST_TIME_LIMIT_MS,
   }
   const correlated = old === undefined ? undefined : { value: old, schema }
-  yield* visit(walk, { schema, value, old: correlated, path: '', isRoot: true, depth: 0, isKept: false })
+  yield* visit(walk, { schema, value, old: correlated, path: '', isRoot: true, depth: 0, isKept: () => false })
   return walk.errors
 }
 
@@ -52,21 +52,22 @@ interface Place {
   readonly path: string
   readonly isRoot: boolean
   readonly depth: number
-  /** The nearest value around that corresponds to an old one has not changed. */
-  readonly isKept: boolean
+  /** Whether the nearest enclosing value that corresponds to an old one is unchanged. Only a failed rule asks. */
+  readonly isKept: () => boolean
 }
 
 function* visit(walk: Walk, place: Place): Steps {
   if (place.value === null || place.value === undefined || place.depth > MAX_DEPTH) return
-  if (!hasRulesBelow(place.schema)) return
-  const isKept = place.old === undefined ? place.isKept : isUnchanged(place.value, place.old)
+  const { value, old } = place
+  let unchanged: boolean | undefined
+  const isKept = old === undefined ? place.isKept : () => (unchanged ??= isUnchanged(value, old))
   yield* applyRules(walk, place, isKept)
   if (walk.remaining < 0) return
   if (Array.isArray(place.value)) yield* visitItems(walk, { ...place, isKept }, place.value)
   else if (isObject(place.value)) yield* visitFields(walk, { ...place, isKept }, place.value)
 }
 
-function* applyRules(walk: Walk, place: Place, isKept: boolean): Steps {
+function* applyRules(walk: Walk, place: Place, isKept: () => boolean): Steps {
   const rules = compiledRules(place.schema, place.isRoot)
   if (rules.length === 0) return
   const subject = subjectAt(place)
@@ -79,12 +80,11 @@ function* applyRules(walk: Walk, place: Place, isKept: boolean): Steps {
   }
 }
 
-function applyRule(walk: Walk, rule: CompiledRule, subject: Subject, isKept: boolean): void {
+function applyRule(walk: Walk, rule: CompiledRule, subject: Subject, isKept: () => boolean): void {
   const meter = new CostMeter(Math.min(CALL_COST_LIMIT, walk.remaining), walk.deadline)
   const { error, isFinal, isFault } = judge(rule, subject, meter)
   walk.remaining = isFinal ? -1 : walk.remaining - meter.spent
-  const isForgiven = isKept && !rule.usesOldSelf && isFault !== true
-  if (error !== undefined && !isForgiven) walk.errors.push(error)
+  if (error !== undefined && (rule.usesOldSelf || isFault === true || !isKept())) walk.errors.push(error)
 }
 
 function subjectAt({ schema, value, old, path, isRoot }: Place): Subject {
@@ -99,7 +99,7 @@ function isSkipped(rule: CompiledRule, { oldSelf }: Subject): boolean {
 
 function* visitItems(walk: Walk, place: Place, value: readonly unknown[]): Steps {
   const { items } = place.schema
-  if (items === undefined) return
+  if (items === undefined || !hasRulesBelow(items)) return
   const correlate = itemCorrelator(place.old)
   for (const [index, item] of value.entries()) {
     yield* visit(walk, inside(place, items, { value: item, old: correlate(item), path: indexPath(place.path, index) }))
@@ -122,14 +122,14 @@ interface FieldPlace {
 
 function fieldsOf({ schema, path }: Place, value: JsonObject): FieldPlace[] {
   const fields: FieldPlace[] = []
-  for (const key of Object.keys(schema.properties ?? {})) {
-    const property = own(schema.properties, key)
-    if (property !== undefined && Object.hasOwn(value, key)) {
+  for (const key in schema.properties) {
+    const property = Object.hasOwn(value, key) ? own(schema.properties, key) : undefined
+    if (property !== undefined && hasRulesBelow(property)) {
       fields.push({ key, schema: property, path: childPath(path, key) })
     }
   }
   const rest = schema.additionalProperties
-  if (typeof rest !== 'object') return fields
+  if (typeof rest !== 'object' || !hasRulesBelow(rest)) return fields
   const keys = Object.keys(value).filter((key) => own(schema.properties, key) === undefined)
   return [...fields, ...keys.map((key) => ({ key, schema: rest, path: keyPath(path, key) }))]
 }

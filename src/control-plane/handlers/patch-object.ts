@@ -20,8 +20,8 @@ interface ApplyPatch {
   (document: object): unknown
   /** How findings about the result show the patch. Default: the result. */
   readonly print?: () => string
-  /** The result shares nothing with the document. */
-  readonly copies?: true
+  /** The document is not modified, and the result shares its untouched parts. */
+  readonly shares?: true
 }
 
 const JSON_PATCH = 'application/json-patch+json'
@@ -42,7 +42,7 @@ async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> 
   function* steps(): Steps<Written> {
     const current = currentEntry(request)
     const view = viewOf(definition, current)
-    const document = yield* step(apply.copies === true ? view.object : view.copy())
+    const document = yield* step(apply.shares === true && isAlreadyNormal(definition) ? view.object : view.copy())
     const body = yield* step(patched(apply, document))
     const target = targetOf(request)
     const print = apply.print === undefined ? {} : { printPatch: apply.print }
@@ -51,6 +51,11 @@ async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> 
   }
   const written = await run(steps())
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
+}
+
+/** Decoding modifies the body in place, but has nothing to change in the stored parts of such an object. */
+function isAlreadyNormal({ origin, version, storageVersion }: ResourceDefinition): boolean {
+  return origin === 'custom' && version === storageVersion
 }
 
 export function isApply({ http }: ApiRequest): boolean {
@@ -106,7 +111,7 @@ async function applierOf(type: string, patch: unknown, definition: ResourceDefin
     mergePatch ??= import('../patch/merge-patch.ts')
     const { applyMergePatch } = await mergePatch
     const apply = (document: object): unknown => applyMergePatch(document, patch)
-    return Object.assign(apply, { copies: true as const })
+    return Object.assign(apply, { shares: true as const })
   }
   const { applyStrategicMergePatch } = await import('../patch/strategic-merge-patch.ts')
   const { printMap } = await import('../patch/patch-text.ts')

@@ -97,7 +97,7 @@ function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
   try {
     return yield* step(parseExactJson(text))
   } catch (error) {
-    const problem = truncated ? 'unexpected end of JSON input' : messageOf(error)
+    const problem = truncated ? 'unexpected end of JSON input' : errorMessage(error)
     throw new SyntaxProblem('JSON', problem, `couldn't get version/kind; json parse error: ${problem}`, error)
   }
 }
@@ -105,7 +105,7 @@ function* jsonSteps(text: string, findings?: FieldFindings): Steps<unknown> {
 /** @throws ApiError 400 */
 export async function parseYaml(text: string): Promise<unknown> {
   const json = await convertYaml('toJson', text).catch((error: unknown) => {
-    throw new SyntaxProblem('YAML', messageOf(error), `yaml: ${messageOf(error)}`, error)
+    throw new SyntaxProblem('YAML', errorMessage(error), `yaml: ${errorMessage(error)}`, error)
   })
   // Aliases and quotes make the JSON longer than the text that was sent.
   if (json.length > 2 * BODY_LIMIT_BYTES) throw tooLarge(BODY_LIMIT_BYTES)
@@ -118,7 +118,7 @@ async function parseProtobuf(body: Buffer): Promise<unknown> {
     return decodeProtobuf(body)
   } catch (error) {
     if (error instanceof ApiError) throw error
-    throw new SyntaxProblem('protobuf', messageOf(error), protobufProblem(body, error), error)
+    throw new SyntaxProblem('protobuf', errorMessage(error), protobufProblem(body, error), error)
   }
 }
 
@@ -137,11 +137,7 @@ export class SyntaxProblem extends ApiError {
 const PROTOBUF_PREFIX = Buffer.from('k8s\0')
 
 function protobufProblem(body: Buffer, error: unknown): string {
-  if (body.subarray(0, PROTOBUF_PREFIX.length).equals(PROTOBUF_PREFIX)) return messageOf(error)
+  if (body.subarray(0, PROTOBUF_PREFIX.length).equals(PROTOBUF_PREFIX)) return errorMessage(error)
   const prefix = [...PROTOBUF_PREFIX].join(' ')
   return `provided data does not appear to be a protobuf message, expected prefix [${prefix}]`
-}
-
-function messageOf(error: unknown): string {
-  return errorMessage(error)
 }

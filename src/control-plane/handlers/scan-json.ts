@@ -91,11 +91,9 @@ class Scan {
 
   #string(): void {
     const start = this.#at
-    let end = start + 1
-    for (let code = this.#text.charCodeAt(end); code !== QUOTE && end < this.#text.length; ) {
-      end += code === BACKSLASH ? 2 : 1
-      code = this.#text.charCodeAt(end)
-    }
+    let end = this.#text.indexOf('"', start + 1)
+    while (end >= 0 && isEscaped(this.#text, end)) end = this.#text.indexOf('"', end + 1)
+    if (end < 0) end = this.#text.length
     this.#at = end
     const level = this.#stack.at(-1)
     if (!this.#expectName || level?.names === undefined) return
@@ -110,6 +108,12 @@ class Scan {
     const parts = this.#stack.map(({ at }) => (typeof at === 'number' ? `[${at}]` : `.${at}`))
     return parts.join('').replace(/^\./, '')
   }
+}
+
+function isEscaped(text: string, at: number): boolean {
+  let start = at
+  while (text.charCodeAt(start - 1) === BACKSLASH) start -= 1
+  return (at - start) % 2 === 1
 }
 
 /** `"a"` and `"\u0061"` are one name. The parser reports an invalid escape later. */

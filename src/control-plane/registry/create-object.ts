@@ -123,8 +123,9 @@ function nameFrom(prefix: string | undefined): string {
   return prefix === undefined ? '' : generateName(prefix)
 }
 
-export function fillDefaults(definition: ResourceDefinition, object: StoredObject): void {
-  if (definition.origin === 'custom') applyDefaults(definition.schema(), object, definition.resolve)
+/** `old`: the object that an update replaces. */
+export function fillDefaults(definition: ResourceDefinition, object: StoredObject, old?: StoredObject): void {
+  if (definition.origin === 'custom') applyDefaults(definition.schema(), object, definition.resolve, old)
   definition.strategy?.defaults?.(object)
 }
 

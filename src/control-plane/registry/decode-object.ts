@@ -13,7 +13,7 @@ import { apiVersionOf } from './api-version.ts'
 import { decodeProblem } from './decode-problem.ts'
 import { type FieldFindings, MAX_FINDINGS } from './field-findings.ts'
 import { type DraftMeta, readMeta } from './object-meta.ts'
-import type { ResourceDefinition } from './resource-definition.ts'
+import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 
 export interface Draft {
   readonly meta: DraftMeta
@@ -24,7 +24,12 @@ export interface Draft {
 }
 
 /** @throws ApiError 400: not an object, another kind, a field of the wrong type; in mode Strict an unknown field. */
-export function* decodeObject(definition: ResourceDefinition, body: unknown, findings: FieldFindings): Steps<Draft> {
+export function* decodeObject(
+  definition: ResourceDefinition,
+  body: unknown,
+  findings: FieldFindings,
+  old?: StoredObject,
+): Steps<Draft> {
   if (!isObject(body))
     throw badRequest(
       `the object provided is unrecognized (must be of type ${definition.kind}): couldn't get version/kind: the body is not an object`,
@@ -40,7 +45,9 @@ export function* decodeObject(definition: ResourceDefinition, body: unknown, fin
   yield
   const meta = yield* step(readMetaOf(definition, metadata, findings))
   if (definition.prune) {
-    const removed = yield* pruneInSteps(definition.schema(), fields, definition.resolve)
+    // A custom object is pruned when it is read. A built-in one may have fields that the server added.
+    const pruned = definition.origin === 'custom' ? old : undefined
+    const removed = yield* pruneInSteps(definition.schema(), fields, definition.resolve, pruned)
     for (const path of removed.slice(0, MAX_FINDINGS)) findings.unknown(path)
     yield
   }

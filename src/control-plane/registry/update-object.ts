@@ -32,7 +32,7 @@ export interface UpdateRequest extends WriteRequest {
 export function* updateObject(core: WriteCore, request: UpdateRequest, body: unknown): Steps<Written> {
   const { definition, current } = request
   const old = yield* step(liveObject(definition, current))
-  const draft = yield* decode(request, body)
+  const draft = yield* decode(request, body, old)
   placeInNamespace(request, draft.meta)
   checkIdentity(request, draft, old.metadata)
   const object = yield* prepareObject(request, draft, { body, old })
@@ -44,11 +44,15 @@ export function* updateObject(core: WriteCore, request: UpdateRequest, body: unk
   return yield* storeChanged(core, request, object, old)
 }
 
-function* decode({ definition, findings, isPatch, printPatch }: UpdateRequest, body: unknown): Steps<Draft> {
+function* decode(
+  { definition, findings, isPatch, printPatch }: UpdateRequest,
+  body: unknown,
+  old: StoredObject,
+): Steps<Draft> {
   // Decoding drops unknown fields from the body, which are what the finding is about.
   const print = printPatch ?? printerOf(body, isPatch && findings.mode === 'Strict')
   try {
-    const draft = yield* decodeObject(definition, body, findings)
+    const draft = yield* decodeObject(definition, body, findings, old)
     findings.refuse(isPatch ? '' : cannotBeHandled(definition))
     return draft
   } catch (error) {
@@ -117,7 +121,7 @@ function* prepareObject(
     metadata: nextMeta(request, draft, old.metadata),
     ...fieldsFor(request, draft, old),
   }
-  fillDefaults(definition, object)
+  fillDefaults(definition, object, old)
   yield
   if (owners !== undefined) setOwners(object, yield* owners({ live: old, next: object, sent: sentOwners(body) }))
   // The client owns defaulted fields; fields that the server adds itself have no owner.
@@ -198,7 +202,9 @@ function keepsLabels(definition: ResourceDefinition): boolean {
 }
 
 function without<T extends object>(value: T, names: readonly string[]): Omit<T, ServerOwned> {
-  return Object.fromEntries(Object.entries(value).filter(([name]) => !names.includes(name))) as Omit<T, ServerOwned>
+  const rest: Record<string, unknown> = {}
+  for (const name in value) if (!names.includes(name)) rest[name] = value[name]
+  return rest as Omit<T, ServerOwned>
 }
 
 function pick(meta: StoredMeta, names: ReadonlyArray<keyof StoredMeta>): Partial<StoredMeta> {

@@ -1,5 +1,6 @@
 /** Update validation for each endpoint that can update an object. */
 import { invalidError } from '../schema/field-error.ts'
+import { equalJson } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { Steps } from '../turns.ts'
 import { validateObject, withDecodingErrors } from './create-object.ts'
@@ -22,9 +23,10 @@ export function* validateChange(definition: ResourceDefinition, change: Change):
     ...(meta.uid === old.uid ? [] : [invalidError('metadata.uid', meta.uid, 'field is immutable')]),
     ...validateMetadataUpdate(meta, old),
   ]
+  const keepsMeta = equalJson({ ...meta, managedFields: null }, { ...old, managedFields: null })
   return [
     ...updated,
-    ...newErrors(change, ({ metadata }) => validateMetadata(definition, metadata)),
+    ...(keepsMeta ? [] : newErrors(change, ({ metadata }) => validateMetadata(definition, metadata))),
     // Found once by what all kinds share, once more by the kind itself `[k8s]`.
     ...updated,
     ...(yield* validateFields(definition, change)),

@@ -42,12 +42,13 @@ function isListMap(schema: Schema): boolean {
 /** An item without all of its keys corresponds to nothing. */
 function keyText(item: unknown, keys: readonly string[]): string | undefined {
   if (!isObject(item) || !keys.every((key) => Object.hasOwn(item, key))) return undefined
-  return canonicalJson(keys.map((key) => item[key]))
+  return keys.map((key) => canonicalJson(item[key])).join()
 }
 
 /** An object with a field that its schema does not specify never counts as unchanged: nobody can say what it means. */
 export function isUnchanged(value: unknown, old: Correlated, depth = 0): boolean {
   if (depth > MAX_DEPTH) return false
+  if (typeof value !== 'object') return equalJson(value, old.value)
   if (isObject(value)) return isObject(old.value) && areFieldsUnchanged(value, old.value, old, depth)
   if (!Array.isArray(value) || !Array.isArray(old.value) || !isListMap(old.schema)) return equalJson(value, old.value)
   const correlate = itemCorrelator(old)

@@ -4,19 +4,21 @@
  * default may itself be completed by the defaults of its fields.
  */
 import { ExactInteger } from './exact-integer.ts'
-import { cloneJson, isObject, type JsonObject, MAX_DEPTH, own, setOwn } from './json.ts'
+import { cloneJson, fieldIn, isObject, type JsonObject, MAX_DEPTH, own, setOwn } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
 import type { ResolveRef, Schema } from './schema.ts'
 
-/** Fills `value` in place. */
-export function applyDefaults(schema: Schema, value: unknown, resolve: ResolveRef): void {
-  dropNulls(schema, value, { resolve, depth: 0 })
-  fillDefaults(schema, value, { resolve, depth: 0 })
+/** Fills `value` in place. Skips the parts that it shares with `defaulted`. */
+export function applyDefaults(schema: Schema, value: unknown, resolve: ResolveRef, defaulted?: unknown): void {
+  dropNulls(schema, value, { resolve, depth: 0, defaulted })
+  fillDefaults(schema, value, { resolve, depth: 0, defaulted })
 }
 
 interface Walk {
   readonly resolve: ResolveRef
   readonly depth: number
+  /** The same place in an object that already has its defaults. */
+  readonly defaulted?: unknown
 }
 
 type Visit = (schema: Schema, value: unknown, walk: Walk) => void
@@ -83,11 +85,14 @@ function fillNullItems(schema: Schema, value: unknown[], walk: Walk): void {
 /** Visits the parts of a value that have a schema. */
 function descend(schema: Schema, value: unknown, walk: Walk, visit: Visit): void {
   if (typeof value !== 'object' || value === null || value instanceof ExactInteger || walk.depth >= MAX_DEPTH) return
-  const inner: Walk = { resolve: walk.resolve, depth: walk.depth + 1 }
-  if (Array.isArray(value)) descendItems(schema.items, value, inner, visit)
+  if (Array.isArray(value)) descendItems(schema.items, value, inside(walk), visit)
   else if (schema.properties !== undefined || typeof schema.additionalProperties === 'object') {
-    descendFields(schema, value as JsonObject, inner, visit)
+    descendFields(schema, value as JsonObject, walk, visit)
   }
+}
+
+function inside({ resolve, depth }: Walk, defaulted?: unknown): Walk {
+  return { resolve, depth: depth + 1, defaulted }
 }
 
 function descendItems(items: Schema | undefined, value: readonly unknown[], walk: Walk, visit: Visit): void {
@@ -98,7 +103,9 @@ function descendItems(items: Schema | undefined, value: readonly unknown[], walk
 function descendFields(schema: Schema, value: JsonObject, walk: Walk, visit: Visit): void {
   for (const key of Object.keys(value)) {
     const field = isContainer(value[key]) ? fieldSchema(schema, key) : undefined
-    if (field !== undefined) visit(field, value[key], walk)
+    if (field === undefined) continue
+    const defaulted = fieldIn(walk.defaulted, key)
+    if (defaulted !== value[key]) visit(field, value[key], inside(walk, defaulted))
   }
 }
 

@@ -1,8 +1,9 @@
 /** `x-kubernetes-embedded-resource`: the value must say its apiVersion and kind; metadata must be an object. */
 import { childPath, indexPath, invalidError, keyPath, requiredError } from './field-error.ts'
 import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
-import { resolveSchema } from './resolve-schema.ts'
+import { referenceOf, resolveSchema } from './resolve-schema.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
+import { anywhereIn } from './schema-search.ts'
 
 interface Walk {
   readonly resolve: ResolveRef
@@ -22,8 +23,12 @@ export function checkEmbeddedResources(schema: Schema, value: unknown, resolve: 
   return walk.errors
 }
 
+const mayEmbed = anywhereIn(
+  (schema) => schema['x-kubernetes-embedded-resource'] === true || referenceOf(schema) !== undefined,
+)
+
 function checkAt(schema: Schema, value: unknown, walk: Walk, here: Here): void {
-  if (typeof value !== 'object' || value === null || here.depth > MAX_DEPTH) return
+  if (typeof value !== 'object' || value === null || here.depth > MAX_DEPTH || !mayEmbed(schema)) return
   const resolved = resolveSchema(schema, walk.resolve)
   if (Array.isArray(value)) checkItems(resolved.items, value, walk, here)
   else checkFields(resolved, value as JsonObject, walk, here)

@@ -18,6 +18,11 @@ export function own<T>(object: Readonly<Record<string, T>> | undefined, key: str
   return object !== undefined && Object.hasOwn(object, key) ? object[key] : undefined
 }
 
+/** The field of a value that may be anything. */
+export function fieldIn(value: unknown, key: string): unknown {
+  return isObject(value) ? own(value, key) : undefined
+}
+
 /** Sets a field as data. Plain assignment to `__proto__` would change the prototype instead. */
 export function setOwn(object: JsonObject, key: string, value: unknown): void {
   if (key === '__proto__') {
@@ -42,7 +47,8 @@ function cloneAt(value: unknown, depth: number): unknown {
 
 /** Deep equality of JSON values; the order of an object's keys does not matter. */
 export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
-  if (Object.is(left, right) || left === right) return true
+  if (left === right) return true
+  if (typeof left !== 'object') return Object.is(left, right)
   if (depth > MAX_DEPTH) return false
   if (Array.isArray(left)) {
     return (
@@ -64,11 +70,7 @@ export function equalJson(left: unknown, right: unknown, depth = 0): boolean {
 export function isDeeperThan(value: unknown, limit: number): boolean {
   if (typeof value !== 'object' || value === null) return false
   if (limit <= 0) return true
-  if (Array.isArray(value)) return value.some((item) => isDeeperThan(item, limit - 1))
-  for (const key in value) {
-    if (Object.hasOwn(value, key) && isDeeperThan((value as JsonObject)[key], limit - 1)) return true
-  }
-  return false
+  return (Array.isArray(value) ? value : Object.values(value)).some((item) => isDeeperThan(item, limit - 1))
 }
 
 /** One text per JSON value, equal exactly when the values are; for use as a map key. */

@@ -1,8 +1,9 @@
 /** Uniqueness of `x-kubernetes-list-type: set` items and `map` keys. Linear: values are compared by a canonical text. */
 import { childPath, duplicateError, indexPath, invalidError, keyPath } from './field-error.ts'
 import { canonicalJson, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
-import { resolveSchema } from './resolve-schema.ts'
+import { referenceOf, resolveSchema } from './resolve-schema.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
+import { anywhereIn } from './schema-search.ts'
 
 interface Walk {
   readonly resolve: ResolveRef
@@ -21,8 +22,12 @@ export function checkListTypes(schema: Schema, value: unknown, resolve: ResolveR
   return walk.errors
 }
 
+const mayNeedUniqueItems = anywhereIn(
+  (schema) => (schema['x-kubernetes-list-type'] ?? 'atomic') !== 'atomic' || referenceOf(schema) !== undefined,
+)
+
 function checkAt(schema: Schema, value: unknown, walk: Walk, here: Here): void {
-  if (typeof value !== 'object' || value === null || here.depth > MAX_DEPTH) return
+  if (typeof value !== 'object' || value === null || here.depth > MAX_DEPTH || !mayNeedUniqueItems(schema)) return
   const resolved = resolveSchema(schema, walk.resolve)
   if (Array.isArray(value)) checkArray(resolved, value, walk, here)
   else checkFields(resolved, value as JsonObject, walk, here)

@@ -4,7 +4,7 @@
  */
 import { atOnce, type Steps } from '../turns.ts'
 import { childPath, indexPath } from './field-error.ts'
-import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
+import { fieldIn, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import { resolveSchema } from './resolve-schema.ts'
 import type { ResolveRef, Schema } from './schema.ts'
 
@@ -24,6 +24,8 @@ const VISITS_PER_STEP = 2000
 interface Here {
   readonly path: string
   readonly depth: number
+  /** The same place in an object that is already pruned. */
+  readonly pruned?: unknown
 }
 
 /** Prunes `value`, a whole resource, in place; answers the removed paths, sorted: `spec.foo`, `spec.items[0].bar`. */
@@ -31,9 +33,10 @@ export function pruneUnknown(schema: Schema, value: unknown, resolve: ResolveRef
   return atOnce(pruneInSteps(schema, value, resolve))
 }
 
-export function pruneInSteps(schema: Schema, value: unknown, resolve: ResolveRef): Steps<string[]> {
+/** Skips the parts that `value` shares with `pruned`. */
+export function pruneInSteps(schema: Schema, value: unknown, resolve: ResolveRef, pruned?: unknown): Steps<string[]> {
   const root = resolveSchema(schema, resolve)
-  return walkAll({ ...root, 'x-kubernetes-embedded-resource': true }, value, resolve)
+  return walkAll({ ...root, 'x-kubernetes-embedded-resource': true }, value, resolve, pruned)
 }
 
 /** The same for a part of a resource, such as the default of a field. */
@@ -41,9 +44,9 @@ export function prunePart(schema: Schema, value: unknown, resolve: ResolveRef): 
   return atOnce(walkAll(schema, value, resolve))
 }
 
-function* walkAll(schema: Schema, value: unknown, resolve: ResolveRef): Steps<string[]> {
+function* walkAll(schema: Schema, value: unknown, resolve: ResolveRef, pruned?: unknown): Steps<string[]> {
   const walk: Walk = { resolve, removed: [], budget: VISITS_PER_STEP, later: [] }
-  prune(schema, value, walk, { path: '', depth: 0 })
+  prune(schema, value, walk, { path: '', depth: 0, pruned })
   for (let next = walk.later.pop(); next !== undefined; next = walk.later.pop()) {
     yield
     walk.budget = VISITS_PER_STEP
@@ -118,7 +121,9 @@ function pruneMetadata(metadata: unknown, walk: Walk, owner: Here): void {
 }
 
 function pruneField(schema: Schema, value: JsonObject, key: string, at: { walk: Walk; here: Here }): void {
-  const inner = { path: childPath(at.here.path, key), depth: at.here.depth + 1 }
+  const pruned = fieldIn(at.here.pruned, key)
+  if (pruned !== undefined && pruned === value[key]) return
+  const inner = { path: childPath(at.here.path, key), depth: at.here.depth + 1, pruned }
   const property = own(schema.properties, key)
   const rest = schema.additionalProperties
   if (property !== undefined) prune(property, value[key], at.walk, inner)

@@ -15,7 +15,7 @@ export function resolveSchema(schema: Schema, resolve: ResolveRef): Schema {
   throw new Error(`schema reference ${referenceOf(current)} leads back to itself; the schema is broken`)
 }
 
-function referenceOf(schema: Schema): string | undefined {
+export function referenceOf(schema: Schema): string | undefined {
   if (schema.$ref !== undefined) return schema.$ref
   const all = schema.allOf
   return all?.length === 1 && schema.properties === undefined ? all[0]?.$ref : undefined

@@ -4,16 +4,24 @@
  */
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { forbiddenError } from './field-error.ts'
-import { isDeeperThan, MAX_DEPTH } from './json.ts'
+import { fieldIn, isDeeperThan, isObject, MAX_DEPTH } from './json.ts'
 import { checkListTypes } from './list-type.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
 import { validateNode } from './validate.ts'
 
 /** Findings about `value`, a whole resource that replaces `old`. */
 export function validateUpdate(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
-  if (isDeeperThan(value, MAX_DEPTH)) return [forbiddenError('', `must not be nested deeper than ${MAX_DEPTH} levels`)]
+  const changed = changedFields(value, old)
+  if (isDeeperThan(changed, MAX_DEPTH))
+    return [forbiddenError('', `must not be nested deeper than ${MAX_DEPTH} levels`)]
   const { errors } = validateNode(schema, value, { resolve, depth: 0, old: { value: old, schema } }, '')
-  return [...errors, ...checkEmbeddedResources(schema, value, resolve), ...newInLists(schema, value, old, resolve)]
+  return [...errors, ...checkEmbeddedResources(schema, value, resolve), ...newInLists(schema, changed, old, resolve)]
+}
+
+/** Leaves out the top-level fields that the update shares with the old object, such as the spec in a status write. */
+function changedFields(value: unknown, old: unknown): unknown {
+  if (!isObject(value)) return value
+  return Object.fromEntries(Object.entries(value).filter(([name, field]) => field !== fieldIn(old, name)))
 }
 
 /** Lists are held to uniqueness only while all of them were unique before. */

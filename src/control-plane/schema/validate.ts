@@ -90,7 +90,11 @@ const KEPT_DEPTH = 3
 function fieldContext(context: ValidationContext, key: string, name: string): ValidationContext {
   if (context.old === undefined) return context
   const isTypeMeta = name === '' && (key === 'apiVersion' || key === 'kind')
-  return { ...context, old: isTypeMeta ? undefined : correlateField(context.old, key) }
+  return {
+    resolve: context.resolve,
+    depth: context.depth,
+    old: isTypeMeta ? undefined : correlateField(context.old, key),
+  }
 }
 
 /** A nullable property next to its reference stays nullable. */
@@ -162,8 +166,8 @@ function checkObject(result: ValidationResult, node: ObjectNode): void {
   checkAdditional(result, node)
   // In the order of the schema, whatever the order of the value's fields.
   for (const key in schema.properties) {
-    const property = own(schema.properties, key)
-    if (property === undefined || !Object.hasOwn(value, key)) continue
+    const property = Object.hasOwn(value, key) && own(schema.properties, key)
+    if (!property) continue
     const inner = fieldContext(context, key, name)
     result.merge(validateNode(property, value[key], inner, name === '' ? key : `${name}.${key}`))
   }

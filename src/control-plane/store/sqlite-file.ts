@@ -183,11 +183,7 @@ export function corrupt(path: string, cause: unknown): StoreError {
 function unreadable(path: string, cause: unknown): StoreError {
   return new StoreError(
     'Unreadable',
-    `The storage file ${path} cannot be opened (${messageOf(cause)}). Check that its folder exists and that this user may read and write it.`,
+    `The storage file ${path} cannot be opened (${errorMessage(cause)}). Check that its folder exists and that this user may read and write it.`,
     cause,
   )
-}
-
-export function messageOf(error: unknown): string {
-  return errorMessage(error)
 }

@@ -6,9 +6,10 @@
  * Every row is checked when the file is opened (`sqlite-recovery.ts`), and never read again.
  */
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
+import { errorMessage } from '../../base/error-message.ts'
 import type { DamagedObject, ObjectName, PersistedRow, Persistence } from './persistence.ts'
 import { counterChecksum, rowChecksum } from './row-check.ts'
-import { type FileContent, messageOf, pragma } from './sqlite-file.ts'
+import { type FileContent, pragma } from './sqlite-file.ts'
 import { openWhole } from './sqlite-recovery.ts'
 import { StoreError } from './store-error.ts'
 
@@ -97,7 +98,7 @@ class SqlitePersistence implements Persistence {
     } catch (error) {
       throw new StoreError(
         'WriteFailed',
-        `The storage file ${this.#path} could not be written (${messageOf(error)}). Nothing was changed. Free disk space or check the file system, then try again.`,
+        `The storage file ${this.#path} could not be written (${errorMessage(error)}). Nothing was changed. Free disk space or check the file system, then try again.`,
         error,
       )
     }

@@ -15,8 +15,9 @@ import {
 } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
+import { errorMessage } from '../../base/error-message.ts'
 import type { DamagedObject } from './persistence.ts'
-import { type FileContent, fillFile, messageOf, sizeOf } from './sqlite-file.ts'
+import { type FileContent, fillFile, sizeOf } from './sqlite-file.ts'
 import type { LostObject, Scan } from './sqlite-scan.ts'
 import { StoreError } from './store-error.ts'
 
@@ -43,7 +44,7 @@ export function renewFile(path: string, scan: Scan): readonly DamagedObject[] {
     rmSync(next, { force: true, recursive: true })
     throw new StoreError(
       'WriteFailed',
-      `The storage file ${path} must be written anew (${scan.whole ? 'it is of an earlier version' : 'parts of it are damaged'}), which failed: ${messageOf(error)}. It was left as it was. Free ${megabytes(path)} MB on its disk or check the file system, then start again.`,
+      `The storage file ${path} must be written anew (${scan.whole ? 'it is of an earlier version' : 'parts of it are damaged'}), which failed: ${errorMessage(error)}. It was left as it was. Free ${megabytes(path)} MB on its disk or check the file system, then start again.`,
       error,
     )
   }
