@@ -1,5 +1,6 @@
 /** Installs CustomResourceDefinitions and waits until the server serves them. */
 
+import { isDeepStrictEqual } from 'node:util'
 import { CUSTOM_RESOURCE_DEFINITIONS, type CustomResourceDefinition } from '../api/builtin/extensions.ts'
 import type { Draft } from '../api/resource.ts'
 import type { KubeClient } from './client/client.ts'
@@ -17,9 +18,33 @@ export async function installCustomResources(
   definitions: readonly Draft<CustomResourceDefinition>[],
   clock: Clock,
 ): Promise<void> {
-  await Promise.all(definitions.map((definition) => install(client, definition)))
-  await Promise.all(definitions.map((definition) => waitEstablished(client, definition.metadata.name ?? '', clock)))
+  await Promise.all(
+    definitions.map(async (definition) => {
+      if (await isInstalled(client, definition)) return
+      await install(client, definition)
+      await waitEstablished(client, definition.metadata.name ?? '', clock)
+    }),
+  )
 }
+
+/** A read is much cheaper than a write that changes nothing, for which the server compiles every validation rule. */
+async function isInstalled(client: KubeClient, { metadata, spec }: Draft<CustomResourceDefinition>): Promise<boolean> {
+  try {
+    const present = await client.get(CUSTOM_RESOURCE_DEFINITIONS, { name: metadata.name ?? '' })
+    const patched = { ...present.spec, ...spec, names: { ...present.spec.names, ...spec.names } }
+    return (
+      establishedCondition(present)?.status === 'True' &&
+      isDeepStrictEqual(present.spec, JSON.parse(JSON.stringify(patched)))
+    )
+  } catch (error) {
+    // The embedded host returns a server error for a damaged object, and creating it again repairs it.
+    if (isKubeError(error, 'NotFound', 'ServerError')) return false
+    throw error
+  }
+}
+
+const establishedCondition = ({ status }: CustomResourceDefinition) =>
+  status?.conditions?.find(({ type }) => type === 'Established')
 
 async function install(client: KubeClient, definition: Draft<CustomResourceDefinition>): Promise<void> {
   const name = definition.metadata.name ?? ''
@@ -43,7 +68,7 @@ async function waitEstablished(client: KubeClient, name: string, clock: Clock): 
   const deadline = clock.monotonic() + ESTABLISH_TIMEOUT_MS
   for (;;) {
     const definition = await client.get(CUSTOM_RESOURCE_DEFINITIONS, { name })
-    const condition = definition.status?.conditions?.find(({ type }) => type === 'Established')
+    const condition = establishedCondition(definition)
     if (condition?.status === 'True') return
     if (clock.monotonic() > deadline) {
       throw new Error(
