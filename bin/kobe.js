@@ -14,9 +14,17 @@ const ownNode = join(root, 'node_modules', 'node', 'bin', 'node')
 const [major, minor] = process.versions.node.split('.').map(Number)
 
 if (!isClone) await runPackage()
-else if (major >= 24 && existsSync(join(root, 'node_modules'))) await run(source)
+else if (major >= 24 && existsSync(join(root, 'node_modules'))) await runClone()
 else if (existsSync(ownNode)) runUnder(ownNode)
 else fail('the dependencies of this clone are not installed', `run \`npm ci\` in ${root}`)
+
+// `kobe up` loads over a thousand modules, which takes much longer than loading their bundle.
+async function runClone() {
+  enableCompileCache()
+  if (process.argv[2] !== 'up') return await run(source)
+  const { bundleFolder, currentBundle } = await import('../src/backends/embedded/processes/program-bundle.ts')
+  await run(currentBundle(bundleFolder(root), 'main') ?? source)
+}
 
 async function runPackage() {
   if (major < 20 || (major === 20 && minor < 19))
@@ -27,11 +35,15 @@ async function runPackage() {
       'this package was not built',
       'install it again with scripts enabled, or install the tarball that `npm pack` writes in a clone',
     )
+  enableCompileCache()
   await run(entry)
 }
 
-async function run(entry) {
+function enableCompileCache() {
   module.enableCompileCache?.(join(root, 'node_modules', '.cache', 'kobe'))
+}
+
+async function run(entry) {
   await import(pathToFileURL(entry).href)
 }
 

@@ -1,10 +1,11 @@
 /**
- * Makes one file of each program of members and the sources that it may ever load. Packages stay outside and are loaded
- * when needed, but for those that a source imports at its head: in one file that would be the head of everything.
+ * Bundles each program with all the sources that it may load. Packages stay outside and are loaded when needed, except those
+ * that a source imports statically: in one file they would be loaded at every start.
  */
 import { createHash } from 'node:crypto'
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
-import { isAbsolute, join, relative } from 'node:path'
+import { isBuiltin } from 'node:module'
+import { dirname, isAbsolute, join, relative } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { OutputChunk, Plugin } from 'rolldown'
 import {
@@ -12,66 +13,63 @@ import {
   type FileState,
   fileState,
   manifestFile,
-  PROGRAMS,
   type Program,
 } from '../../src/backends/embedded/processes/program-bundle.ts'
 
-/** Kept for the stack traces of members that still run an older one. */
-const KEPT_FILES = 16
+/** Older bundles of each program are kept for the stack traces of processes that still run them. */
+const KEPT_FILES = 5
 
-/** Packages that become part of the bundle. */
+/** The packages inside the bundles of members. */
 const INSIDE: readonly string[] = ['@marcbachmann/cel-js']
+/** The packages outside the bundle of the CLI. They are large or native, and a start does not need them. */
+const OUTSIDE_MAIN = /^(@aws-sdk\/|(@kubernetes\/client-node|postgres|ssh2)$)/
 
 interface Bundle {
   readonly file: string
   readonly sources: readonly string[]
 }
 
-/** Writes the bundles of the checkout at `root` into `folder`; the manifest last, and in one step. */
-export async function bundlePrograms(root: string, folder: string): Promise<void> {
+/** Writes the bundles of the checkout at `root` into `folder`. Each manifest is written last, and atomically. */
+export async function bundlePrograms(root: string, folder: string, programs: readonly Program[]): Promise<void> {
   mkdirSync(folder, { recursive: true })
-  // Looked at before anything is read: a change during the work makes the bundle stale.
+  // Taken before anything is read, so that a change during the work makes the bundle stale.
   const before = statesBelow(join(root, 'src'))
-  const bundles = new Map<Program, Bundle>()
-  for (const program of PROGRAMS) bundles.set(program, await bundle(root, folder, program))
-  const sources = [...new Set([...bundles.values()].flatMap((made) => made.sources))]
-  const made = [import.meta.filename, join(root, 'node_modules', 'rolldown', 'package.json')]
-  const manifest: BundleManifest = {
-    files: {
-      'member-process': bundles.get('member-process')?.file ?? '',
-      'shared-process': bundles.get('shared-process')?.file ?? '',
-      workloads: bundles.get('workloads')?.file ?? '',
-    },
-    sources: Object.fromEntries([...sources, ...made].map((path) => [path, before.get(path) ?? stateOf(path)])),
+  // The lock file stands for the packages.
+  const tools = [import.meta.filename, join(root, 'package-lock.json')]
+  for (const program of programs) {
+    const { file, sources } = await bundle(root, folder, program)
+    const states = [...sources, ...tools].map((path) => [path, before.get(path) ?? stateOf(path)])
+    const manifest: BundleManifest = { file, sources: Object.fromEntries(states) }
+    writeWhole(join(folder, manifestFile(program)), JSON.stringify(manifest))
+    removeOld(folder, program, file)
   }
-  writeWhole(join(folder, manifestFile), JSON.stringify(manifest))
-  removeOld(folder, manifest)
 }
 
 async function bundle(root: string, folder: string, program: Program): Promise<Bundle> {
   const { rolldown } = await import('rolldown')
-  const entry = join(root, 'src', 'backends', 'embedded', 'programs', `${program}.ts`)
+  const isMain = program === 'main'
   const build = await rolldown({
-    input: entry,
+    input: join(root, 'src', isMain ? '' : 'backends/embedded/programs', `${program}.ts`),
     platform: 'node',
     cwd: root,
-    external: (id) => !id.startsWith('.') && !isAbsolute(id) && !INSIDE.includes(id),
+    external: isMain ? OUTSIDE_MAIN : (id) => !id.startsWith('.') && !isAbsolute(id) && !INSIDE.includes(id),
     plugins: [placedAtItsSource()],
   })
   const { output } = await build.generate({
     dir: folder,
     format: 'esm',
-    sourcemap: true,
+    sourcemap: !isMain,
     codeSplitting: false,
     comments: false,
   })
   await build.close()
   const [chunk, ...others] = output.filter((part) => part.type === 'chunk')
   if (chunk === undefined || others.length > 0) throw new Error(`${program} did not become one file`)
-  const early = chunk.imports.filter((name) => !name.startsWith('node:'))
+  const early = chunk.imports.filter((name) => !isBuiltin(name))
   if (early.length > 0 && program !== 'workloads')
-    throw new Error(`every start of ${program} would load ${early.join(', ')}: put it into INSIDE`)
-  return { file: writeChunk(folder, program, chunk), sources: chunk.moduleIds.filter((id) => isAbsolute(id)) }
+    throw new Error(`every start of ${program} would load ${early.join(', ')}: import it dynamically, or bundle it`)
+  const sources = chunk.moduleIds.filter((id) => id.startsWith(join(root, 'src')))
+  return { file: writeChunk(folder, program, chunk), sources }
 }
 
 /**
@@ -81,7 +79,7 @@ async function bundle(root: string, folder: string, program: Program): Promise<B
 function writeChunk(folder: string, program: Program, chunk: OutputChunk): string {
   const code = toAscii(chunk.code)
   const name = `${program}-${createHash('sha256').update(code).digest('hex').slice(0, 16)}.mjs`
-  writeWhole(join(folder, `${name}.map`), chunk.map?.toString() ?? '{}')
+  if (chunk.map !== null) writeWhole(join(folder, `${name}.map`), chunk.map.toString())
   writeWhole(join(folder, name), code)
   return name
 }
@@ -105,7 +103,10 @@ function placedAtItsSource(): Plugin {
       const visible = requiresSource
         ? code.replace(MAKE_REQUIRE, '').replace(REQUIRE_SOURCE, (_, name: string) => `require('./${name}.ts')`)
         : code
-      return { code: visible.replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id).href)), map: null }
+      const placed = visible
+        .replaceAll('import.meta.url', JSON.stringify(pathToFileURL(id).href))
+        .replaceAll('import.meta.dirname', JSON.stringify(dirname(id)))
+      return { code: placed, map: null }
     },
   }
 }
@@ -129,10 +130,9 @@ function writeWhole(path: string, text: string): void {
   renameSync(temporary, path)
 }
 
-function removeOld(folder: string, { files }: BundleManifest): void {
-  const current = new Set(Object.values(files))
+function removeOld(folder: string, program: Program, current: string): void {
   const old = readdirSync(folder)
-    .filter((name) => name.endsWith('.mjs') && !current.has(name))
+    .filter((name) => name.startsWith(`${program}-`) && name.endsWith('.mjs') && name !== current)
     .sort((left, right) => changedAt(folder, right) - changedAt(folder, left))
     .slice(KEPT_FILES)
   for (const name of old) {

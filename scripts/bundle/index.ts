@@ -1,4 +1,4 @@
-/** Run at set-up and before each `npm start`: makes the bundles of the members' programs when they are not current. */
+/** Run at set-up and before each `npm start`: makes the bundles that are not current. */
 import { join } from 'node:path'
 import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/processes/program-bundle.ts'
 
@@ -6,9 +6,10 @@ const root = join(import.meta.dirname, '..', '..')
 const folder = bundleFolder(root)
 
 async function main(): Promise<void> {
-  if (PROGRAMS.every((program) => currentBundle(folder, program) !== undefined)) return
+  const stale = PROGRAMS.filter((program) => currentBundle(folder, program) === undefined)
+  if (stale.length === 0) return
   const { bundlePrograms } = await import('./bundle-programs.ts')
-  await bundlePrograms(root, folder)
+  await bundlePrograms(root, folder, stale)
 }
 
 try {
@@ -16,5 +17,5 @@ try {
 } catch (error) {
   // Only speed is lost.
   const reason = error instanceof Error ? error.message : String(error)
-  process.stderr.write(`kobe: members will start from their sources, which takes longer: ${reason}\n`)
+  process.stderr.write(`kobe: the programs will start from their sources, which takes longer: ${reason}\n`)
 }

@@ -3,7 +3,7 @@ import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { type DiagnosticsArchive, openArchive } from './archive.ts'
 import { directoryStorage } from './directory.ts'
-import type { S3Location } from './s3.ts'
+import { type S3Location, s3Storage } from './s3.ts'
 import { secretStorage } from './secrets.ts'
 
 export interface DiagnosticsOptions {
@@ -19,8 +19,7 @@ export interface DiagnosticsOptions {
 /** In S3, else in the directory, else in Secrets. */
 export async function openDiagnostics(options: DiagnosticsOptions): Promise<DiagnosticsArchive> {
   const { client, namespace, diagnosticsS3, diagnosticsDir } = options
-  // The AWS SDK is slow to load.
-  if (diagnosticsS3 !== undefined) return openArchive((await import('./s3.ts')).s3Storage(diagnosticsS3), options)
+  if (diagnosticsS3 !== undefined) return openArchive(await s3Storage(diagnosticsS3), options)
   const storage = diagnosticsDir === undefined ? secretStorage(client, namespace) : directoryStorage(diagnosticsDir)
   return openArchive(storage, options)
 }

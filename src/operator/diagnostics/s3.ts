@@ -1,6 +1,6 @@
 /** Stores diagnostics bundles in an S3 bucket. The metadata is part of each key, so one listing is enough to prune. */
 import { Readable } from 'node:stream'
-import { type _Object, paginateListObjectsV2, S3 } from '@aws-sdk/client-s3'
+import type { _Object, S3 } from '@aws-sdk/client-s3'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { StoredDiagnostics } from '../../http/deps.ts'
 import type { BundleEntry, BundleStorage } from './archive.ts'
@@ -18,9 +18,11 @@ export interface S3Location {
 const KEY = /^[0-9a-f]{40}\/(\d+)-(\d+)-(complete|truncated)\.json$/
 
 /** Credentials come from the SDK's default chain: variables, a web identity, the pod's or the machine's role. */
-export function s3Storage(location: S3Location): BundleStorage {
+export async function s3Storage(location: S3Location): Promise<BundleStorage> {
+  // The AWS SDK is slow to load.
+  const sdk = await import('@aws-sdk/client-s3')
   const { bucket: Bucket, prefix, region, endpoint } = location
-  const client = new S3({
+  const client = new sdk.S3({
     ...omitUndefined({ region, endpoint }),
     forcePathStyle: endpoint !== undefined,
     // Many compatible stores reject the SDK's optional checksums.
@@ -30,7 +32,7 @@ export function s3Storage(location: S3Location): BundleStorage {
   })
   const list = async (Prefix: string) => {
     const objects: _Object[] = []
-    for await (const page of paginateListObjectsV2({ client }, { Bucket, Prefix }))
+    for await (const page of sdk.paginateListObjectsV2({ client }, { Bucket, Prefix }))
       objects.push(...(page.Contents ?? []))
     return objects.flatMap((object) => bundleOf(client, location, object) ?? [])
   }

@@ -1,13 +1,15 @@
-/** What set-up makes of the sources runs like them, what it loads late included. */
+/** The bundles that setup makes behave like their sources, including the modules that they load lazily. */
 import { mkdir, mkdtemp, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { afterAll, beforeAll, expect, test } from 'vitest'
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest'
 import { bundlePrograms } from '../../../scripts/bundle/bundle-programs.ts'
 import { type HostHandle, startHost } from '../../../src/backends/embedded/host-process.ts'
 import { findByArgument } from '../../../src/backends/embedded/processes/process-identity.ts'
 import { currentBundle } from '../../../src/backends/embedded/processes/program-bundle.ts'
 import { sourceStack } from '../../../src/backends/embedded/programs/source-stack.ts'
 import { requestWithKubeconfig } from '../../contract/server-harness.ts'
+import { createTestKobe } from '../../support/kobe.ts'
+import { eventually, NODE, start } from '../../support/run.ts'
 
 const root = join(import.meta.dirname, '../../..')
 let folder: string
@@ -21,9 +23,9 @@ beforeAll(async () => {
   const cache = join(root, 'node_modules/.cache')
   await mkdir(cache, { recursive: true })
   folder = await mkdtemp(join(cache, 'kobe-bundle-test-'))
-  await bundlePrograms(root, folder)
+  await bundlePrograms(root, folder, ['member-process', 'main'])
   host = await startHost({ stateDir: join(folder, 'host'), storage: 'sqlite', bundleFolder: folder })
-})
+}, 120_000)
 afterAll(async () => {
   await host?.destroy()
   await rm(folder, { recursive: true, force: true })
@@ -34,7 +36,7 @@ test('a member runs from the bundle', async () => {
   expect((await findByArgument(path ?? ''))?.pid).toBe(host.pid)
 })
 
-test('what is loaded late is in it: rules, patterns, access, documents, tokens', async () => {
+test('it contains the lazily loaded modules: rules, patterns, access, documents, tokens', async () => {
   const schema = {
     type: 'object',
     'x-kubernetes-validations': [{ rule: "self.metadata.name.matches('^a+$')", message: 'not an a' }],
@@ -73,7 +75,17 @@ test('an idle member loads neither the simulation nor, through node:http, undici
   expect(code.match(/from "node:http"|function startSimulatedWorld/g)).toBeNull()
 })
 
-test('its stack traces are told in terms of the sources', async () => {
+test('kobe up gets ready from the bundle of the CLI', { timeout: 90_000 }, async () => {
+  const kobe = createTestKobe()
+  onTestFinished(() => kobe.dispose())
+  const args = [currentBundle(folder, 'main') ?? '', 'up', '--http-port', '0', '--https-port', '0']
+  const up = start(NODE, args, { cwd: kobe.dir, env: kobe.env })
+  await eventually('kobe up is ready', 60_000, async () => up.child.exitCode !== null || /Ctrl-C/.test(up.output()))
+  expect(up.output()).toContain('Kobe is ready: 2 warm clusters')
+  expect(await kobe.cliOk('status')).toContain('ci-small')
+})
+
+test('its stack traces point to the sources', async () => {
   const path = currentBundle(folder, 'member-process') ?? ''
   const lines = (await readFile(path, 'utf8')).split('\n')
   const line = lines.findIndex((text) => text.includes('async function startMemberServer(')) + 1

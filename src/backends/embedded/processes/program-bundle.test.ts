@@ -4,14 +4,15 @@ import { join } from 'node:path'
 import { afterEach, beforeEach, describe, expect, test } from 'vitest'
 import { bundleFolder, currentBundle, fileState, manifestFile } from './program-bundle.ts'
 
+const manifest = manifestFile('member-process')
 let root: string
 const at = (name: string) => join(root, name)
 const bundle = () => currentBundle(root, 'member-process')
 
 async function writeManifest(): Promise<void> {
   const sources = Object.fromEntries(['a.ts', 'b.ts'].map((name) => [at(name), fileState(at(name))]))
-  const files = { 'member-process': 'member.js', 'shared-process': 'shared.js' }
-  await writeFile(at(manifestFile), JSON.stringify({ files, sources }))
+  await writeFile(at(manifest), JSON.stringify({ file: 'member.js', sources }))
+  await writeFile(at(manifestFile('shared-process')), JSON.stringify({ file: 'shared.js', sources }))
 }
 
 beforeEach(async () => {
@@ -33,9 +34,9 @@ describe('a bundle is used', () => {
     'a source was removed': () => rm(at('a.ts')),
     'a source was renamed': () => rename(at('a.ts'), at('c.ts')),
     'its file was removed': () => rm(at('member.js')),
-    'the manifest was cut off': () => writeFile(at(manifestFile), '{"files":'),
-    'the manifest is something else': () => writeFile(at(manifestFile), 'null'),
-    'there is no manifest': () => rm(at(manifestFile)),
+    'the manifest was cut off': () => writeFile(at(manifest), '{"files":'),
+    'the manifest is something else': () => writeFile(at(manifest), 'null'),
+    'there is no manifest': () => rm(at(manifest)),
   }
   test.each(Object.entries(changes))('not when %s', async (_, change) => {
     await change()

@@ -1,15 +1,14 @@
 /**
- * Member programs, each bundled into one file at setup (`scripts/bundle/`). A bundle starts in half the time and holds
- * all of its API server's code in memory, so source changes cannot affect a running member. It is used only while its
- * sources are unchanged; otherwise the sources are run directly.
+ * The member programs and `kobe up`, each bundled into one file at setup (`scripts/bundle/`). A bundle starts in half the time
+ * and holds all of its code in memory, so source changes cannot affect a running member. It is used only while its sources
+ * are unchanged; otherwise the sources are run directly.
  */
 import { createHash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** `workloads` is no process: a member loads it with its first workload. */
-export const PROGRAMS = ['member-process', 'shared-process', 'workloads'] as const
-/** Name of the entry of a program beside this file, without ending. */
+/** `workloads` is not a process: a member loads it with its first workload. `main` is the CLI, for `kobe up`. */
+export const PROGRAMS = ['member-process', 'shared-process', 'workloads', 'main'] as const
 export type Program = (typeof PROGRAMS)[number]
 
 /** Size and time of the last change of a file, milliseconds. */
@@ -19,13 +18,13 @@ export interface FileState {
 }
 
 export interface BundleManifest {
-  /** Names of the files, beside the manifest. */
-  readonly files: Readonly<Record<Program, string>>
+  /** The name of the bundle, beside the manifest. */
+  readonly file: string
   /** By absolute path. */
   readonly sources: Readonly<Record<string, FileState>>
 }
 
-export const manifestFile = 'bundle.json'
+export const manifestFile = (program: Program): string => `${program}.json`
 
 /** Where the bundles of the checkout at `root` are. Checkouts that share their packages do not share them. */
 export function bundleFolder(root: string): string {
@@ -35,10 +34,9 @@ export function bundleFolder(root: string): string {
 
 /** Path of the bundle of `program`; undefined when there is none, or when a source was changed, moved or removed since. */
 export function currentBundle(folder: string, program: Program): string | undefined {
-  const manifest = readManifest(join(folder, manifestFile))
-  const name = manifest?.files[program]
-  if (manifest === undefined || name === undefined) return undefined
-  const path = join(folder, name)
+  const manifest = readManifest(join(folder, manifestFile(program)))
+  if (manifest === undefined) return undefined
+  const path = join(folder, manifest.file)
   return fileState(path) !== undefined && sourcesAreUnchanged(manifest) ? path : undefined
 }
 
@@ -54,12 +52,12 @@ function sourcesAreUnchanged({ sources }: BundleManifest): boolean {
   })
 }
 
-/** What is no manifest counts as none: there are always the sources. */
+/** A missing or malformed manifest is no error, because the sources can always be run. */
 function readManifest(path: string): BundleManifest | undefined {
   try {
     const value: Partial<BundleManifest> | null = JSON.parse(readFileSync(path, 'utf8'))
-    const { files, sources } = value ?? {}
-    return files === undefined || sources === undefined ? undefined : { files, sources }
+    const { file, sources } = value ?? {}
+    return file === undefined || sources === undefined ? undefined : { file, sources }
   } catch (error) {
     if (error instanceof SyntaxError || isMissing(error)) return undefined
     throw error
