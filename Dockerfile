@@ -11,8 +11,8 @@ RUN node scripts/build.ts \
  && mkdir -p /opt/kobe \
  && mv bin dist node_modules package.json LICENSE NOTICE /opt/kobe
 WORKDIR /opt/kobe
-# Types, source maps and the AWS SDK's builds for bundlers are most of the dependencies' size, and Node.js loads none of them.
-RUN rm -rf node_modules/@types node_modules/@aws-sdk/*/dist-es node_modules/@smithy/*/dist-es \
+# Types and source maps are most of the dependencies' size, and Node.js loads none of them.
+RUN rm -rf node_modules/@types \
  && find . -type f \( -name '*.ts' -o -name '*.[cm]ts' -o -name '*.map' -o -name '*.bare' \) -exec rm {} + \
  && chmod -R a+rX . \
  && ln -s /opt/kobe/bin/kobe.js /usr/local/bin/kobe \

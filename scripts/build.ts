@@ -2,6 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { cpSync, rmSync } from 'node:fs'
 import { join, resolve } from 'node:path'
+import { vendorPackages } from './bundle/vendor-packages.ts'
 
 const ROOT = join(import.meta.dirname, '..')
 const TSC = join(ROOT, 'node_modules', 'typescript', 'bin', 'tsc')
@@ -11,3 +12,4 @@ rmSync(DIST, { recursive: true, force: true })
 execFileSync(process.execPath, [TSC, '-p', 'tsconfig.build.json', '--outDir', DIST], { cwd: ROOT, stdio: 'inherit' })
 // The tables of built-in kinds are read at run time.
 cpSync(join(ROOT, 'src', 'control-plane', 'generated'), join(DIST, 'control-plane', 'generated'), { recursive: true })
+await vendorPackages(ROOT, DIST)
