@@ -32,6 +32,18 @@ describe('the built package', () => {
     expect(sources.filter(isBuilt)).toEqual(sources.filter((file) => !file.endsWith('.test.ts')))
   })
 
+  test('reaches AWS and reads exec and OIDC kubeconfigs with the packages that it bundles', async () => {
+    const program = join(import.meta.dirname, 'use-vendored.fixture.mjs')
+    const result = JSON.parse(await ok(NODE, [program, join(installed, 'dist')], inProject))
+    expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
+    const read = (file: string) => readFileSync(join(installed, 'dist', file), 'utf8')
+    expect(read('vendor/LICENSES.txt')).toMatch(/^@aws-sdk\/client-ec2 .*Apache License/ms)
+    const importsPackage = (file: string) => /(from |import\()'@(aws-sdk|kubernetes)\//.test(read(file))
+    expect(globSync('**/*.js', { cwd: join(installed, 'dist'), exclude: ['vendor'] }).filter(importsPackage)).toEqual(
+      [],
+    )
+  })
+
   test.runIf(needs('kubectl'))('leases a cluster that accepts and returns 60 KiB of YAML', async () => {
     const bin = join(installed, 'bin', 'kobe.js')
     const up = start(NODE, [bin, 'up', '--http-port', '0', '--https-port', '0'], inProject)

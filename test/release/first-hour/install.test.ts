@@ -94,6 +94,8 @@ describe.runIf(needs('kubectl', 'git-history'))('installing', { timeout: TIMEOUT
       ...env,
       ...NPM,
     })
+    const kibibytes = Number.parseInt(await shellOk(project, 'du -sk node_modules', env), 10)
+    expect(kibibytes * 1024).toBeLessThan(100_000_000)
     expect(await up(project, env)).not.toContain('Warning')
     await shellOk(project, ROUND_TRIP, env)
     await shellOk(
