@@ -19,11 +19,13 @@ export default {
     'bench/*.ts',
     // These run as processes of their own.
     '{scripts,test}/**/{record,record-*,*.fixture,dies-at-write,server-process}.ts',
+    'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
   ],
   project: ['src/**/*.ts!', '{bench,scripts,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
-  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser'],
+  // The build bundles the AWS SDK and the Kubernetes client, so src may import these devDependencies.
+  ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser', ...(production ? [/^@(aws-sdk|kubernetes)\//] : [])],
   exclude: ['binaries'],
   // The vkobe renderer has no backend yet that calls it.
   ignoreIssues: { '**/generated/**': ['exports', 'types'], 'src/backends/vkobe/**': ['exports'] },
