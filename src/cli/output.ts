@@ -22,6 +22,8 @@ export interface Output {
   file(text: string): void
   /** An aligned table (stdout). */
   table(header: readonly string[], rows: readonly (readonly string[])[]): void
+  /** A table after an empty line; nothing if it has no rows (stdout). */
+  section(header: readonly string[], rows: readonly (readonly string[])[]): void
   /** A value as JSON or YAML (stdout). */
   data(value: unknown, format: OutputFormat): Promise<void>
   /** The result of a command (stdout): `value` with `-o json` or `-o yaml`, otherwise what `printText` prints. */
@@ -69,6 +71,9 @@ export function createOutput(stdout: Sink, stderr: Sink, style: OutputStyle): Ou
     },
     table: (header, rows) => {
       stdout.write(renderTable(header, rows, inColor ? paintCell : undefined))
+    },
+    section: (header, rows) => {
+      if (rows.length > 0) stdout.write(`\n${renderTable(header, rows, inColor ? paintCell : undefined)}`)
     },
     data,
     result: async (value, printText) => {

@@ -10,9 +10,7 @@ type PlannerNote = Answer<'planPool'>['notes'][number]
 /** Without `details` the notes of level Debug are left out. */
 export function printNotes(output: Output, notes: readonly PlannerNote[], details: boolean): void {
   const shown = notes.filter(({ level }) => details || level !== 'Debug')
-  if (shown.length === 0) return
-  output.line()
-  output.table(
+  output.section(
     ['WHY', 'ABOUT', 'NOTE'],
     shown.map(({ reason, about = '-', message }) => [reason, about, message]),
   )
@@ -23,9 +21,7 @@ export function printMoments(
   output: Output,
   { at: now, upcoming }: Pick<Answer<'planLease'>, 'at' | 'upcoming'>,
 ): void {
-  if (upcoming.length === 0) return
-  output.line()
-  output.table(
+  output.section(
     ['AHEAD', 'AT', 'IN', 'MEANING'],
     upcoming.map(({ kind, at, message }) => [kind, at, shortDuration(Date.parse(at) - Date.parse(now)), message]),
   )

@@ -3,13 +3,14 @@
  * outside the directory, through a symlink or over an existing file.
  */
 
-import { closeSync, lstatSync, openSync, writeFileSync } from 'node:fs'
+import { lstatSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { errorMessage } from '../base/error-message.ts'
 import { isRecord } from '../base/is-record.ts'
+import { codeOf } from '../client/errors.ts'
 import { makeFolder } from '../client/make-folder.ts'
 import { writePrivate } from '../client/save-file.ts'
-import { EXIT, UserError } from './user-error.ts'
+import { UserError } from './user-error.ts'
 
 interface BundleFile {
   /** Relative, with `/`. */
@@ -89,26 +90,17 @@ function makeOwnFolder(folder: string): void {
 }
 
 function writeNew(path: string, content: string): void {
-  let handle: number
   try {
     // Fails if the path exists, even as a symlink.
-    handle = openSync(path, 'wx', 0o600)
+    writeFileSync(path, content, { flag: 'wx', mode: 0o600 })
   } catch (cause) {
-    if (lstatOf(path) !== undefined) throw alreadyThere(path)
+    if (codeOf(cause) === 'EEXIST') throw alreadyThere(path)
     const why = errorMessage(cause)
     throw new UserError(`cannot write ${path}`, { why, fix: 'choose another --output-dir', cause })
-  }
-  try {
-    writeFileSync(handle, content)
-  } finally {
-    closeSync(handle)
   }
 }
 
 const lstatOf = (path: string) => lstatSync(path, { throwIfNoEntry: false })
 
 const alreadyThere = (path: string): UserError =>
-  new UserError(`${path} already exists`, {
-    fix: 'choose another --output-dir, or overwrite it with --force',
-    exitCode: EXIT.failure,
-  })
+  new UserError(`${path} already exists`, { fix: 'choose another --output-dir, or overwrite it with --force' })

@@ -59,12 +59,12 @@ export function entriesOf(config: Kubeconfig, { id, tokenHash }: LeaseMark) {
     tokenHash === undefined ? cluster !== undefined && entry.name === cluster.name : hashOf(entry) === tokenHash,
   )
   const context = pick(config.contexts, (entry) => {
-    const signs = [
+    const matches = [
       isNamed(entry),
       cluster !== undefined && entry.context?.cluster === cluster.name,
       user !== undefined && entry.context?.user === user.name,
     ]
-    return signs.filter(Boolean).length >= 2
+    return matches.filter(Boolean).length >= 2
   })
   return { cluster, user, context }
 }

@@ -57,10 +57,7 @@ function printLease(context: CommandContext, lease: LeaseExplanation): void {
   ])
   printMoments(output, lease)
   const { conditions = [], notes } = lease
-  if (conditions.length > 0) {
-    output.line()
-    output.table(['CONDITION', 'STATUS', 'REASON', 'SINCE', 'MESSAGE'], conditions.map(conditionRow))
-  }
+  output.section(['CONDITION', 'STATUS', 'REASON', 'SINCE', 'MESSAGE'], conditions.map(conditionRow))
   printNotes(output, notes, format === 'wide')
 }
 
@@ -90,8 +87,7 @@ function printPool(context: CommandContext, pool: PoolExplanation): void {
   output.line(`Spec hash  ${pool.specHash ?? 'not computed yet'}`)
   if (pool.stalled !== undefined) output.line(`Stalled    ${pool.stalled.reason}: ${pool.stalled.message}`)
   else if (pool.notice !== undefined) output.line(`Notice     ${pool.notice.reason}: ${pool.notice.message}`)
-  output.line()
-  output.table(
+  output.section(
     ['SOURCE', 'DIGEST', 'MEANING'],
     SOURCES.map(([source, meaning]) => [source, String(pool.sources?.[source] ?? '-'), meaning]),
   )

@@ -1,6 +1,6 @@
 import { delimiter, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
-import { type Environment, parseLogLevel, parsePort } from '../../config.ts'
+import { parseLogLevel, parsePort } from '../../config.ts'
 import { defineCommand, stringOption } from '../define-command.ts'
 import { LISTENER_OPTIONS, listenerOptions, requireServerRuntime } from '../listener-options.ts'
 import { STATELESS_OPTIONS, statelessOptions } from '../stateless-options.ts'
@@ -56,16 +56,10 @@ export const operatorCommand = defineCommand({
         httpPort: parsePort(stringOption(input, 'httpPort') ?? '7080', '--http-port'),
         installCrds: input.options['installCrds'] !== false,
         logLevel: level === undefined ? context.env.logLevel : parseLogLevel(level, '--log-level'),
-        ...fromEnvironment(context.env),
+        syncImage: context.env.syncImage,
+        nodeName: context.env.nodeName,
       }),
       context.signal,
     )
   },
 })
-
-/** Settings that have no flag. */
-const fromEnvironment = ({ syncImage, nodeName }: Environment): Pick<Environment, 'syncImage' | 'nodeName'> =>
-  omitUndefined({
-    syncImage,
-    nodeName,
-  })

@@ -40,9 +40,7 @@ export const purgeCommand = defineCommand({
 async function ask(context: CommandContext, active: readonly LeaseSummary[]): Promise<void> {
   const names = active.map(({ id, profile }) => `${id} (${profile})`).join(', ')
   if (context.ask === undefined) throw usageError(`purge would release ${names}`, 'add --yes')
-  if (!(await confirm(context, `Release ${names}?`))) {
-    throw new UserError('nothing was released', { exitCode: EXIT.failure })
-  }
+  if (!(await confirm(context, `Release ${names}?`))) throw new UserError('nothing was released')
 }
 
 async function show(

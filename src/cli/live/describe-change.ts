@@ -1,6 +1,6 @@
 /** An operation as lines that follow each other, for a log: what changed since the last look, and nothing twice. */
 import { elapsed } from './elapsed.ts'
-import { type OperationNodeView, type OperationView, progressText, shownNodes, waitText } from './operation-view.ts'
+import { isInFlight, type OperationNodeView, type OperationView, progressText, shownNodes, waitText } from './operation-view.ts'
 import { leftText } from './render-operation.ts'
 
 /** What was said last of a node. */
@@ -93,7 +93,7 @@ function collectGone(told: Map<string, ChangeLine>, finished: Finished, operatio
   const shown = new Set(shownNodes(operation).map(({ name }) => name))
   for (const name of shown) finished.names.delete(name)
   for (const [name, { step }] of told) {
-    if (shown.has(name) || step === 'Failed' || step === 'Skipped') continue
+    if (shown.has(name) || !isInFlight({ step })) continue
     told.delete(name)
     finished.names.add(name)
   }

@@ -1,12 +1,11 @@
 /** Times as a person reads them beside something that goes on. */
+import { shortDuration } from '../../base/short-duration.ts'
 
 /** `13s`, `2m 13s`, `1h 5m`. */
 export function elapsed(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000))
-  if (seconds < 60) return `${seconds}s`
-  const minutes = Math.floor(seconds / 60)
-  if (minutes < 60) return seconds % 60 === 0 ? `${minutes}m` : `${minutes}m ${seconds % 60}s`
-  return minutes % 60 === 0 ? `${minutes / 60}h` : `${Math.floor(minutes / 60)}h ${minutes % 60}m`
+  const showsSeconds = seconds > 60 && seconds < 3_600 && seconds % 60 > 0
+  return showsSeconds ? `${shortDuration(ms)} ${seconds % 60}s` : shortDuration(ms)
 }
 
 /** How long ago a moment (RFC 3339) was; undefined where there is none. */

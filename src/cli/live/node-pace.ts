@@ -2,7 +2,7 @@
  * How long a node in flight may still take, where the server does not say: as long as those before it took in this run, or else
  * as long as the plan expected a batch of its group to take. For people; nothing is decided by it.
  */
-import type { OperationNodeView, OperationView } from './operation-view.ts'
+import { isInFlight, type OperationNodeView, type OperationView } from './operation-view.ts'
 
 /** Milliseconds of a batch, by group. */
 export type ExpectedMs = Readonly<Record<string, number>>
@@ -13,9 +13,6 @@ interface NodePace {
   /** The same operation with an estimate at each node in flight that one can be made for. */
   estimated<T extends OperationView>(operation: T, now: number): T
 }
-
-const NOT_IN_FLIGHT: ReadonlySet<string> = new Set(['Failed', 'Skipped'])
-const isInFlight = ({ step }: OperationNodeView): boolean => !NOT_IN_FLIGHT.has(step)
 
 interface Begun {
   readonly group: string

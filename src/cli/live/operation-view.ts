@@ -11,11 +11,12 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
 /** A note, and when it was heard of (milliseconds). */
 export type TimedNote = Answer<'planRollout'>['notes'][number] & { readonly at?: number }
 
-const STAYS: ReadonlySet<string> = new Set(['Failed', 'Skipped'])
+/** Nodes that failed or were skipped stay in the list, though nothing is done to them any more. */
+export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'
 
 /** A run that ended well keeps its last batch in its status; only what was not done is worth a line then. */
 export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'nodes'>): readonly OperationNodeView[] {
-  return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter(({ step }) => STAYS.has(step)) : nodes
+  return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
 }
 
 /** What a node waits for, beside its name: without it. */

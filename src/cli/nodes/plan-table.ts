@@ -66,12 +66,10 @@ function printPods({ output, format }: CommandContext, { batches }: RolloutPlan)
   const all = batches.flatMap(({ nodes }) =>
     nodes.flatMap(({ name, pods = [] }) => pods.map((pod) => ({ ...pod, from: name }))),
   )
-  if (all.length === 0) return
   const rank = ({ verdict }: (typeof all)[number]): number =>
     ['DoesNotFit', 'Unknown', 'Waits', 'Fits'].indexOf(verdict)
   const shown = new Set(format === 'wide' ? all : all.toSorted((a, b) => rank(a) - rank(b)).slice(0, MOST_PODS))
-  output.line()
-  output.table(
+  output.section(
     ['POD', 'FROM', 'VERDICT', 'TO', 'DETAILS'],
     all
       .filter((pod) => shown.has(pod))
@@ -88,9 +86,7 @@ function printFindings({ output }: CommandContext, { batches }: RolloutPlan): vo
       findings.map(({ blocks, message }) => [name, blocks ? 'blocked' : 'note', message]),
     ),
   ])
-  if (rows.length === 0) return
-  output.line()
-  output.table(['WHERE', 'WHAT', 'DETAILS'], rows)
+  output.section(['WHERE', 'WHAT', 'DETAILS'], rows)
 }
 
 function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPlan): void {
@@ -98,9 +94,7 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
     ...leftOut.map(({ node, reason, message }) => [node, reason, message]),
     ...groups.flatMap(({ name, skipped }) => (skipped === undefined ? [] : [[`all of ${name}`, 'skipped', skipped]])),
   ]
-  if (rows.length === 0) return
-  output.line()
-  output.table(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
+  output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
 }
 
 /** A few lines, for before the work begins. */

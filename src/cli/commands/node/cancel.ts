@@ -3,7 +3,6 @@ import { type CommandContext, defineCommand, durationOption } from '../../define
 import { watchOperation } from '../../live/watch-operation.ts'
 import { OPERATION_ARGUMENT } from '../../nodes/cluster-argument.ts'
 import { findOperation, type OperationAnswer } from '../../nodes/find-operation.ts'
-import { EXIT } from '../../user-error.ts'
 
 export const cancelCommand = defineCommand({
   details: [
@@ -26,8 +25,7 @@ export const cancelCommand = defineCommand({
     const operation = await cancel(context, name)
     if (input.options['wait'] === true)
       return await watchOperation(context, { operation, timeoutMs, isCancelWanted: true })
-    await output.result(operation, () => output.line(cancelText(operation)))
-    return EXIT.ok
+    return await output.result(operation, () => output.line(cancelText(operation)))
   },
 })
 
