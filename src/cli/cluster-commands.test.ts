@@ -74,7 +74,7 @@ describe('node plan, status, explain, cancel', () => {
     expect(stdout).toContain('has ended already: Succeeded')
   })
 
-  test('a name that is neither a cluster nor an operation is told so', async () => {
+  test('reports a name that is neither a cluster nor an operation', async () => {
     bench.answers['GET /v1/clusters/x'] = json(404, { error: 'Cluster not found', reason: 'cluster_not_found' })
     bench.answers['GET /v1/operations/x'] = json(404, { error: 'Operation not found', reason: 'operation_not_found' })
     const { code, stderr } = await bench.kobe('node', 'cancel', 'x')
@@ -82,7 +82,7 @@ describe('node plan, status, explain, cancel', () => {
     expect(stderr).toContain('neither a cluster nor an operation is called x')
   })
 
-  test('a cluster that nothing holds has nothing to cancel, and its last operation to explain', async () => {
+  test('an idle cluster has nothing to cancel, and explain shows its last operation', async () => {
     bench.answers['GET /v1/clusters/demo'] = json(200, { ...CLUSTER, operation: undefined, state: 'Running' })
     bench.answers['GET /v1/operations'] = json(200, { operations: [DONE] })
     expect(await bench.kobe('node', 'cancel', 'demo')).toMatchObject({

@@ -214,7 +214,7 @@ describe('lease', () => {
     expect(stderr).toContain('not extended: Maximum extensions reached')
   })
 
-  test('without a pool the only one is taken; of several a script has to name one, a person is asked', async () => {
+  test('uses the only pool by default; with several, prompts on a terminal and fails in a script', async () => {
     expect((await kobe('lease')).code).toBe(0)
     expect(bodyOf('POST /v1/leases').profile).toBe('ci')
     answers['GET /v1/pools'] = json(
@@ -226,7 +226,7 @@ describe('lease', () => {
     expect(JSON.parse(sent('POST /v1/leases').at(-1)?.body ?? '').profile).toBe('other')
   })
 
-  test('many at once lose none of the files to remember', async () => {
+  test('records every kubeconfig when several commands run at once', async () => {
     const ids = ['1', '2', '3', '4', '5'].map((digit) => `lease-${digit.repeat(12)}`)
     for (const id of ids)
       answers[`GET /v1/leases/${id}`] = json(200, { ...BOUND, id, kubeconfig: KUBECONFIG.replace(ID, id) })
@@ -276,7 +276,7 @@ describe('explain and plan of a lease', () => {
   const notes = [{ reason: 'Warming', message: 'members are being created', level: 'Debug' }]
   const upcoming = [{ kind: 'QueueTimeout', at: '2026-01-05T12:05:00Z', message: 'it gives up' }]
 
-  test('say why, what is ahead and in how long; notes that are details with -o wide', async () => {
+  test('explain shows the cause and the deadlines, and debug notes with -o wide', async () => {
     const because = { reason: 'Warming', message: 'members are being created' }
     answers[`GET /v1/leases/${ID}/explain`] = json(200, { ...PENDING, because, at, notes, upcoming })
     const { stdout } = await kobe('explain', 'lease', ID)
@@ -286,7 +286,7 @@ describe('explain and plan of a lease', () => {
     expect((await kobe('explain', 'lease', ID, '-o', 'wide')).stdout).toMatch(/^Warming +- +members are/m)
   })
 
-  test('name the steps of the next pass', async () => {
+  test('plan lists the steps of the next reconcile', async () => {
     const actions = [{ kind: 'ProbeCandidate', cluster: 'pool-ci-1', message: 'it is probed' }]
     const plan = { id: ID, phase: 'Pending', next_phase: 'Bound', at, actions, notes, upcoming }
     answers[`GET /v1/leases/${ID}/plan`] = json(200, plan)

@@ -92,7 +92,7 @@ worker-2: done
     expect(bench.sent(`GET ${EVENTS_PATH}`)).toHaveLength(0)
   })
 
-  test('a connection that breaks is opened again after the last event, and nothing is lost or told twice', async () => {
+  test('reconnects after the last event, and neither loses nor repeats a line', async () => {
     bench.answers[`GET ${EVENTS_PATH}`] = (request, response) => {
       response.writeHead(200, { 'content-type': 'text/event-stream' })
       const first = bench.sent(`GET ${EVENTS_PATH}`).length === 1

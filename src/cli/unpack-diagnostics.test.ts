@@ -39,12 +39,12 @@ describe('the files of a bundle', () => {
     expect(file).toBe(expected)
   })
 
-  test('have names of their own', () => {
+  test('get distinct names', () => {
     const logs = [log('a', 'b', 'c'), log('a', 'B', 'c'), log('a', 'b', 'c')]
     expect(paths({ logs })).toEqual(['bundle.json', 'logs/a_b_c.log', 'logs/a_B_c-2.log', 'logs/a_b_c-3.log'])
   })
 
-  test('of another shape stay in the bundle alone', () => {
+  test('omit malformed entries, which stay in the bundle', () => {
     expect(paths({ resources: ['x'], logs: [null, 'text', log('a', 'b', 'c', 7)] })).toEqual(['bundle.json'])
   })
 })
@@ -52,14 +52,14 @@ describe('the files of a bundle', () => {
 describe('writing them', () => {
   const files = bundleFiles({ resources: { events: [] }, logs: [log('a', 'b', 'c')] })
 
-  test('is for this user alone', () => {
+  test('makes them private', () => {
     const written = writeBundle(join(dir, 'out'), files, false)
     expect(written.map((path) => statSync(path).mode & 0o777)).toEqual([0o600, 0o600, 0o600])
     expect(statSync(join(dir, 'out', 'logs')).mode & 0o777).toBe(0o700)
     expect(readFileSync(join(dir, 'out', 'logs', 'a_b_c.log'), 'utf8')).toBe('line\n')
   })
 
-  test('writes nothing at all over what is there, and replaces it with --force', () => {
+  test('writes nothing if a file exists, unless --force is given', () => {
     writeBundle(dir, files.slice(1, 2), false)
     expect(() => writeBundle(dir, files, false)).toThrow(/events\.json already exists/)
     expect(existsSync(join(dir, 'bundle.json'))).toBe(false)

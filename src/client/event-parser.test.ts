@@ -33,11 +33,11 @@ describe('server-sent events', () => {
     expect(parsed([...STREAM])).toEqual(EVENTS)
   })
 
-  test('one that is not complete is not told', () => {
+  test('are not delivered while incomplete', () => {
     expect(parsed(['event: operation\ndata: {}\n'])).toEqual([])
   })
 
-  test('one that never ends is given up before it fills the memory', () => {
+  test('are rejected before an endless one fills the memory', () => {
     const piece = 'x'.repeat(1024 * 1024)
     expect(() => parsed(['data: ', ...Array.from({ length: 17 }, () => piece)])).toThrow('too large')
   })

@@ -18,7 +18,7 @@ afterEach(() => server.close())
 const api = () => createApi({ endpoint: server.url, source: 'the test' }, { clock: new ClientClock() })
 
 describe('an operation is followed', () => {
-  test('over an operator that lets go, refuses for a moment and cuts: each change is told once', async () => {
+  test('through closed streams, a 503 and a reset, reporting each change once', async () => {
     const turns = [
       text('operation', RUNNING),
       503,
@@ -42,13 +42,13 @@ describe('an operation is followed', () => {
     expect(told.at(-2)).toBe('Succeeded')
   })
 
-  test('until it is no longer there, or no longer to be seen', async () => {
+  test('until the server no longer finds it', async () => {
     server.answer((_, response) => sendJson(response, 404, { error: 'gone', reason: 'operation_not_found' }))
     await expect(followOperation(api(), 'op')).rejects.toMatchObject({ reason: 'operation_not_found' })
     expect(server.requests).toHaveLength(1)
   })
 
-  test('as long as the patience lasts, and then the last trouble is thrown', async () => {
+  test('until the patience runs out, and then the last error is thrown', async () => {
     server.answer(({ cut }) => cut())
     const troubles: (KobeError | undefined)[] = []
     await expect(
@@ -57,7 +57,7 @@ describe('an operation is followed', () => {
     expect(troubles.length).toBeGreaterThan(0)
   })
 
-  test('as long as asked, and then it is said what it was doing', async () => {
+  test('until the timeout, whose error has the last message', async () => {
     server.answer((_, response) => response.writeHead(200).write(text('operation', RUNNING)))
     await expect(followOperation(api(), 'op', { timeoutMs: 2_000 })).rejects.toMatchObject({
       code: 'timeout',

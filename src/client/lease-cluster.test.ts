@@ -60,7 +60,7 @@ async function failureOf(promise: Promise<unknown>): Promise<KobeError> {
 }
 
 describe('a leased cluster', () => {
-  test('has a private kubeconfig file, which goes with its release; releasing twice is releasing once', async () => {
+  test('has a private kubeconfig file that its release removes, and is released only once', async () => {
     const cluster = await leaseCluster({ pool: 'ci', endpoint: server.url, token: 't', ttl: '1h', name: 'mine' })
     expect(readFileSync(cluster.kubeconfigPath, 'utf8')).toBe('K')
     expect(statSync(cluster.kubeconfigPath).mode & 0o777).toBe(0o600)
@@ -141,7 +141,7 @@ describe('a leased cluster', () => {
     })
   })
 
-  test('is extended by its TTL when its end is near; a refusal is told once and the cluster stays', async () => {
+  test('is extended by its TTL before it expires; a refusal is reported once and the cluster stays', async () => {
     const soon = new Date(Date.now() + 1_000).toISOString()
     answers[`GET /v1/leases/${ID}`] = (_, response) =>
       sendJson(response, 200, { ...BOUND, ttl: '5s', expires_at: soon })
@@ -218,7 +218,7 @@ describe('the request for a lease', () => {
     expect(new Set(keys).size).toBe(1)
   })
 
-  test('a connection that broke is tried once more: the key finds the lease that may have been made', async () => {
+  test('is repeated after a broken connection, since the key prevents a second lease', async () => {
     answers['POST /v1/leases'] = (request, response) =>
       request.index === 0 ? request.cut() : sendJson(response, 202, PENDING)
     await (await lease()).release()
@@ -274,7 +274,7 @@ describe('waiting', () => {
     expect(sent(`DELETE /v1/leases/${ID}`)).toHaveLength(1)
   })
 
-  test('an abort while the request is on its way waits for the answer, which names what to release', async () => {
+  test('an abort during the request waits for the response, which has the ID to release', async () => {
     const abort = new AbortController()
     answers['POST /v1/leases'] = (_, response) => {
       abort.abort(new Error('enough'))

@@ -13,7 +13,7 @@ afterEach(() => rmSync(dir, { recursive: true, force: true }))
 const modeOf = (path: string) => statSync(path).mode & 0o777
 
 describe('makeFolder', () => {
-  test('makes every missing level for this user alone, and again without complaint', () => {
+  test('creates every missing level with mode 0700, and can be repeated', () => {
     makeFolder(join(dir, 'a', 'b', 'c'))
     makeFolder(join(dir, 'a', 'b', 'c'))
     expect([modeOf(join(dir, 'a')), modeOf(join(dir, 'a', 'b', 'c'))]).toEqual([0o700, 0o700])

@@ -52,7 +52,7 @@ describe('the endpoint', () => {
     expect(await resolve()).toMatchObject({ endpoint: 'http://a', token: 'token-a', name: 'a' })
   })
 
-  test('of a .kobe.toml and a `kobe up` the one that is nearer', async () => {
+  test('comes from the nearer of a .kobe.toml and a `kobe up`', async () => {
     file(join(dir, 'work', '.kobe.toml'), 'current_target = "p"\n[targets.p]\nendpoint = "http://p"\n')
     local(dir, 'http://far')
     expect((await resolve()).endpoint).toBe('http://p')
@@ -97,7 +97,7 @@ describe('the token', () => {
   })
 })
 
-describe('what cannot be used is an error with a way out', () => {
+describe('an unusable target is an error with a fix', () => {
   test.each<[string, TargetFlags, string]>([
     ['an unknown target', { target: 'x' }, 'there is no target x'],
     ['a target that signs in another way', { target: 'o' }, 'signs in with oidc'],

@@ -49,7 +49,7 @@ test('https spoken to a port of plain http says so', async () => {
   await http.close()
 })
 
-test('something else that listens there is told from Kobe', async () => {
+test('reports a server that does not look like Kobe', async () => {
   const other = await startScriptedServer((_, response) => response.writeHead(502).end('<html>bad gateway</html>'))
   await expect(statusOf(other.url)).rejects.toMatchObject({
     code: 'refused',
@@ -64,7 +64,7 @@ describe('a stream of events', () => {
   const api = (url: string) => createApi({ endpoint: url, source: 'the test' })
   const params = { id: 'lease-1' }
 
-  test('is told event by event, goes on after the last id that was heard, and ends with the server', async () => {
+  test('delivers events in order, resumes after the last ID, and ends with the response', async () => {
     const server = await startScriptedServer(({ headers }, response) => {
       response.writeHead(200, { 'content-type': 'text/event-stream' })
       response.write(`id: 8\nevent: lease\ndata: ${headers['last-event-id']}`)
@@ -83,7 +83,7 @@ describe('a stream of events', () => {
     await server.close()
   })
 
-  test('that is cut is unreachable, one that is refused says why, and what a listener throws is its own', async () => {
+  test('reports a cut as unreachable, a refusal with its reason, and an error of the listener unchanged', async () => {
     const server = await startScriptedServer((request, response) => {
       response.writeHead(200).write('data: x\n\n', request.cut)
     })

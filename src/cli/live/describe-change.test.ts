@@ -26,7 +26,7 @@ const operation = (
 })
 
 describe('the log of an operation', () => {
-  test('tells phase, steps, progress and the end, each once', () => {
+  test('prints phase, steps, progress and the end, each once', () => {
     const log = createChangeLog()
     const told = [
       operation(0, [], { phase: 'Pending' }),
@@ -46,7 +46,7 @@ describe('the log of an operation', () => {
     ])
   })
 
-  test('what a node waits for is told again when it changed, and not with every attempt', () => {
+  test('repeats what a node waits for when it changes, but not on every attempt', () => {
     const log = createChangeLog()
     const push = (waitingFor: string, at: number) => log.push(operation(0, [node('a', 'Draining', waitingFor)]), at)
     push('3 pods', 0)
@@ -55,7 +55,7 @@ describe('the log of an operation', () => {
     expect(push('1 pod', 60_000)).toEqual([])
   })
 
-  test('a pause is told when it begins, with its reason; a cancel when it is asked for', () => {
+  test('reports the start of a pause with its reason, and a request to cancel', () => {
     const log = createChangeLog()
     log.push(operation(0, []), 0)
     const paused = operation(0, [], { message: 'paused: control-2 is not Ready' })

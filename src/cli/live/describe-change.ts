@@ -1,9 +1,16 @@
-/** An operation as lines that follow each other, for a log: what changed since the last look, and nothing twice. */
+/** Turns the updates of an operation into log lines. Each change is printed once. */
 import { elapsed } from './elapsed.ts'
-import { isInFlight, type OperationNodeView, type OperationView, progressText, shownNodes, waitText } from './operation-view.ts'
+import {
+  isInFlight,
+  type OperationNodeView,
+  type OperationView,
+  progressText,
+  shownNodes,
+  waitText,
+} from './operation-view.ts'
 import { leftText } from './render-operation.ts'
 
-/** What was said last of a node. */
+/** What was last printed about a node. */
 interface ChangeLine {
   readonly step: string
   readonly waitingFor: string
@@ -11,11 +18,11 @@ interface ChangeLine {
 }
 
 interface ChangeLog {
-  /** The operation after a change; `now` in milliseconds. Answers the lines to say. */
+  /** Returns the lines to print for an update. `now` is in milliseconds. */
   push(operation: OperationView, now: number): readonly string[]
 }
 
-/** A node that waits changes what it says with each attempt: it is repeated this seldom. */
+/** The message of a waiting node changes with each attempt, so it is printed at most this often. */
 const REPEAT_MS = 15_000
 
 export function createChangeLog(): ChangeLog {
@@ -35,7 +42,7 @@ export function createChangeLog(): ChangeLog {
   }
 }
 
-/** While nothing moves, no node line says why. */
+/** A pause, freeze or wait needs a line of its own, because no node line explains it. */
 function beginsHold(message: string, previous = ''): boolean {
   const hold = /^(paused|frozen|waiting:|waiting for long jobs)/.exec(message)?.[0]
   return hold !== undefined && !previous.startsWith(hold)

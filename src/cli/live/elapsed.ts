@@ -1,4 +1,4 @@
-/** Times as a person reads them beside something that goes on. */
+/** Formats durations and times for the progress of an operation. */
 import { shortDuration } from '../../base/short-duration.ts'
 
 /** `13s`, `2m 13s`, `1h 5m`. */
@@ -8,13 +8,13 @@ export function elapsed(ms: number): string {
   return showsSeconds ? `${shortDuration(ms)} ${seconds % 60}s` : shortDuration(ms)
 }
 
-/** How long ago a moment (RFC 3339) was; undefined where there is none. */
+/** Returns the time since an RFC 3339 timestamp, or undefined without one. */
 export function since(moment: string | undefined, now: number): string | undefined {
   const at = Date.parse(moment ?? '')
   return Number.isNaN(at) ? undefined : elapsed(now - at)
 }
 
-/** `07:41:02` of today, with the date where it is another day; in the time zone of the reader. */
+/** Returns local time such as `07:41:02`, with the date if it is not today. */
 export function clockTime(moment: string | number, now: number): string {
   const date = new Date(moment)
   if (Number.isNaN(date.getTime())) return String(moment)

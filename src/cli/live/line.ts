@@ -1,7 +1,7 @@
-/** Lines of a screen as pieces with a tone, so that width and colour are nobody else's business. */
+/** Represents a line as pieces with a tone, so that callers need not handle width and colour. */
 import { printable } from '../printable.ts'
 
-/** `busy`: under way, or worth a look. */
+/** `busy` marks what is in progress or needs attention. */
 export type Tone = 'plain' | 'strong' | 'faint' | 'good' | 'busy' | 'bad'
 
 export interface Piece {
@@ -17,7 +17,7 @@ export const plainText = (line: Line): string => line.map(({ text }) => text).jo
 
 export const widthOf = (line: Line): number => line.reduce((sum, { text }) => sum + text.length, 0)
 
-/** Cut to so many columns, with three dots where something is left out. */
+/** Truncates a line to `columns`, ending it with three dots. */
 export function cutTo(line: Line, columns: number): Line {
   if (widthOf(line) <= columns) return line
   let room = Math.max(0, columns - 3)

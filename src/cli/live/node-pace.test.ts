@@ -28,7 +28,7 @@ describe('the estimate of a node in flight', () => {
     expect(estimates(pace.estimated(both, 20_000))).toEqual([40_000, undefined])
   })
 
-  test('is what those before it took, once there are some', () => {
+  test('comes from the earlier nodes, once there are some', () => {
     const pace = createNodePace({ workers: 60_000 })
     pace.see(running(node('a')), 0)
     const next = running(node('b', { since: new Date(10_000).toISOString() }))
@@ -36,14 +36,14 @@ describe('the estimate of a node in flight', () => {
     expect(estimates(pace.estimated(next, 13_000))).toEqual([7_000])
   })
 
-  test('is nothing when it is used up, when nothing is known, and for a node that failed', () => {
+  test('is absent when it has passed, when nothing is known, and for a failed node', () => {
     const pace = createNodePace({ workers: 5_000 })
     const late = running(node('a'), node('b', { step: 'Failed' }), node('c', { group: 'other' }))
     pace.see(late, 0)
     expect(estimates(pace.estimated(late, 5_000))).toEqual([undefined, undefined, undefined])
   })
 
-  test('of the server goes first', () => {
+  test("is the server's if it sends one", () => {
     const pace = createNodePace({ workers: 60_000 })
     const known = running(node('a', { estimateMs: 9_000 }))
     pace.see(known, 0)

@@ -1,6 +1,6 @@
 /**
- * How long a node in flight may still take, where the server does not say: as long as those before it took in this run, or else
- * as long as the plan expected a batch of its group to take. For people; nothing is decided by it.
+ * Estimates the remaining time of a node if the server does not: from the earlier nodes of this run, or else from the
+ * plan's estimate for a batch of its group. The estimate is only displayed.
  */
 import { isInFlight, type OperationNodeView, type OperationView } from './operation-view.ts'
 
@@ -8,9 +8,9 @@ import { isInFlight, type OperationNodeView, type OperationView } from './operat
 export type ExpectedMs = Readonly<Record<string, number>>
 
 interface NodePace {
-  /** Takes notice of what has begun and of what is through. */
+  /** Records which nodes have started and which have finished. */
   see(operation: OperationView, now: number): void
-  /** The same operation with an estimate at each node in flight that one can be made for. */
+  /** Returns the operation with an estimate for each node in flight, where one is possible. */
   estimated<T extends OperationView>(operation: T, now: number): T
 }
 
@@ -26,13 +26,13 @@ export function createNodePace(expected: ExpectedMs = {}): NodePace {
   const leftMs = ({ name, group, estimateMs }: OperationNodeView, now: number): number | undefined => {
     const typical = typicalMs(group)
     const left = typical === undefined ? 0 : typical - (now - (begun.get(name)?.at ?? now))
-    // An estimate that is used up says nothing.
+    // An estimate that has passed is not shown.
     return estimateMs ?? (left >= 1_000 ? Math.round(left) : undefined)
   }
   return {
     see(operation, now) {
       const gone = takeGone(begun, operation)
-      // A run that failed says nothing of how long a node takes.
+      // The nodes of a failed run are no sample of how long a node takes.
       const through = !operation.ended || operation.phase === 'Succeeded' ? gone : []
       for (const { group, at } of through) took.set(group, [...(took.get(group) ?? []), now - at])
       const started = operation.nodes.filter((node) => isInFlight(node) && !begun.has(node.name))
@@ -52,7 +52,7 @@ export function createNodePace(expected: ExpectedMs = {}): NodePace {
 const median = (values: readonly number[]): number | undefined =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]
 
-/** Removes the nodes that are no longer shown, and answers them. */
+/** Removes and returns the nodes that are no longer shown. */
 function takeGone(begun: Map<string, Begun>, { nodes }: OperationView): Begun[] {
   const present = new Set(nodes.map(({ name }) => name))
   const gone = [...begun].filter(([name]) => !present.has(name))
@@ -60,7 +60,7 @@ function takeGone(begun: Map<string, Begun>, { nodes }: OperationView): Begun[] 
   return gone.map(([, one]) => one)
 }
 
-/** Whoever comes later sees a node in a later step; the clock of the server may be ahead. */
+/** A viewer who attaches late only knows when the current step began. The server's clock may be ahead. */
 function startOf({ since }: OperationNodeView, now: number): number {
   const at = Date.parse(since)
   return Number.isNaN(at) ? now : Math.min(at, now)

@@ -8,18 +8,18 @@ export type OperationView = Pick<Operation, 'name' | 'cluster' | 'type' | 'phase
   readonly nodes: readonly OperationNodeView[]
 } & Partial<Pick<Operation, 'state' | 'message' | 'startedAt' | 'endedAt' | 'progress' | 'eta' | 'lastError'>>
 
-/** A note, and when it was heard of (milliseconds). */
+/** A note, and when it was received (epoch milliseconds). */
 export type TimedNote = Answer<'planRollout'>['notes'][number] & { readonly at?: number }
 
 /** Nodes that failed or were skipped stay in the list, though nothing is done to them any more. */
 export const isInFlight = ({ step }: { readonly step: string }): boolean => step !== 'Failed' && step !== 'Skipped'
 
-/** A run that ended well keeps its last batch in its status; only what was not done is worth a line then. */
+/** An operation that succeeded or was cancelled keeps its last batch in its status. Only unfinished nodes are shown then. */
 export function shownNodes({ phase, nodes }: Pick<OperationView, 'phase' | 'nodes'>): readonly OperationNodeView[] {
   return phase === 'Succeeded' || phase === 'Cancelled' ? nodes.filter((node) => !isInFlight(node)) : nodes
 }
 
-/** What a node waits for, beside its name: without it. */
+/** Returns what a node waits for, without the node's name. */
 export function waitText({ name, waitingFor = '' }: OperationNodeView): string {
   const prefix = `node ${name}: `
   return waitingFor.startsWith(prefix) ? waitingFor.slice(prefix.length) : waitingFor

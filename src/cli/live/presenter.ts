@@ -1,4 +1,4 @@
-/** How an operation that is followed is shown: drawn in place, told line by line, as one JSON value per event, or only at its end. */
+/** Shows a followed operation: redrawn in place, as log lines, as one JSON value per event, or only at its end. */
 import type { KobeError } from '../../client/errors.ts'
 import type { OperationNote, OperationView } from '../../client/follow-operation.ts'
 import type { CommandContext } from '../define-command.ts'
@@ -13,16 +13,16 @@ import { createScreen } from './screen.ts'
 interface Presenter {
   operation(operation: OperationView): void
   note(note: OperationNote): void
-  /** Undefined: the connection is back. */
+  /** Called with undefined when the connection is restored. */
   trouble(error: KobeError | undefined): void
-  /** Nothing more comes; `ended` with the operation when that is why. */
+  /** Called last, with the final state if the operation has ended. */
   done(ended: OperationView | undefined): Promise<void>
 }
 
 export interface Shown {
   /** The last line of the screen, while it is drawn. */
   readonly footer: string
-  /** What the plan expects, where there is one. */
+  /** The plan's estimates, if there is a plan. */
   readonly expectedMs?: ExpectedMs | undefined
 }
 
@@ -42,7 +42,7 @@ export function createPresenter(context: CommandContext, shown: Shown): Presente
 }
 
 const SECOND_MS = 1_000
-/** More notes than any screen shows are not kept. */
+/** No screen shows more notes than this. */
 const KEPT_NOTES = 20
 
 function screenPresenter(
@@ -61,7 +61,7 @@ function screenPresenter(
     const view = { operation: pace.estimated(operation, now), notes, trouble, footer: foot }
     screen.draw(renderOperation(view, now, screen))
   }
-  // The times beside the nodes go on although nothing happens.
+  // The elapsed times must advance even without events.
   const ticking = setInterval(() => draw(footer), SECOND_MS)
   return {
     operation(next) {
@@ -105,7 +105,7 @@ function linePresenter({ output, format }: CommandContext, { expectedMs }: Shown
   return {
     operation: change,
     note(note) {
-      // The steps of the nodes are told already; what is left is what a person has to know.
+      // The log already has the steps of the nodes, so only warnings are added.
       if (note.level === 'Warning' || format === 'wide') say(plainText(noteLine(note, 0)))
     },
     trouble(error) {

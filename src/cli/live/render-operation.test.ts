@@ -52,7 +52,7 @@ describe('the screen of an operation', () => {
     ])
   })
 
-  test('of one that has ended says how long it took, and of one that is asked to end, that it is', () => {
+  test('shows the duration of an ended operation, and a pending cancellation', () => {
     expect(
       lines({ operation: operation({ phase: 'Succeeded', ended: true, endedAt: ago(10), nodes: [] }) }).join('\n'),
     ).toContain('took 2m 3s')

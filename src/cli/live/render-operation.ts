@@ -1,4 +1,4 @@
-/** An operation as the lines of a screen: header, one line for each node in flight, what was said last, how to go on. */
+/** Renders an operation as a screen: a header, a line for each node in flight, recent notes and a footer. */
 import { clockTime, elapsed, since } from './elapsed.ts'
 import { aligned, type Line, type Piece, piece, type Tone } from './line.ts'
 import {
@@ -14,7 +14,7 @@ export interface ScreenView {
   readonly operation: OperationView
   /** Oldest first. */
   readonly notes: readonly TimedNote[]
-  /** Why nothing is heard at the moment. */
+  /** Why the connection is lost, if it is. */
   readonly trouble?: string | undefined
   /** The last line, such as what Ctrl-C does. */
   readonly footer?: string | undefined
@@ -28,7 +28,7 @@ interface ScreenSize {
 const MOST_NOTES = 5
 const LEAST_NODES = 3
 
-/** `now` in milliseconds. Never more than `rows` lines. */
+/** Returns at most `rows` lines. `now` is in milliseconds. */
 export function renderOperation(view: ScreenView, now: number, { rows, columns }: ScreenSize): Line[] {
   const { operation, notes, trouble, footer } = view
   const nodes = shownNodes(operation)
@@ -56,7 +56,7 @@ function header({ operation }: ScreenView, now: number, columns: number): Line[]
   const asked = cancelRequested && !ended ? ', cancel requested' : ''
   const title: Line = [
     piece(cluster, 'strong'),
-    // What it set for itself is over with it.
+    // The state that an operation gave its cluster no longer applies once it has ended.
     piece(state === undefined || ended ? '  ' : `  ${state}  `, 'faint'),
     piece(`${type} ${name}  `),
     piece(`${phase}${asked}`, PHASE_TONES[phase] ?? 'plain'),
@@ -97,7 +97,7 @@ function timeTexts({ ended, startedAt, endedAt, eta }: OperationView, now: numbe
   return [`${running} so far`, ...(left === undefined ? [] : [`${left} (${clockTime(eta ?? '', now)})`])]
 }
 
-/** `about 2m left`; undefined where nothing is known, or the estimate is used up. */
+/** Returns text such as `about 2m left`, or undefined if there is no estimate or it has passed. */
 export function leftText(eta: string | undefined, now: number): string | undefined {
   const left = Date.parse(eta ?? '') - now
   return left >= 1_000 ? `about ${elapsed(left)} left` : undefined

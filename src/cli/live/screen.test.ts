@@ -70,7 +70,7 @@ describe('a screen', () => {
     expect(shown()).toEqual([`${'x'.repeat(26)}...`])
   })
 
-  test('of a window that was made narrower goes up over the lines that wrapped', () => {
+  test('erases the wrapped lines after the window was made narrower', () => {
     const { sink } = terminal(80)
     const screen = createScreen(sink)
     screen.draw(drawn('x'.repeat(70), 'y'))

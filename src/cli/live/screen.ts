@@ -1,12 +1,12 @@
 /**
- * A part of the terminal that is drawn again in place. Each drawing is one write that overwrites what was there and clears only
- * what is left of it, so nothing flickers; lines that do not change cost nothing.
+ * A part of the terminal that is redrawn in place. Each redraw is one write that overwrites the old lines and clears only
+ * their remainder, so nothing flickers. An unchanged screen is not written again.
  */
 import type { Sink } from '../output.ts'
 import { cutTo, type Line, painted, plainText, widthOf } from './line.ts'
 
 interface Screen {
-  /** Lines that cutTo: more of them could not be taken back. */
+  /** The number of lines that fit. Lines that scroll away could not be erased. */
   readonly rows: number
   readonly columns: number
   /** Replaces what was drawn before. */
@@ -17,7 +17,7 @@ interface Screen {
 
 const ERASE_LINE_END = '\u001b[K'
 const ERASE_BELOW = '\u001b[J'
-/** Terminals that know it show the whole drawing at once; others ignore it. */
+/** Terminals that support synchronized output show the whole drawing at once; others ignore it. */
 const BEGIN = '\u001b[?2026h'
 const END = '\u001b[?2026l'
 
@@ -27,7 +27,7 @@ const DEFAULT_ROWS = 24
 export function createScreen(sink: Sink): Screen {
   let drawn: readonly Line[] = []
   const columns = (): number => Math.max(20, (sink.columns ?? DEFAULT_COLUMNS) - 1)
-  // A window that was made narrower has wrapped what stands in it.
+  // If the window was made narrower, the terminal has wrapped the old lines.
   const height = (): number =>
     drawn.reduce((sum, line) => sum + Math.max(1, Math.ceil(widthOf(line) / (columns() + 1))), 0)
   return {

@@ -1,4 +1,4 @@
-/** Follows an operation on the screen until it ends. Whoever stops watching does not stop it. */
+/** Follows an operation on the screen until it ends. The operation continues if the user stops watching. */
 import { KobeError } from '../../client/errors.ts'
 import { followOperation, type OperationView } from '../../client/follow-operation.ts'
 import type { CommandContext } from '../define-command.ts'
@@ -12,12 +12,12 @@ export interface Watched {
   readonly timeoutMs: number | undefined
   /** What the plan expects of a batch, by group. */
   readonly expectedMs?: ExpectedMs | undefined
-  /** A cancelled operation is what was asked for. */
+  /** The user asked for the cancellation, so `Cancelled` counts as success. */
   readonly isCancelWanted?: boolean
   readonly exitOnFreeze?: boolean
 }
 
-/** The exit code. Throws `UserError` for an end that is no success, `KobeError` `timeout`, or what the API says. */
+/** Returns the exit code. Throws `UserError` if the operation did not succeed, and `KobeError` on a timeout or an API error. */
 export async function watchOperation(
   context: CommandContext,
   { operation, timeoutMs, expectedMs, isCancelWanted = false, exitOnFreeze = false }: Watched,

@@ -1,4 +1,4 @@
-/** Asks for an operation, then follows it or says how. */
+/** Creates an operation, then follows it or prints how to follow it. */
 
 import { randomUUID } from 'node:crypto'
 import { type CallOptions, CREATE_OPTIONS, type Input } from '../../client/api.ts'

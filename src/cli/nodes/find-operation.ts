@@ -1,4 +1,4 @@
-/** Which operation a user means: its own name, or the cluster that it holds. */
+/** Finds an operation by its name, or by the name of the cluster that it holds. */
 
 import type { Answer } from '../../client/api.ts'
 import { ignoreError } from '../../client/errors.ts'
@@ -7,7 +7,7 @@ import { EXIT, UserError } from '../user-error.ts'
 
 export type OperationAnswer = Answer<'getOperation'>
 
-/** An endpoint that does not know the route at all is another matter. */
+/** `route_not_found` means that the server is too old, which must be reported. */
 const ifUnknown = ignoreError(({ status, reason }) => status === 404 && reason !== 'route_not_found')
 
 /**

@@ -1,14 +1,14 @@
-/** Operations over nodes, a row each. */
+/** Prints node operations. */
 import type { CommandContext } from '../define-command.ts'
 import { elapsed, since } from '../live/elapsed.ts'
 import { plainText } from '../live/line.ts'
 import { leftText, renderOperation } from '../live/render-operation.ts'
 import type { OperationAnswer } from './find-operation.ts'
 
-/** A terminal wraps what does not fit; nothing is drawn again here. */
+/** Nothing is redrawn here, so the terminal may wrap long lines. */
 const SIZE = { rows: Number.POSITIVE_INFINITY, columns: 120 }
 
-/** One of them as it is now, node by node. */
+/** Prints the current state of one operation, node by node. */
 export function printOperation({ output, terminal }: CommandContext, operation: OperationAnswer): void {
   for (const line of renderOperation({ operation, notes: [] }, Date.now(), SIZE)) {
     output.line(terminal === undefined ? plainText(line) : line)

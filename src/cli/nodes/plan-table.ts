@@ -1,4 +1,4 @@
-/** What a rollout would do: every node in its order, and in short. */
+/** Prints the plan of a rollout, in full or as a summary. */
 import type { Answer } from '../../client/api.ts'
 import type { CommandContext } from '../define-command.ts'
 import { elapsed } from '../live/elapsed.ts'
@@ -61,7 +61,7 @@ function few(names: readonly string[]): string {
 
 const MOST_PODS = 50
 
-/** In a long list, the pods that simply fit give way to the others. */
+/** In a long list, the pods that fit are the first to be left out. */
 function printPods({ output, format }: CommandContext, { batches }: RolloutPlan): void {
   const all = batches.flatMap(({ nodes }) =>
     nodes.flatMap(({ name, pods = [] }) => pods.map((pod) => ({ ...pod, from: name }))),
@@ -78,7 +78,7 @@ function printPods({ output, format }: CommandContext, { batches }: RolloutPlan)
   if (shown.size < all.length) output.line(`and ${all.length - shown.size} more: -o wide lists all`)
 }
 
-/** What the drains would meet, and what the run would wait for, in whole sentences. */
+/** Prints what would affect the drains, and what the operation would wait for. */
 function printFindings({ output }: CommandContext, { batches }: RolloutPlan): void {
   const rows = batches.flatMap(({ nodes, waitsFor }, index) => [
     ...waitsFor.map((message) => [`batch ${index + 1}`, 'waits', message]),
@@ -97,7 +97,7 @@ function printLeftOut({ output }: CommandContext, { leftOut, groups }: RolloutPl
   output.section(['LEFT OUT', 'REASON', 'MESSAGE'], rows)
 }
 
-/** A few lines, for before the work begins. */
+/** Prints the summary that precedes an operation. */
 export function printPlanInShort({ output }: CommandContext, plan: RolloutPlan, type = 'Rollout'): void {
   const { cluster, batches, totalNodes, estimateMs, leftOut } = plan
   const nothing = awaitedAnswers(plan) ?? `no node to ${type === 'Rollout' ? 'update or restart' : 'change'}`

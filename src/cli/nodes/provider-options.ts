@@ -1,4 +1,4 @@
-/** The options of `kobe cluster create` that fill `spec.provider`. They go before what --file says. */
+/** The options of `kobe cluster create` that fill `spec.provider`. They take precedence over --file. */
 
 import { isRecord } from '../../base/is-record.ts'
 import { type CommandInput, listOption, stringOption } from '../define-command.ts'
@@ -44,7 +44,7 @@ export const PROVIDER_OPTIONS = [
 export function providerOf(input: CommandInput, described: Provider | undefined): Provider {
   const type = PROVIDERS.find((known) => known === stringOption(input, 'provider')) ?? described?.type
   if (type === undefined) throw usageError('what runs its machines?', 'add --provider, or `provider` to --file')
-  // Settings of one provider are none of another.
+  // The file's settings are dropped if they belong to another provider.
   const provider: Provider = described?.type === type ? { ...described } : { type }
   const blocks = {
     reboot: {

@@ -7,7 +7,7 @@ import { usageError } from '../user-error.ts'
 export type SettingsByGroup = NonNullable<Input<'planRolloutOfSettings'>['body']['settings']>
 type Settings = SettingsByGroup[string]
 
-/** As they are typed, and as they are called on the wire. */
+/** Maps the names on the command line to the fields of the API. */
 const FIELDS = {
   offering: 'offering',
   'root-disk': 'rootDiskSizeGB',

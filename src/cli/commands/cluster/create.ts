@@ -102,7 +102,7 @@ function describedConnection(described: Nullable<Connection>): Connection {
   throw usageError('how is the cluster reached?', 'add --kubeconfig, --kubeconfig-secret or --in-cluster')
 }
 
-/** Options go before the file. */
+/** Options take precedence over the file. */
 async function givenConnection(input: CommandInput, cwd: string): Promise<Connection | undefined> {
   const path = stringOption(input, 'kubeconfig')
   const secret = stringOption(input, 'kubeconfigSecret')

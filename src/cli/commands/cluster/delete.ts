@@ -5,7 +5,7 @@ import { aboutCluster, CLUSTER_ARGUMENT } from '../../nodes/cluster-argument.ts'
 const PATIENCE_MS = 10_000
 const POLL_MS = 500
 
-/** Undefined once the cluster is gone, so that its name can be registered again; otherwise what its deletion waits for. */
+/** Returns what the deletion still waits for, or undefined once the cluster is gone and its name is free. */
 async function awaitDeletion({ call, signal }: CommandContext, name: string): Promise<string | undefined> {
   for (const until = Date.now() + PATIENCE_MS; ; await pause(POLL_MS, undefined, { signal })) {
     const { clusters } = await call('listClusters', {})

@@ -14,7 +14,7 @@ interface Power {
   readonly options?: readonly OptionDefinition[]
 }
 
-/** Nothing is drained, as everything goes. */
+/** These operations drain nothing, because they affect every machine. */
 function powerCommand({ type, details, options = [] }: Power): CommandDefinition {
   const verb = type.toLowerCase()
   return defineCommand({
