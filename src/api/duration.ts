@@ -7,8 +7,8 @@ const UNIT_MS: Readonly<Record<string, number>> = { h: 3_600_000, m: 60_000, s: 
 const WHOLE = /^([0-9]+[hms])+$/
 const MAX_MS = 365 * 24 * 3_600_000
 
-/** Milliseconds, or undefined when the text is not a duration. */
-export function parseDuration(text: string): number | undefined {
+/** Milliseconds, or undefined when the text is absent or not a duration. */
+export function parseDuration(text = ''): number | undefined {
   const trimmed = text.trim()
   if (!WHOLE.test(trimmed)) return undefined
   let total = 0

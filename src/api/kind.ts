@@ -1,7 +1,8 @@
 /** Builds the schema of a kind, and the TypeScript type derived from it. */
+
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
-import { optional, text } from './field.ts'
-import type { KubeObject, ObjectMeta } from './resource.ts'
+import { type Input, optional, text } from './field.ts'
+import type { DraftObject, KubeObject, ObjectMeta } from './resource.ts'
 
 const API_VERSION =
   'Version of the schema of this object. Servers convert known schemas to the latest and may refuse unknown ones.'
@@ -28,4 +29,10 @@ export interface ObjectWithStatus<Spec extends TSchema, Status extends TSchema> 
 
 export interface ObjectWithoutStatus<Spec extends TSchema> extends KubeObject {
   spec: Static<Spec>
+}
+
+/** What an author writes: fields with a default may be left out. */
+export interface InputWithStatus<Spec extends TSchema, Status extends TSchema> extends DraftObject {
+  spec: Input<Spec>
+  status?: Input<Status>
 }

@@ -1,4 +1,5 @@
 /** What Kubernetes' own labels and conditions say about a Node. */
+import type { CoreCondition } from './builtin/common.ts'
 import type { Node } from './builtin/node.ts'
 import { quantityOf } from './quantity.ts'
 
@@ -16,7 +17,7 @@ export const isControlNode = ({ metadata: { labels = {} } }: Node): boolean =>
   ROLE_LABELS.some((label) => labels[label] !== undefined) || CONTROL_ROLES.includes(labels['kubernetes.io/role'] ?? '')
 
 interface WithConditions {
-  readonly status?: { readonly conditions?: readonly { readonly type: string; readonly status: string }[] }
+  readonly status?: { readonly conditions?: readonly CoreCondition[] }
 }
 
 /** Also for pods. */

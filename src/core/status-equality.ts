@@ -10,4 +10,5 @@ export function sameStatus(left: unknown, right: unknown): boolean {
   return true
 }
 
-const isBranch = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null
+export const isBranch = (value: unknown): value is Record<string, unknown> =>
+  typeof value === 'object' && value !== null

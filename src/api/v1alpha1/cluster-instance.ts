@@ -1,11 +1,11 @@
 /** ClusterInstance: one cluster, usually a member of a pool. Written by the operator. */
+
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
   count,
   defaulted,
   flag,
-  type Input,
   list,
   longCount,
   name,
@@ -15,8 +15,7 @@ import {
   timestamp,
   withRules,
 } from '../field.ts'
-import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { DraftObject } from '../resource.ts'
+import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BACKEND_TYPES, BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
 import { ConditionsSchema } from './conditions.ts'
@@ -169,8 +168,4 @@ export type ManifestEntry = Static<typeof ManifestEntrySchema>
 export type { InstancePhase } from './phases.ts'
 export interface ClusterInstance extends ObjectWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
-export interface ClusterInstanceInput extends DraftObject {
-  spec: Input<typeof InstanceSpecSchema>
-  status?: Input<typeof InstanceStatusSchema>
-}
+export type ClusterInstanceInput = InputWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema>

@@ -1,4 +1,5 @@
 /** ClusterLease: a request for a cluster from a pool, and its binding. */
+
 import type { Static } from '@sinclair/typebox'
 import {
   anyObject,
@@ -8,7 +9,6 @@ import {
   defaulted,
   duration,
   flag,
-  type Input,
   list,
   longCount,
   name,
@@ -19,8 +19,7 @@ import {
   timestamp,
   withRules,
 } from '../field.ts'
-import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { DraftObject } from '../resource.ts'
+import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema, TeardownReceiptSchema } from './lease-binding.ts'
 import { LEASE_PHASES } from './phases.ts'
@@ -150,8 +149,4 @@ export type Idempotency = Static<typeof IdempotencySchema>
 export type { LeasePhase } from './phases.ts'
 export interface ClusterLease extends ObjectWithStatus<typeof LeaseSpecSchema, typeof LeaseStatusSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
-export interface ClusterLeaseInput extends DraftObject {
-  spec: Input<typeof LeaseSpecSchema>
-  status?: Input<typeof LeaseStatusSchema>
-}
+export type ClusterLeaseInput = InputWithStatus<typeof LeaseSpecSchema, typeof LeaseStatusSchema>

@@ -1,8 +1,8 @@
 /** ClusterPool: identical warm clusters, ready to be leased. */
+
 import type { Static } from '@sinclair/typebox'
-import { count, defaulted, duration, type Input, object, optional, withRules } from '../field.ts'
-import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { DraftObject } from '../resource.ts'
+import { count, defaulted, duration, object, optional, withRules } from '../field.ts'
+import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { BackendSchema } from './backend.ts'
 import { AddonsSchema, BootstrapsSchema, ClusterTemplateSchema, ResourcesSchema } from './cluster-template.ts'
 import {
@@ -76,8 +76,4 @@ export const ClusterPoolSchema = withRules(
 export type PoolSpec = Static<typeof PoolSpecSchema>
 export interface ClusterPool extends ObjectWithStatus<typeof PoolSpecSchema, typeof PoolStatusSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
-export interface ClusterPoolInput extends DraftObject {
-  spec: Input<typeof PoolSpecSchema>
-  status?: Input<typeof PoolStatusSchema>
-}
+export type ClusterPoolInput = InputWithStatus<typeof PoolSpecSchema, typeof PoolStatusSchema>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { type Condition, findCondition, isConditionTrue, removeCondition, setCondition } from './conditions.ts'
+import { type Condition, findCondition, removeCondition, setCondition } from './conditions.ts'
 import { Reason } from './reasons.ts'
 
 const T0 = Date.UTC(2026, 0, 1)
@@ -36,10 +36,10 @@ describe('setCondition', () => {
 })
 
 describe('conditions', () => {
-  it('are found, tested and removed by type', () => {
+  it('are found and removed by type', () => {
     expect(findCondition([stalled], 'Stalled')).toBe(stalled)
-    expect(isConditionTrue([stalled], 'Stalled')).toBe(true)
-    expect(isConditionTrue(undefined, 'Stalled')).toBe(false)
+    expect(findCondition([stalled], 'Stalled')?.status).toBe('True')
+    expect(findCondition(undefined, 'Stalled')).toBeUndefined()
     expect(removeCondition([stalled], 'Stalled')).toEqual([])
     expect(removeCondition(undefined, 'Stalled')).toEqual([])
   })

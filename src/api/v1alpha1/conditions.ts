@@ -64,10 +64,6 @@ export function findCondition<T extends { readonly type: string } = Condition>(
   return conditions?.find((condition) => condition.type === type)
 }
 
-export function isConditionTrue(conditions: readonly Condition[] | undefined, type: string): boolean {
-  return findCondition(conditions, type)?.status === 'True'
-}
-
 /**
  * The conditions with this one added or replaced, the others untouched and in place.
  * `lastTransitionTime` moves only when `status` flips. `now` is epoch milliseconds.

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { customResourceDefinitions } from './crds.ts'
+import { KINDS } from './kinds.ts'
 import { INSTANCE_PHASES, InstancePhase, LEASE_PHASES, LeasePhase, POOL_PHASES, PoolPhase } from './phases.ts'
-import { KOBE_RESOURCES } from './resources.ts'
 
 const crds = customResourceDefinitions()
 
@@ -16,7 +16,9 @@ describe('customResourceDefinitions', () => {
       ['managedclusters.kobe.kunobi.ninja', 'mc'],
       ['nodeoperations.kobe.kunobi.ninja', 'nop'],
     ])
-    expect(crds.map((crd) => crd.spec.names.plural)).toEqual(KOBE_RESOURCES.map((resource) => resource.plural))
+    expect(crds.map((crd) => crd.spec.names.plural)).toEqual(
+      Object.values(KINDS).map(({ resource }) => resource.plural),
+    )
     expect(crds.every((crd) => crd.spec.names.categories?.includes('kobe'))).toBe(true)
   })
 

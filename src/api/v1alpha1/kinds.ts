@@ -52,26 +52,15 @@ interface Column {
   readonly priority?: number
 }
 
-const text = (name: string, jsonPath: string, description: string): Column => ({
-  name,
-  type: 'string',
-  jsonPath,
-  description,
-})
-const number = (name: string, jsonPath: string, description: string): Column => ({
-  name,
-  type: 'integer',
-  jsonPath,
-  description,
-})
-const wide = (column: Column): Column => ({ ...column, priority: 1 })
+const column =
+  (type: Column['type']) =>
+  (name: string, jsonPath: string, description: string): Column => ({ name, type, jsonPath, description })
+const text = column('string')
+const number = column('integer')
+const date = column('date')
+const wide = (narrow: Column): Column => ({ ...narrow, priority: 1 })
 
-const AGE: Column = {
-  name: 'Age',
-  type: 'date',
-  jsonPath: '.metadata.creationTimestamp',
-  description: 'Time since the object was created.',
-}
+const AGE = date('Age', '.metadata.creationTimestamp', 'Time since the object was created.')
 
 export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
   ClusterPool: {
@@ -125,12 +114,7 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
       // Of type string: a date column shows a moment in the future as <invalid>.
       text('Expires', '.status.expiresAt', 'When it ends.'),
       wide(text('Idle Timeout', '.spec.idleTimeout', 'Idle timeout.')),
-      wide({
-        name: 'Last Use',
-        type: 'date',
-        jsonPath: '.status.lastHeartbeat',
-        description: 'Time since the last heartbeat or use.',
-      }),
+      wide(date('Last Use', '.status.lastHeartbeat', 'Time since the last heartbeat or use.')),
       wide(text('Requester', '.spec.requester.identity', 'Who holds it.')),
       wide(text('Message', '.status.message', 'Status message.')),
       AGE,
@@ -189,12 +173,4 @@ export const KINDS: { readonly [K in KindName]: Kind<KindTypes[K]> } = {
   },
 }
 
-export const KIND_NAMES = [
-  'ClusterPool',
-  'ClusterInstance',
-  'ClusterLease',
-  'BootstrapConfig',
-  'AccessPolicy',
-  'ManagedCluster',
-  'NodeOperation',
-] as const
+export const KIND_NAMES = Object.keys(KINDS) as readonly KindName[]

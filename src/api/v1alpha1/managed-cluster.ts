@@ -1,4 +1,5 @@
 /** ManagedCluster: an existing cluster whose nodes Kobe updates a few at a time. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import {
   anyObject,
@@ -7,22 +8,24 @@ import {
   defaulted,
   duration,
   flag,
-  type Input,
   list,
   name,
   object,
   optional,
+  stringMap,
   text,
   withRules,
 } from '../field.ts'
-import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { DraftObject } from '../resource.ts'
+import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { AwsSettingsSchema } from './aws-settings.ts'
 import { StoredCloudStackSchema } from './cloudstack-settings.ts'
 import { HealthChecksSchema } from './health-check.ts'
 import { ManagedClusterStatusSchema } from './managed-cluster-status.ts'
 import { NodeGroupsSchema } from './node-group.ts'
+import { NotificationsSchema } from './notifications.ts'
 import { RebootSettingsSchema, WebhookSettingsSchema } from './provider-settings.ts'
+import { RepairSchema } from './repair.ts'
+import { PolicySchema } from './rotation-policy.ts'
 
 export type { NodeHealthCheck } from './health-check.ts'
 export type {
@@ -33,11 +36,6 @@ export type {
   OperationHolder,
   Outcome,
 } from './managed-cluster-status.ts'
-
-import { stringMap } from '../field.ts'
-import { NotificationsSchema } from './notifications.ts'
-import { RepairSchema } from './repair.ts'
-import { PolicySchema } from './rotation-policy.ts'
 
 export { MAX_BATCH } from './managed-cluster-status.ts'
 export type { NodeGroup, NodeSelector, NodeSettings, NodeType } from './node-group.ts'
@@ -212,8 +210,4 @@ export type ManagedClusterSpec = Static<typeof ManagedClusterSpecSchema>
 export interface ManagedCluster
   extends ObjectWithStatus<typeof ManagedClusterSpecSchema, typeof ManagedClusterStatusSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
-export interface ManagedClusterInput extends DraftObject {
-  spec: Input<typeof ManagedClusterSpecSchema>
-  status?: Input<typeof ManagedClusterStatusSchema>
-}
+export type ManagedClusterInput = InputWithStatus<typeof ManagedClusterSpecSchema, typeof ManagedClusterStatusSchema>

@@ -1,11 +1,11 @@
 /** NodeOperation: one operation on the nodes of a ManagedCluster. Its status records the history. */
+
 import type { Static } from '@sinclair/typebox'
 import {
   choice,
   count,
   defaulted,
   flag,
-  type Input,
   keyedList,
   list,
   longCount,
@@ -17,8 +17,7 @@ import {
   timestamp,
   withRules,
 } from '../field.ts'
-import { kindSchema, type ObjectWithStatus } from '../kind.ts'
-import type { DraftObject } from '../resource.ts'
+import { type InputWithStatus, kindSchema, type ObjectWithStatus } from '../kind.ts'
 import { ConditionsSchema } from './conditions.ts'
 import { MAX_BATCH } from './managed-cluster-status.ts'
 import { amount, NodeSelectorSchema } from './node-group.ts'
@@ -290,8 +289,4 @@ export type OperationCounts = Static<typeof CountsSchema>
 export interface NodeOperation
   extends ObjectWithStatus<typeof NodeOperationSpecSchema, typeof NodeOperationStatusSchema> {}
 
-/** What an author writes: fields with a default may be left out. */
-export interface NodeOperationInput extends DraftObject {
-  spec: Input<typeof NodeOperationSpecSchema>
-  status?: Input<typeof NodeOperationStatusSchema>
-}
+export type NodeOperationInput = InputWithStatus<typeof NodeOperationSpecSchema, typeof NodeOperationStatusSchema>

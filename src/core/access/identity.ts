@@ -25,5 +25,5 @@ function valueAt(claims: Readonly<Record<string, unknown>>, path: string): unkno
   return value
 }
 
-const isSingle = (value: unknown): value is string | number | boolean =>
+export const isSingle = (value: unknown): value is string | number | boolean =>
   typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean'

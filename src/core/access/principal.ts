@@ -1,7 +1,8 @@
 /** The principal that an AccessPolicy derives from a verified credential, and how it is recorded on leases. */
+
 import type { AccessPolicy, AccessPolicySpec, AccessRule } from '../../api/v1alpha1/access-policy.ts'
 import { LONGEST_CLAIM, MOST_CLAIMS, type Requester, type RequesterClaim } from '../../api/v1alpha1/cluster-lease.ts'
-import { isIdentityWhole, renderIdentity } from './identity.ts'
+import { isIdentityWhole, isSingle, renderIdentity } from './identity.ts'
 import { firstRule } from './rule.ts'
 
 export type AuthMethod = keyof AccessPolicySpec['auth']
@@ -38,10 +39,8 @@ export const requesterOf = ({ type, identity, claims = [] }: Principal): Request
 /** A claim may be one value or a list of them, such as groups. */
 function valuesOf(claims: Proof['claims'], claim: string): string[] {
   const value = Object.hasOwn(claims, claim) ? claims[claim] : undefined
-  return (Array.isArray(value) ? value : [value]).filter((one) => SINGLE.has(typeof one)).map(String)
+  return (Array.isArray(value) ? value : [value]).filter(isSingle).map(String)
 }
-
-const SINGLE: ReadonlySet<string> = new Set(['string', 'number', 'boolean'])
 
 /** Of the claims that the rules ask for; first those that a rule matches, in the order of the rules. */
 function claimsToKeep(policy: AccessPolicy, claims: Proof['claims']): RequesterClaim[] {

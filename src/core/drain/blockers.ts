@@ -2,6 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { plural } from '../../base/plural.ts'
 import { someOf } from '../some-of.ts'
 import { budgetName, budgetsOf } from './budgets.ts'
 import type { PodVerdict } from './filters.ts'
@@ -30,12 +31,8 @@ const CAUSE_OF_ANSWER: Readonly<Record<Answer, BlockCause>> = {
 }
 
 export function blockersOf(observed: DrainObserved, judged: readonly ClassifiedPod[]): readonly Blocker[] {
-  const groups = new Map<BlockCause, TrimmedPod[]>()
-  for (const one of judged) {
-    const cause = causeOf(observed, one)
-    if (cause !== undefined) groups.set(cause, [...(groups.get(cause) ?? []), one.pod])
-  }
-  const blockers = [...groups].map(([cause, pods]) => blocker(observed, cause, pods))
+  const groups = Map.groupBy(judged, (one) => causeOf(observed, one))
+  const blockers = [...groups].flatMap(([cause, own]) => (cause === undefined ? [] : blocker(observed, cause, own)))
   const claims = detaching(observed)
   if (claims.length > 0) blockers.push({ cause: 'VolumeAttached', pods: claims, budgets: [], attempts: 0 })
   const { unservedClaims: unserved = [] } = observed
@@ -54,7 +51,8 @@ function causeOf(observed: DrainObserved, { pod, verdict }: ClassifiedPod): Bloc
 
 const OF_BUDGETS: ReadonlySet<BlockCause> = new Set(['BudgetExhausted', 'SeveralBudgets'])
 
-function blocker(observed: DrainObserved, cause: BlockCause, pods: readonly TrimmedPod[]): Blocker {
+function blocker(observed: DrainObserved, cause: BlockCause, judged: readonly ClassifiedPod[]): Blocker {
+  const pods = judged.map(({ pod }) => pod)
   const memories = pods.flatMap(({ metadata }) => observed.memory.get(metadata.uid) ?? [])
   const covering = OF_BUDGETS.has(cause) ? pods.flatMap((pod) => budgetsOf(pod, observed.budgets)) : []
   const lastAnswer = memories.toSorted((a, b) => b.notBefore - a.notBefore)[0]?.last.message
@@ -75,7 +73,7 @@ export function describeBlockers(blockers: readonly Blocker[]): string {
 function describe({ cause, pods, budgets, lastAnswer, attempts }: Blocker): string {
   const details = [
     ...(budgets.length === 0 ? [] : [`PodDisruptionBudget ${budgets.join(', ')}`]),
-    ...(attempts === 0 ? [] : [attempts === 1 ? '1 attempt' : `${attempts} attempts`]),
+    ...(attempts === 0 ? [] : [plural(attempts, 'attempt')]),
     ...(lastAnswer === undefined ? [] : [`last answer: ${lastAnswer}`]),
   ]
   return `${cause}: ${someOf(pods)}${details.length === 0 ? '' : ` (${details.join('; ')})`}`

@@ -2,7 +2,7 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { Annotation, Label, OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
-import { controllerOf, isFinished, isMirror, isTerminating, podName } from './pod.ts'
+import { belongsToNode, isFinished, isTerminating, podName } from './pod.ts'
 
 const SAFE_TO_EVICT = 'cluster-autoscaler.kubernetes.io/safe-to-evict'
 const DO_NOT_DISRUPT = [Annotation.doNotDisrupt, 'karpenter.sh/do-not-disrupt', 'karpenter.sh/do-not-evict']
@@ -19,8 +19,7 @@ export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> =
 /** A pod that a drain does not evict, or that has ended, protects nothing. */
 export function isProtected(pod: TrimmedPod): boolean {
   const { annotations, labels } = pod.metadata
-  if (annotations === undefined || isFinished(pod) || isTerminating(pod)) return false
-  if (isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet') return false
+  if (annotations === undefined || isFinished(pod) || isTerminating(pod) || belongsToNode(pod)) return false
   // Kobe's own `false` lets a pod that other tools must leave alone take part in node operations.
   if (isFalse(annotations[Annotation.doNotDisrupt])) return false
   // Pool members keep the autoscaler away all their life. While they are leased, their disruption budget protects them.

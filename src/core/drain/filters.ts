@@ -21,7 +21,7 @@ import { labelsMatch } from '../../api/label-selector.ts'
 import { GROUP } from '../../api/v1alpha1/resources.ts'
 import { isProtected } from './do-not-disrupt.ts'
 import type { DrainObserved, DrainPolicy } from './model.ts'
-import { controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
+import { belongsToNode, controllerOf, hasEmptyDir, isFinished, isMirror, isOverdue, isTerminating } from './pod.ts'
 import { budgetsAllowStaying, hasReturned } from './returning-pods.ts'
 
 export type PodVerdict =
@@ -64,8 +64,7 @@ export function verdictOf(pod: TrimmedPod, context: FilterContext): PodVerdict {
 
 /** Whether the pod's controller starts another pod for it when its node is drained. Long jobs are expected to finish. */
 export function needsNewPlace(pod: TrimmedPod): boolean {
-  const owner = controllerOf(pod)
-  if (owner === undefined || owner.kind === 'DaemonSet' || isMirror(pod)) return false
+  if (controllerOf(pod) === undefined || belongsToNode(pod)) return false
   return !isFinished(pod) && !isTerminating(pod) && !labelled(pod, 'skip') && !isLongJob(pod)
 }
 

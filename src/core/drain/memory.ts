@@ -3,6 +3,7 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { backoffMs } from '../../base/backoff.ts'
 import { budgetsOf } from './budgets.ts'
 import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from './model.ts'
 
@@ -61,7 +62,7 @@ function baseWaitMs(answer: Answer, attempts: number, policy: DrainPolicy): numb
     case 'Throttled':
     case 'NoAnswer':
     case 'ServerError':
-      return Math.min(interval * 2 ** Math.min(attempts - 1, 10), Math.max(LONGEST_WAIT_MS, interval))
+      return backoffMs(attempts, { baseMs: interval, maxMs: Math.max(LONGEST_WAIT_MS, interval) })
     default:
       return assertNever(answer)
   }

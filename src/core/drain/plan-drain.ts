@@ -35,11 +35,7 @@ interface DrainState {
 }
 
 /** The drain's own, and never later than the operation's. Without a timeout (0) only the operation's. */
-function drainDeadline({
-  policy,
-  startedAt,
-  operationDeadline,
-}: Pick<DrainObserved, 'policy' | 'startedAt' | 'operationDeadline'>): number {
+function drainDeadline({ policy, startedAt, operationDeadline }: DrainObserved): number {
   return policy.timeoutMs <= 0 ? operationDeadline : Math.min(startedAt + policy.timeoutMs, operationDeadline)
 }
 

@@ -20,6 +20,9 @@ export function isMirror({ metadata }: TrimmedPod): boolean {
   return metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined
 }
 
+/** Static pods and daemons run on every node, and do not move when it is drained. */
+export const belongsToNode = (pod: TrimmedPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
+
 export function isFinished({ status }: TrimmedPod): boolean {
   return status?.phase === 'Succeeded' || status?.phase === 'Failed'
 }

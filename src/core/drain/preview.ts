@@ -4,6 +4,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { append } from '../placement/pod-index.ts'
 import { someOf } from '../some-of.ts'
 import { budgetName, budgetState, budgetsOf } from './budgets.ts'
 import { verdictOf } from './filters.ts'
@@ -91,8 +92,8 @@ function previewNode(input: PreviewContext, node: string, pods: readonly Trimmed
   const evicted = judged.filter(({ verdict }) => verdict.kind === 'evict').map(({ pod }) => pod)
   const found: PodsByFinding = new Map()
   for (const { pod, verdict } of judged) {
-    if (verdict.kind === 'block') note(found, verdict.cause, pod)
-    if (verdict.kind === 'wait' && verdict.cause !== 'Terminating') note(found, verdict.cause, pod)
+    if (verdict.kind === 'block') append(found, verdict.cause, pod)
+    if (verdict.kind === 'wait' && verdict.cause !== 'Terminating') append(found, verdict.cause, pod)
   }
   const running = evicted.filter((pod) => !isFinished(pod))
   for (const pod of running) noteEviction(found, pod, input)
@@ -109,15 +110,11 @@ const budgetsNear = ({ metadata }: TrimmedPod, { budgetsByNamespace }: PreviewCo
 
 type PodsByFinding = Map<DrainFindingKind, TrimmedPod[]>
 
-function note(found: PodsByFinding, kind: DrainFindingKind, pod: TrimmedPod): void {
-  found.set(kind, [...(found.get(kind) ?? []), pod])
-}
-
 function noteEviction(found: PodsByFinding, pod: TrimmedPod, input: PreviewContext): void {
   const blocker = budgetFinding(pod, budgetsOf(pod, budgetsNear(pod, input)))
-  if (blocker !== undefined) note(found, blocker, pod)
-  if (hasEmptyDir(pod)) note(found, 'EmptyDir', pod)
-  if (toleratesCordon(pod)) note(found, 'ToleratesCordon', pod)
+  if (blocker !== undefined) append(found, blocker, pod)
+  if (hasEmptyDir(pod)) append(found, 'EmptyDir', pod)
+  if (toleratesCordon(pod)) append(found, 'ToleratesCordon', pod)
 }
 
 /** Mirrors the eviction API: budgets do not apply to Pending pods, and only in part to pods that are not Ready. */

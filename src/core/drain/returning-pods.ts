@@ -9,7 +9,7 @@ import { budgetsOf } from './budgets.ts'
 import type { DrainObserved, EvictionHistory } from './model.ts'
 import { controllerOf, isFinished, podName, toleratesCordon } from './pod.ts'
 
-const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? podName(pod)
+export const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ?? podName(pod)
 
 /** 0 for a pod that was there before its workload's first eviction, 1 for a replacement of such a pod, and so on. */
 const generationOf = (pod: TrimmedPod, history: EvictionHistory | undefined): number =>

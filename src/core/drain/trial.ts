@@ -3,11 +3,11 @@
  * responses into findings.
  */
 
-import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { someOf } from '../some-of.ts'
 import type { Answer, EvictionAnswer, PodRef } from './model.ts'
-import { controllerOf, podName, refOfPod } from './pod.ts'
+import { podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'
+import { workloadOf } from './returning-pods.ts'
 
 /** Most questions for one preview. */
 const MOST_TRIALS = 50
@@ -20,16 +20,9 @@ export type TrialAnswers = ReadonlyMap<string, EvictionAnswer>
  * the rest.
  */
 export function podsToTry(previews: readonly NodePreview[], most = MOST_TRIALS): readonly PodRef[] {
-  const first: TrimmedPod[] = []
-  const rest: TrimmedPod[] = []
-  const seen = new Set<string>()
-  for (const pod of previews.flatMap(({ evicts }) => evicts)) {
-    const workload = controllerOf(pod)?.uid ?? podName(pod)
-    if (seen.has(workload)) rest.push(pod)
-    else first.push(pod)
-    seen.add(workload)
-  }
-  return [...first, ...rest].slice(0, most).map(refOfPod)
+  const pods = previews.flatMap(({ evicts }) => evicts)
+  const firstOfEach = [...Map.groupBy(pods, workloadOf).values()].flatMap((own) => own.slice(0, 1))
+  return [...new Set([...firstOfEach, ...pods])].slice(0, most).map(refOfPod)
 }
 
 /** Responses that say something about the pod itself. */

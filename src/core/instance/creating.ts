@@ -3,6 +3,7 @@
  * stamped by the pool, made by the backend, its objects recorded, kubeconfig published, addons + gates + bootstraps passed, Ready.
  * Each stage waits by asking again; how long all of it may take is the pool's business (rule 5).
  */
+
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
@@ -11,7 +12,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { type Cause, settle, statusOf } from './instance-status.ts'
 import type { GateEvidence, InstanceObserved, MemberEvidence } from './observed.ts'
 import { requiredGates } from './required-gates.ts'
-import { arrival, ENSURE_POLL_MS, note, type Step } from './step.ts'
+import { arrival, currentSpec, ENSURE_POLL_MS, note, poll, type Step } from './step.ts'
 
 const GATE_POLL_MS = 2_000
 
@@ -59,12 +60,11 @@ function provisioning(observed: InstanceObserved, member: MemberEvidence, now: n
   const stateSince = wasBlocked && !blocked ? formatTimestamp(now) : before.stateSince
   const status = { ...before, ...(stateSince === undefined ? {} : { stateSince }) }
   const notice = problemOf(member)
-  const due = member.at + ENSURE_POLL_MS
+
   return {
-    actions: now >= due ? [{ kind: 'EnsureMember' }] : [],
+    ...poll({ kind: 'EnsureMember' }, member.at + ENSURE_POLL_MS, ENSURE_POLL_MS, now),
     notes: notice === undefined ? [] : [note({ reason: notice, message: member.message }, 'Warning')],
     status: settle(instance, status, { reason, message: member.message, notice }, now),
-    wakeAt: [now >= due ? now + ENSURE_POLL_MS : due],
   }
 }
 
@@ -72,8 +72,7 @@ const problemOf = ({ state, reason }: MemberEvidence): Reason | undefined =>
   reason ?? (state === 'Unschedulable' ? Reason.Unschedulable : undefined)
 
 function hasGates(observed: InstanceObserved): boolean {
-  const { instance, pool } = observed
-  const { addons, bootstraps } = pool.state === 'found' ? pool.pool.spec : instance.spec
+  const { addons, bootstraps } = currentSpec(observed)
   return requiredGates(observed).length + addons.length + bootstraps.length > 0
 }
 
@@ -83,12 +82,11 @@ function throughGates(observed: InstanceObserved, now: number): Step {
   if (gates?.failed === true) {
     return failed(observed, { reason: Reason.BootstrapFailed, message: gates.message ?? 'a bootstrap failed' }, now)
   }
-  const due = (gates?.at ?? 0) + GATE_POLL_MS
+
   return {
-    actions: now >= due ? [{ kind: 'CheckGates' }] : [],
+    ...poll({ kind: 'CheckGates' }, (gates?.at ?? 0) + GATE_POLL_MS, GATE_POLL_MS, now),
     status: waitingForGates(observed, gates, now),
     notes: gates?.message === undefined ? [] : [note({ reason: gateReason(gates), message: gates.message })],
-    wakeAt: [now >= due ? now + GATE_POLL_MS : due],
   }
 }
 
@@ -96,16 +94,9 @@ function waitingForGates({ instance }: InstanceObserved, gates: GateEvidence | u
   const { activeBootstrap: _before, ...before } = statusOf(instance)
   const active = gates?.activeBootstrap
   const status = { ...before, provisioned: true, ...(active === undefined ? {} : { activeBootstrap: active }) }
-  return settle(
-    instance,
-    status,
-    {
-      reason: gateReason(gates),
-      message: gates?.message ?? 'waiting for the readiness gates',
-      notice: gates && gateReason(gates),
-    },
-    now,
-  )
+  const reason = gateReason(gates)
+  const message = gates?.message ?? 'waiting for the readiness gates'
+  return settle(instance, status, { reason, message, notice: gates && reason }, now)
 }
 
 const gateReason = (gates: GateEvidence | undefined): Reason =>

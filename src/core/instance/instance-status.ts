@@ -35,9 +35,7 @@ export const instanceStatusChanged = (instance: ClusterInstance, planned: Instan
 
 /** Brings `observedGeneration`, `message` and the conditions in line with the rest of the status. */
 export function settle(instance: ClusterInstance, status: InstanceStatus, cause: Cause, now: number): InstanceStatus {
-  const generation: Pick<InstanceStatus, 'observedGeneration'> = omitUndefined({
-    observedGeneration: instance.metadata.generation,
-  })
+  const { generation } = instance.metadata
   const message = cause.message.slice(0, 4096)
   // These phases never lead to Ready, so tools that wait should stop.
   const stalled = status.phase === InstancePhase.Failed || status.phase === InstancePhase.Quarantined
@@ -51,9 +49,9 @@ export function settle(instance: ClusterInstance, status: InstanceStatus, cause:
       [ConditionType.Notice, cause.notice && { status: 'True', reason: cause.notice, message }],
       [ConditionType.Stalled, stalled ? { status: 'True', reason: cause.reason, message } : undefined],
     ],
-    { generation: instance.metadata.generation, now },
+    { generation, now },
   )
-  return { ...status, ...generation, message, conditions }
+  return { ...status, ...(generation !== undefined && { observedGeneration: generation }), message, conditions }
 }
 
 const conditionsOf = (status: InstanceStatus, message: string) => {

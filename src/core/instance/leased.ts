@@ -17,11 +17,8 @@ import { arrival, keepRunning, note, type Step, toRecycling } from './step.ts'
 export function planLeased(observed: InstanceObserved, now: number): Step {
   const { instance, lease } = observed
   if (lease.state === 'none') {
-    return toRecycling(
-      observed,
-      { reason: Reason.BindingUnverified, message: 'Leased without naming a lease: recycling' },
-      now,
-    )
+    const message = 'Leased without naming a lease: recycling'
+    return toRecycling(observed, { reason: Reason.BindingUnverified, message }, now)
   }
   if (lease.state === 'absent') {
     const name = instance.status?.leaseRef?.name ?? instance.status?.binding?.lease.name ?? 'unknown'
@@ -31,16 +28,10 @@ export function planLeased(observed: InstanceObserved, now: number): Step {
   const due = end === undefined ? undefined : diagnosticsDue(lease.lease, poolOf(observed), now)
   if (due !== undefined) return holdForDiagnostics(lease.lease, due)
   if (end !== undefined) return toRecycling(observed, { ...end, message: `${end.message}: recycling` }, now)
-  const waiting =
-    instance.metadata.deletionTimestamp === undefined
-      ? []
-      : [
-          note({
-            reason: Reason.WaitingForLease,
-            message: `deletion waits for lease ${lease.lease.metadata.name} to end`,
-          }),
-        ]
-  const leased = { reason: Reason.Leased, message: `leased by ${lease.lease.metadata.name}` }
+  const { name } = lease.lease.metadata
+  const deletion = note({ reason: Reason.WaitingForLease, message: `deletion waits for lease ${name} to end` })
+  const waiting = instance.metadata.deletionTimestamp === undefined ? [] : [deletion]
+  const leased = { reason: Reason.Leased, message: `leased by ${name}` }
   const step = keepLeased(observed, now)
   return { ...step, notes: [...arrival(observed, leased, now), ...waiting, ...(step.notes ?? [])] }
 }

@@ -2,12 +2,13 @@
  * Ready: kept running and probed once per interval. `failureThreshold` failures in a row take it straight to Recycling. A probe
  * that changes nothing writes nothing, so an idle pool causes no writes at all.
  */
+
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { settle, statusOf } from './instance-status.ts'
 import type { InstanceObserved, ProbeEvidence } from './observed.ts'
 import { DEFAULT_PROBE_POLICY, nextProbeAt, type ProbePolicy } from './probe-schedule.ts'
-import { keepRunning, note, type Step, toRecycling } from './step.ts'
+import { currentSpec, keepRunning, note, type Step, toRecycling } from './step.ts'
 
 export function planReady(observed: InstanceObserved, now: number): Step {
   const { evidence } = observed
@@ -31,8 +32,8 @@ export function planReady(observed: InstanceObserved, now: number): Step {
 }
 
 /** The policy of the pool as it is now, else of the instance itself, else the defaults. */
-export function probePolicy({ instance, pool }: InstanceObserved): ProbePolicy {
-  const spec = pool.state === 'found' ? pool.pool.spec.healthCheck : instance.spec.healthCheck
+export function probePolicy(observed: InstanceObserved): ProbePolicy {
+  const spec = currentSpec(observed).healthCheck
   if (spec === undefined) return DEFAULT_PROBE_POLICY
   return { intervalMs: Math.max(1, spec.intervalSeconds) * 1000, failureThreshold: Math.max(1, spec.failureThreshold) }
 }

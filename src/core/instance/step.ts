@@ -57,5 +57,13 @@ export function keepRunning({ evidence }: InstanceObserved, now: number): Pick<S
   if (member?.state === 'Running')
     return kubeconfigPublished === false ? { actions: [{ kind: 'PublishKubeconfig' }] } : {}
   const due = member === undefined ? now : member.at + ENSURE_POLL_MS
-  return now >= due ? { actions: [{ kind: 'EnsureMember' }], wakeAt: [now + ENSURE_POLL_MS] } : { wakeAt: [due] }
+  return poll({ kind: 'EnsureMember' }, due, ENSURE_POLL_MS, now)
 }
+
+/** Runs the action once it is due, and wakes up when it is due next. */
+export const poll = (action: InstanceAction, due: number, intervalMs: number, now: number): Step =>
+  now >= due ? { actions: [action], wakeAt: [now + intervalMs] } : { wakeAt: [due] }
+
+/** The spec of the member's pool as it is now, or its own if it has no pool. */
+export const currentSpec = ({ instance, pool }: Pick<InstanceObserved, 'instance' | 'pool'>) =>
+  pool.state === 'found' ? pool.pool.spec : instance.spec

@@ -3,6 +3,7 @@
  * IMPORTANT: a member whose lease is still live is not touched, however it came to be in Recycling; ending that lease is the
  * lease planner's business, and the pass after it goes on here.
  */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 import { heldBy } from './holder.ts'
@@ -10,7 +11,7 @@ import { withNotice } from './instance-status.ts'
 import { leaseHolds } from './lease-holds.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
 import { removeObject } from './remove-object.ts'
-import { note, type Step } from './step.ts'
+import { note, poll, type Step } from './step.ts'
 import { bindingToProve, planVerifiedTeardown } from './verified-teardown.ts'
 
 /** Polling interval for a destroy in progress; the backend usually notifies sooner. */
@@ -42,8 +43,7 @@ function retryDestroy({ instance }: InstanceObserved, destroy: DestroyEvidence, 
   const isSlow = now - (parseTimestamp(instance.status?.stateSince) ?? now) > SLOW_DESTROY_MS
   return {
     status: withNotice(instance, failed || isSlow ? cause : undefined, now),
-    actions: now >= due ? [{ kind: 'DestroyMember' }] : [],
+    ...poll({ kind: 'DestroyMember' }, due, DESTROY_POLL_MS, now),
     notes: [note(cause, failed ? 'Warning' : 'Debug')],
-    wakeAt: [now >= due ? now + DESTROY_POLL_MS : due],
   }
 }

@@ -3,6 +3,8 @@
  * `status.operation` of the ManagedCluster and the annotations on the Nodes survive.
  */
 
+import type { CoreCondition } from '../../api/builtin/common.ts'
+import type { Taint } from '../../api/builtin/node.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -19,12 +21,6 @@ import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
 export type Cordon = 'none' | 'ours' | 'foreign'
-
-export interface Taint {
-  readonly key: string
-  readonly value?: string
-  readonly effect: string
-}
 
 export type RotationLabel = 'uninitialized' | 'updated' | 'old' | 'draining' | 'drained'
 
@@ -56,11 +52,7 @@ export interface NodeFacts {
   readonly resourceVersion: string
   readonly labels?: Readonly<Record<string, string>>
   readonly annotations?: Readonly<Record<string, string>>
-  readonly conditions?: readonly {
-    readonly type: string
-    readonly status: string
-    readonly lastTransitionTime?: string
-  }[]
+  readonly conditions?: readonly CoreCondition[]
   readonly createdAt?: string
   readonly taints?: readonly Taint[]
   readonly ready: boolean

@@ -12,7 +12,7 @@ import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { budgetName, budgetsOf } from '../drain/budgets.ts'
 import { needsNewPlace } from '../drain/filters.ts'
-import { controllerOf, isMirror, lastingClaimsOf, podName } from '../drain/pod.ts'
+import { belongsToNode, controllerOf, lastingClaimsOf, podName } from '../drain/pod.ts'
 import { someOf } from '../some-of.ts'
 import { UNSCHEDULABLE } from './filters.ts'
 import { type Found, findPlace, type Search } from './find-place.ts'
@@ -91,8 +91,6 @@ export function uncordon(snapshot: Snapshot, names: Iterable<string> = []): void
     if (host !== undefined) snapshot.setNode(uncordonedNode(host.node))
   }
 }
-
-const belongsToNode = (pod: TrimmedPod): boolean => isMirror(pod) || controllerOf(pod)?.kind === 'DaemonSet'
 
 /** A new node starts with the daemons of its predecessor. */
 function addNode(snapshot: Snapshot, node: PlacementNode): Host {

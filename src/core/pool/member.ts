@@ -63,9 +63,9 @@ function isSameHash(left: SpecHashState, right: SpecHashState): boolean {
 
 function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member {
   const { metadata, status } = instance
-  const createdAt = moment(metadata.creationTimestamp) ?? 0
-  const since = moment(status?.stateSince) ?? createdAt
-  const readySince = moment(status?.readySince)
+  const createdAt = parseTimestamp(metadata.creationTimestamp) ?? 0
+  const since = parseTimestamp(status?.stateSince) ?? createdAt
+  const readySince = parseTimestamp(status?.readySince)
   return omitUndefined({
     name: metadata.name,
     uid: metadata.uid,
@@ -77,7 +77,7 @@ function makeMember(instance: ClusterInstance, specHash: SpecHashState): Member 
     createdAt,
     since,
     readySince,
-    idleSince: moment(status?.idleSince) ?? since,
+    idleSince: parseTimestamp(status?.idleSince) ?? since,
     ...detailsOf(instance),
   })
 }
@@ -138,5 +138,3 @@ function stampOf({ status }: ClusterInstance, current: SpecHashState): Stamp {
     ...stamp,
   }
 }
-
-const moment = (text: string | null | undefined): number | undefined => (text ? parseTimestamp(text) : undefined)

@@ -4,7 +4,8 @@
  */
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { type PoolFacts, type RuleOutcome, recycle } from './facts.ts'
+import type { PoolFacts, RuleOutcome } from './facts.ts'
+import { recycle } from './recycle.ts'
 
 export function deletionOutcome({ by, members, claimed, observed }: PoolFacts): RuleOutcome {
   const ours = observed.pool.metadata.finalizers?.includes(Finalizer.poolCleanup) ?? false
@@ -12,15 +13,9 @@ export function deletionOutcome({ by, members, claimed, observed }: PoolFacts): 
   const idle = [...by.ready, ...by.creating, ...by.unhealthy].filter(
     (member) => !claimed.has(member.uid) && member.unmanaged === undefined,
   )
-  const gone = idle.map((member) =>
-    recycle(member, {
-      reason: 'pool_deleted',
-      cause: Reason.PoolDeleting,
-      message: 'The pool is being deleted: recycling',
-    }),
-  )
-  return {
-    actions: gone.map(({ action }) => action),
-    notes: gone.map(({ note }) => note),
-  }
+  return recycle(idle, () => ({
+    reason: 'pool_deleted',
+    cause: Reason.PoolDeleting,
+    message: 'The pool is being deleted: recycling',
+  }))
 }

@@ -64,10 +64,10 @@ type Durations = Pick<PoolOptions, 'creatingTimeoutMs' | 'scaleDownAfterMs' | 'q
 
 function durationsOf(spec: ClusterPool['spec']): Durations {
   const { scaling } = spec
-  const scaleDownAfterMs = durationOf(scaling?.scaleDownAfter)
-  const queueTimeoutMs = durationOf(scaling === undefined ? spec.queueTimeout : scaling.queueTimeout)
+  const scaleDownAfterMs = parseDuration(scaling?.scaleDownAfter)
+  const queueTimeoutMs = parseDuration(scaling === undefined ? spec.queueTimeout : scaling.queueTimeout)
   return omitUndefined({
-    creatingTimeoutMs: durationOf(scaling?.creatingTimeout) ?? DEFAULT_CREATING_TIMEOUT_MS,
+    creatingTimeoutMs: parseDuration(scaling?.creatingTimeout) ?? DEFAULT_CREATING_TIMEOUT_MS,
     scaleDownAfterMs,
     queueTimeoutMs,
   })
@@ -75,14 +75,11 @@ function durationsOf(spec: ClusterPool['spec']): Durations {
 
 function backoffOf(spec: FailureBackoff | undefined): BackoffOptions {
   return {
-    baseMs: durationOf(spec?.base) ?? DEFAULT_BACKOFF.baseMs,
+    baseMs: parseDuration(spec?.base) ?? DEFAULT_BACKOFF.baseMs,
     multiplier: Math.max(1, spec?.multiplier ?? DEFAULT_BACKOFF.multiplier),
-    maxMs: durationOf(spec?.max) ?? DEFAULT_BACKOFF.maxMs,
+    maxMs: parseDuration(spec?.max) ?? DEFAULT_BACKOFF.maxMs,
   }
 }
-
-const durationOf = (text: string | undefined): number | undefined =>
-  text === undefined ? undefined : parseDuration(text)
 
 /** The field that sets the ceiling, for messages. */
 export const ceilingField = ({ scaling }: ClusterPool['spec']): string =>

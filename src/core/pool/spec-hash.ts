@@ -4,11 +4,13 @@
  * 4 the workload the backend would make now. Not in it: size, scaling, ttl, upgradePolicy, healthCheck, readinessGates,
  * snapshot, labels. Order of keys and spelled-out defaults make no difference.
  */
+
 import { K3S_DEFAULTS } from '../../api/v1alpha1/backend-k3s.ts'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool, PoolSpec, SpecHashSources } from '../../api/v1alpha1/cluster-pool.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
+import { isBranch } from '../status-equality.ts'
 
 /**
  * Version of the algorithm below. IMPORTANT: raise it with *any* change of what the same manifest hashes to; members with an
@@ -130,5 +132,3 @@ function differences(before: unknown, after: unknown, path: string): Difference[
     Array.isArray(before) ? `${path}[${key}]` : path === '' ? key : `${path}.${key}`
   return keys.flatMap((key) => differences(before[key], after[key], below(key)))
 }
-
-const isBranch = (value: unknown): value is Record<string, unknown> => typeof value === 'object' && value !== null

@@ -24,14 +24,9 @@ export function unsupportedParts({
   // Nothing may ever be created: this operator does not have the backend.
   if (capabilities.maxConcurrentCreates <= 0)
     return [{ path: BACKEND_TYPE_PATH, what: 'clusters', alternatives: capabilities.availableBackends ?? [] }]
-  const gates = spec.readinessGates
-    .map((gate, position) => ({
-      path: `spec.readinessGates[${position}]`,
-      what: `the gate ${gate.type}`,
-      type: gate.type,
-    }))
-    .filter((gate) => !capabilities.gates.has(gate.type))
-    .map(({ path, what }) => ({ path, what }))
+  const gates = spec.readinessGates.flatMap(({ type }, position) =>
+    capabilities.gates.has(type) ? [] : { path: `spec.readinessGates[${position}]`, what: `the gate ${type}` },
+  )
   // The files of a bootstrap are applied to the API of the member, which every backend has.
   const withJob = spec.bootstraps.some(({ name }) => bootstrapJobs?.has(name) ?? true)
   const bootstraps =

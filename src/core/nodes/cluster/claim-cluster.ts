@@ -19,6 +19,7 @@ import { overrideNotes, overrideRefusal } from '../run/overrides.ts'
 import { nodeDeadline } from '../run/run-facts.ts'
 import { note, POLL_MS, report, type Step } from '../run/step.ts'
 import { scaleRefusal, scaleTarget } from '../scale/scale-target.ts'
+import { RESTART_SETTINGS } from '../settings/out-of-date.ts'
 import { refuseStored } from '../settings/store-settings.ts'
 import { upgradeRefusal } from '../upgrade/upgrade-refusal.ts'
 import { withLeadingV } from '../upgrade/version.ts'
@@ -142,10 +143,8 @@ function beyondProvider({ operation: { spec }, cluster, capabilities }: NodesObs
   return `provider ${cluster.spec.provider.type} cannot stop, start or change machines, only restart them in place: use \`kobe node rollout ${cluster.metadata.name} --restart\``
 }
 
-const CHANGED = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
-
 function unchangeable({ cluster, capabilities }: NodesObserved): string | undefined {
-  const fixed = CHANGED.filter((field) => !capabilities.changes.has(field))
+  const fixed = RESTART_SETTINGS.filter((field) => !capabilities.changes.has(field))
   for (const { name, settings } of cluster.spec.nodeGroups) {
     const asked = fixed.find((field) => settings[field] !== undefined)
     if (asked !== undefined) return `the provider cannot change ${asked} of a machine, which group ${name} asks for`

@@ -1,16 +1,13 @@
 /** How many nodes of a group may be unavailable at a time, whatever the cause, and how many are. */
+import { resolveIntOrPercent } from '../../../api/quantity.ts'
 import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { Member } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../run/node-step.ts'
 import { hasNode, isServing, type RunFacts } from '../run/run-facts.ts'
 
 /** A number as it is; a percentage of the group, rounded down, at least 1. */
-export function resolveAmount(amount: number | string, of: number): number {
-  const text = String(amount)
-  const value = Number.parseInt(text, 10)
-  if (!Number.isFinite(value)) return 1
-  return Math.max(1, text.endsWith('%') ? Math.floor((of * value) / 100) : value)
-}
+export const resolveAmount = (amount: number | string, of: number): number =>
+  Math.max(1, resolveIntOrPercent(amount, of, 'down'))
 
 /**
  * 1 for control and etcd nodes; `min(maxUnavailable, workers - 1)` for workers, at least 1. `left-out.ts` protects a single

@@ -16,8 +16,7 @@ import { budgetOf, resolveAmount, unavailableIn } from './budget.ts'
 import { copiesAtRisk } from './local-data.ts'
 import { isDead } from './repair.ts'
 import { podsWithoutRoom } from './room.ts'
-import type { Stage } from './stages.ts'
-import { inStages } from './stages.ts'
+import { inStages, type Stage } from './stages.ts'
 
 export interface Work {
   /** Candidates of each group, in the order in which they go; groups in the order of their tiers. */
@@ -59,13 +58,8 @@ export function workOf(facts: RunFacts): Work {
   return { queue: inStages(facts, queue), leftOut: [...leftOut, ...notRestarted(facts)] }
 }
 
-function inOrder(candidates: readonly Member[]): Member[] {
-  const ranked = candidates.map((member) => ({ member, rank: rankOf(member) }))
-  ranked.sort((left, right) => left.rank - right.rank || compare(left.member.name, right.member.name))
-  return ranked.map(({ member }) => member)
-}
-
-const compare = (left: string, right: string): number => (left < right ? -1 : left > right ? 1 : 0)
+const inOrder = (candidates: readonly Member[]): Member[] =>
+  candidates.toSorted((a, b) => rankOf(a) - rankOf(b) || (a.name < b.name ? -1 : Number(a.name > b.name)))
 
 function rankOf(member: Member): number {
   if (isStopped(member)) return 0

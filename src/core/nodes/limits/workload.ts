@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'
 import { protectedPods } from '../../drain/do-not-disrupt.ts'
 import { isLongJob } from '../../drain/filters.ts'
-import { controllerOf, isFinished, isMirror, podName } from '../../drain/pod.ts'
+import { belongsToNode, controllerOf, isFinished, podName } from '../../drain/pod.ts'
 import { servedClaims } from '../../drain/successors.ts'
 import type { WorkloadFacts } from '../model.ts'
 
@@ -14,8 +14,7 @@ export function workloadOf(
   pods: readonly TrimmedPod[],
   isInBatch = true,
 ): WorkloadFacts {
-  // Daemons run on every node, so they say nothing about this one.
-  const moved = pods.filter((pod) => !isFinished(pod) && !isMirror(pod) && controllerOf(pod)?.kind !== 'DaemonSet')
+  const moved = pods.filter((pod) => !isFinished(pod) && !belongsToNode(pod))
   const runsTier = (entry: string): boolean => {
     const [label = '', value] = entry.split('=')
     return value !== undefined && moved.some(({ metadata }) => metadata.labels?.[label] === value)

@@ -2,11 +2,13 @@
  * Estimates the duration of a batch from earlier rollouts, else from the provider's figure, else from `nodeTimeout`. For
  * display only.
  */
+
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
-import type { ManagedCluster, NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeType } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { drainTimeoutOf, nodeTimeoutOf } from '../limits/timeouts.ts'
+import type { ManagedClusterObserved } from '../model.ts'
 import type { Capabilities } from '../provider-facts.ts'
 import { nodeTimeoutMs } from '../run/run-facts.ts'
 
@@ -29,11 +31,7 @@ export function paceOf({
   cluster,
   operations,
   capabilities,
-}: {
-  readonly cluster: ManagedCluster
-  readonly operations: readonly NodeOperation[]
-  readonly capabilities: Capabilities
-}): Pace {
+}: Pick<ManagedClusterObserved, 'cluster' | 'operations'> & { readonly capabilities: Capabilities }): Pace {
   const { pace } = cluster.spec
   const bakeMs = parseDuration(pace.bakeTime ?? '0s') ?? 0
   const earlier = earlierBatches(operations)

@@ -3,28 +3,26 @@
  * same functions as the real rollout, so the order matches. A refused rollout still gets its batches.
  */
 
-import type { StoredMeta } from '../../../api/resource.ts'
-import { formatTimestamp } from '../../../api/timestamp.ts'
-import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
-import type { NodeGroup, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
+import type { NodeGroup } from '../../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Finding } from '../../drain/preview.ts'
 import type { PodPlacement } from '../../placement/model.ts'
 import { placePods } from '../../placement/place-pods.ts'
 import type { Note } from '../../plan.ts'
-import { refusal, wantedNow } from '../cluster/claim-cluster.ts'
+import { refusal } from '../cluster/claim-cluster.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import { retainedDataNotes } from '../limits/local-data.ts'
 import { orderedGroups, type Work, workOf } from '../limits/pick-batch.ts'
-import type { Problem } from '../limits/problem.ts'
-import { missingData } from '../limits/problem.ts'
+import { missingData, type Problem } from '../limits/problem.ts'
 import { isDead } from '../limits/repair.ts'
 import { placementRequest, roomProblem } from '../limits/room.ts'
 import type { Freeze, ManagedClusterObserved, Member, NodesObserved } from '../model.ts'
 import type { Capabilities, ProviderProblems, Settings } from '../provider-facts.ts'
 import { notInService } from '../replace/ledger.ts'
 import { isReplace } from '../replace/strategy.ts'
+import { dryRun } from '../rotation/dry-run.ts'
+import type { OperationOptions } from '../rotation/rotate-request.ts'
 import type { LeftOut } from '../run/left-out.ts'
 import { healthyLeftovers } from '../run/plan-next.ts'
 import { restartReason } from '../run/restart.ts'
@@ -41,7 +39,6 @@ import type {
   RolloutRequest,
 } from './cluster-insight.ts'
 import { estimateBatch, type Pace, paceOf } from './estimate.ts'
-import { foreseenHealth } from './foreseen-health.ts'
 import { planNotes } from './plan-notes.ts'
 import { placementNotes, withPods } from './planned-pods.ts'
 import { predictBatches } from './predict-batches.ts'
@@ -102,17 +99,10 @@ export function factsOf(
       ? { nodeGroups: spec.nodeGroups, problems: [] }
       : groupsToStore(spec.nodeGroups, request.settings, observed)
   const cluster = { ...observed.cluster, spec: { ...spec, nodeGroups } }
-  const operation = operationFor(cluster.metadata, request)
-  const asked: NodesObserved = { ...observed, health: foreseenHealth(observed), cluster, operation }
-  const holder: OperationHolder = {
-    name: '',
-    uid: '',
-    type: operation.spec.type,
-    startedAt: formatTimestamp(now),
-    from: stateOf(cluster),
-    wanted: operation.spec.type === 'Rollout' ? wantedNow(asked) : [],
-  }
-  const facts = runFacts(asked, holder, now)
+  const { settings: _storedInCluster, groups, ...rest } = request
+  const options = omitUndefined<OperationOptions>({ type: 'Rollout', groups: groups?.slice(), ...rest })
+  const facts = dryRun({ ...observed, cluster }, options, now)
+  const { observed: asked, holder } = facts
   const back = new Set(
     healthyLeftovers(facts)
       .filter((member) => inProgressBy(facts, member) === undefined)
@@ -123,16 +113,6 @@ export function factsOf(
     back.has(member.name) && member.node !== undefined ? { ...member, node: releasedNode(member.node) } : member,
   )
   return { facts: runFacts({ ...asked, members }, holder, now), unknown }
-}
-
-function operationFor(
-  { name, namespace }: RolloutObserved['cluster']['metadata'],
-  { settings: _storedInCluster, groups, ...request }: RolloutRequest,
-): NodesObserved['operation'] {
-  return withNodeOperationDefaults({
-    metadata: omitUndefined<StoredMeta>({ name: '', uid: '', namespace }),
-    spec: omitUndefined({ type: 'Rollout', clusterRef: { name }, groups: groups && [...groups], ...request }),
-  })
 }
 
 const canTell = ({ machinesKnown, nodesKnown }: RolloutObserved): boolean => machinesKnown && nodesKnown

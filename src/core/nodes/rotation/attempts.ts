@@ -2,11 +2,13 @@
  * Paces automatic operations. Their record is in the cluster's status, because a deleted operation leaves none. It starts afresh
  * when the target changes.
  */
+
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
 import type { NodeOperation } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { PolicyStatus } from '../../../api/v1alpha1/rotation-policy.ts'
+import { backoffMs } from '../../../base/backoff.ts'
 import { fnv1a64 } from '../../../base/fnv.ts'
 import { missingData } from '../limits/problem.ts'
 import { hasEnded } from '../run/operation-status.ts'
@@ -17,12 +19,8 @@ import type { RotationObserved } from './model.ts'
 import type { Hold } from './windows.ts'
 
 const MINUTE_MS = 60_000
-const PAUSE_MS = {
-  success: MINUTE_MS,
-  firstFailure: 10 * MINUTE_MS,
-  longestFailure: 360 * MINUTE_MS,
-  cancel: 1440 * MINUTE_MS,
-}
+const PAUSE_MS = { success: MINUTE_MS, cancel: 1440 * MINUTE_MS }
+const FAILURE_BACKOFF = { baseMs: 10 * MINUTE_MS, maxMs: 360 * MINUTE_MS }
 
 export type Attempts = Pick<PolicyStatus, 'target' | 'targetSince' | 'attempt'>
 
@@ -84,7 +82,7 @@ function pauseAfter({ metadata, status = {} }: NodeOperation, earlierFailures: n
   })
   if (phase === 'Cancelled') return pause(PAUSE_MS.cancel, earlierFailures)
   if (phase === 'Superseded' || (phase === 'Succeeded' && counts?.done)) return pause(PAUSE_MS.success, 0)
-  return pause(Math.min(PAUSE_MS.firstFailure * 2 ** earlierFailures, PAUSE_MS.longestFailure), earlierFailures + 1)
+  return pause(backoffMs(earlierFailures + 1, FAILURE_BACKOFF), earlierFailures + 1)
 }
 
 export function backoffHold(observed: RotationObserved, attempts: Attempts, now: number): Hold | undefined {

@@ -1,6 +1,8 @@
 /** Asks the rollout engine about an operation that does not exist yet. */
+import type { StoredMeta } from '../../../api/resource.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import { withNodeOperationDefaults } from '../../../api/v1alpha1/defaults.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { wantedNow } from '../cluster/claim-cluster.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import type { NodesObserved } from '../model.ts'
@@ -11,9 +13,10 @@ import type { OperationOptions } from './rotate-request.ts'
 export function dryRun(observed: Omit<NodesObserved, 'operation'>, options: OperationOptions, now: number): RunFacts {
   const { cluster } = observed
   const metadata = { name: '', uid: '' }
+  const { name, namespace } = cluster.metadata
   const operation = withNodeOperationDefaults({
-    metadata,
-    spec: { ...options, clusterRef: { name: cluster.metadata.name } },
+    metadata: omitUndefined<StoredMeta>({ ...metadata, namespace }),
+    spec: { ...options, clusterRef: { name } },
   })
   const asked = { ...observed, health: foreseenHealth(observed), operation }
   const holder = {
@@ -21,7 +24,7 @@ export function dryRun(observed: Omit<NodesObserved, 'operation'>, options: Oper
     type: options.type,
     startedAt: formatTimestamp(now),
     from: stateOf(cluster),
-    wanted: wantedNow(asked),
+    wanted: options.type === 'Rollout' ? wantedNow(asked) : [],
   }
   return runFacts(asked, holder, now)
 }

@@ -6,10 +6,12 @@
  * and goes on only when the new plan asks for the same action. So a stale cache, or an operator that stood still, does nothing
  * that is not right now.
  */
+
+import type { Taint } from '../../../api/builtin/node.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
-import type { ClusterFacts, Freeze, NodeFacts, RotationLabel, Taint } from '../model.ts'
+import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
 import type { MachineFailure, Settings } from '../provider-facts.ts'
 
 interface OfNode {

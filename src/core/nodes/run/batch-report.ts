@@ -1,11 +1,12 @@
 /** The steps of a batch as notes and as rows of the status. */
 
+import type { OperationNode } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { Note } from '../../plan.ts'
 import { someOf } from '../../some-of.ts'
 import type { NodeAction } from './action.ts'
-import { aboutNode, note, type Step } from './step.ts'
+import { aboutNode, note } from './step.ts'
 import { type StepView, truncate } from './step-view.ts'
 
 const REASONS: Partial<Record<NodeAction['kind'], NodeReason>> = {
@@ -48,27 +49,14 @@ export function noteOf({ entry, member, step, action, waits, change, done, gone 
   return say(reason ?? NodeReason.Verifying, step, 'Info')
 }
 
-export function nodeOf({
-  entry,
-  member,
-  step,
-  waits,
-  change,
-}: StepView): Omit<NonNullable<Step['nodes']>[number], 'since'> {
+export function nodeOf({ entry, member, step, waits, change }: StepView): Omit<OperationNode, 'since'> {
   const message =
     change?.failed?.message ?? change?.skipped ?? entry.failed?.message ?? entry.skipped ?? (waits && truncate(waits))
   const shown = change?.failed === undefined ? (change?.skipped === undefined ? step : 'Skipped') : 'Failed'
-  return omitUndefined({
-    name: entry.name,
-    group: member?.group ?? 'unknown',
-    step: shown,
-    message,
-  })
+  return omitUndefined({ name: entry.name, group: member?.group ?? 'unknown', step: shown, message })
 }
 
 export function summary(views: readonly StepView[]): string {
-  const counts = new Map<string, number>()
-  for (const { step } of views) counts.set(step, (counts.get(step) ?? 0) + 1)
-  const steps = [...counts].map(([step, number]) => `${number} ${step}`).join(', ')
+  const steps = [...Map.groupBy(views, ({ step }) => step)].map(([step, own]) => `${own.length} ${step}`).join(', ')
   return `${views.length} node(s) in progress: ${steps}`
 }

@@ -1,6 +1,7 @@
 /** What every rule of a run asks for, computed once in a pass. */
 
 import { parseDuration } from '../../../api/duration.ts'
+import { labelsMatch } from '../../../api/label-selector.ts'
 import { parseTimestamp } from '../../../api/timestamp.ts'
 import { Label } from '../../../api/v1alpha1/labels.ts'
 import type {
@@ -44,14 +45,7 @@ export interface RunFacts {
 
 export function runFacts(observed: NodesObserved, holder: OperationHolder, now: number): RunFacts {
   const { spec } = observed.cluster
-  const byGroup = new Map<string, Member[]>()
-  const counts = { control: 0, worker: 0, etcd: 0 }
-  for (const member of observed.members) {
-    counts[member.type] += 1
-    const group = byGroup.get(member.group)
-    if (group === undefined) byGroup.set(member.group, [member])
-    else group.push(member)
-  }
+  const counts = countByType(observed.members)
   return {
     observed,
     now,
@@ -59,7 +53,7 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
     holder,
     groups: new Map(spec.nodeGroups.map((group) => [group.name, group])),
     byName: new Map(observed.members.map((member) => [member.name, member])),
-    byGroup,
+    byGroup: Map.groupBy(observed.members, ({ group }) => group),
     counts,
     schedulableWorkers: observed.members.filter(isSchedulableWorker).length,
     externalEtcd: counts.etcd > 0,
@@ -68,6 +62,12 @@ export function runFacts(observed: NodesObserved, holder: OperationHolder, now: 
     entries: new Map((holder.batch?.nodes ?? []).map((entry) => [entry.name, entry])),
     skipped: new Set((holder.skipped ?? []).map(({ name }) => name)),
   }
+}
+
+export function countByType(members: readonly Member[]): RunFacts['counts'] {
+  const counts = { control: 0, worker: 0, etcd: 0 }
+  for (const { type } of members) counts[type] += 1
+  return counts
 }
 
 /** Our own cordons end with their batch, and a worker that is down is expected back. */
@@ -143,7 +143,7 @@ export function coversGroup({ operation, cluster }: NodesObserved, group: string
 export function fits({ names, zones, matchLabels }: NodeSelector, member: Omit<Member, 'group'>): boolean {
   if (names !== undefined && !names.includes(member.name) && !names.includes(member.machine?.name ?? '')) return false
   if (zones !== undefined && !zones.includes(member.zone ?? '')) return false
-  return Object.entries(matchLabels ?? {}).every(([label, value]) => member.node?.labels?.[label] === value)
+  return labelsMatch(matchLabels, member.node?.labels)
 }
 
 /** In a scaling group, a new machine may be the autoscaler's. If it is on target, it gets `nodeTimeout` to join. */
@@ -158,8 +158,7 @@ const NODE_TIMEOUT_MS = 1_800_000
 export const nodeTimeoutMs = ({ spec }: Pick<RunFacts, 'spec'>): number =>
   parseDuration(nodeTimeoutOf(spec)) ?? NODE_TIMEOUT_MS
 
-export const momentOf = (text: string | undefined, otherwise: number): number =>
-  text === undefined ? otherwise : (parseTimestamp(text) ?? otherwise)
+export const momentOf = (text: string | undefined, otherwise: number): number => parseTimestamp(text) ?? otherwise
 
 /** When `nodeTimeout` has passed since a stored timestamp. */
 export const nodeDeadline = (facts: Pick<RunFacts, 'spec' | 'now'>, since: string | undefined): number =>

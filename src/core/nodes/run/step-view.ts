@@ -12,18 +12,7 @@ export interface NextStep {
   /** What the step is waiting for. */
   readonly waits?: string
   /** Must be stored in the batch before anything else is done. */
-  readonly change?: Pick<
-    BatchNode,
-    | 'stopRequestedAt'
-    | 'terminateRequestedAt'
-    | 'withdrawn'
-    | 'upgrade'
-    | 'stopped'
-    | 'failed'
-    | 'skipped'
-    | 'restoring'
-    | 'restoreCause'
-  >
+  readonly change?: Omit<BatchNode, 'name' | 'bootId' | 'machineId' | 'before' | 'surplus'>
   readonly done?: true
   /** Both its Node and its machine were deleted. */
   readonly gone?: true

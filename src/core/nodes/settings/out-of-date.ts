@@ -25,12 +25,13 @@ export function settingsDrift(has: Settings | undefined, wanted: Settings): stri
   return otherImage ? [`image ${has.image}, wanted ${wanted.image}`, ...others] : others
 }
 
-const COMPARED = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
+/** The settings that a restart can change. */
+export const RESTART_SETTINGS = ['offering', 'rootDiskSizeGB', 'affinityGroups'] as const
 
 /** Wanted settings that the provider does not report of a running machine. It is neither out of date nor known to be up to date. */
 const unreportedSettings = ({ machine }: Member, wanted: Settings): string[] =>
   machine?.state === 'Running'
-    ? COMPARED.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
+    ? RESTART_SETTINGS.filter((field) => wanted[field] !== undefined && machine.settings[field] === undefined)
     : []
 
 /** Undefined if the provider reports every setting that the groups name. */
@@ -105,10 +106,7 @@ export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
 
 /** What can be put back when it cannot be started: a disk that has grown stays as it is. */
 export const restorable = ({ offering, affinityGroups }: Settings): Settings =>
-  omitUndefined({
-    offering,
-    affinityGroups,
-  })
+  omitUndefined({ offering, affinityGroups })
 
 /** Whether it has all of these settings, disks aside. */
 export const hasSettings = (machine: MachineFacts, settings: Settings): boolean =>

@@ -1,15 +1,17 @@
 /** Whether wanted settings may be stored, and what is stored with them the first time. For the imperative APIs. */
+
 import type { ManagedCluster, NodeGroup, NodeSettings } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
+import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { holderOf, stateOf } from '../cluster/held-cluster.ts'
 import type { Problem } from '../limits/problem.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { ClusterFacts, ManagedClusterObserved, Member } from '../model.ts'
 import type { SettingsChanges } from '../preview/cluster-insight.ts'
 import type { ProviderProblems, Settings } from '../provider-facts.ts'
-import { isStopped } from '../run/run-facts.ts'
-import { outOfDate, sameSet } from './out-of-date.ts'
+import { countByType, isStopped } from '../run/run-facts.ts'
+import { outOfDate, RESTART_SETTINGS, sameSet } from './out-of-date.ts'
 
 interface SettingsRequest {
   /** Whether the nodes that exist are brought to them as well. */
@@ -141,12 +143,8 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
     if (larger === undefined) return []
     const size = group.settings.rootDiskSizeGB
     const has = larger.machine?.settings.rootDiskSizeGB
-    return [
-      violation(
-        `the disk of ${larger.name} has ${has} GB and cannot shrink to ${size} GB: want ${has} GB or more`,
-        'rootDiskSizeGB',
-      ),
-    ]
+    const message = `the disk of ${larger.name} has ${has} GB and cannot shrink to ${size} GB: want ${has} GB or more`
+    return [violation(message, 'rootDiskSizeGB')]
   },
   function noDedicationGroupIsNamed({ request, group, observed }) {
     if (request.problems.get(group.name)?.some(({ field }) => field === 'affinityGroups')) return []
@@ -158,18 +156,14 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
   },
   function noTypeThatCanLoseNoneIsRolled({ observed, request, group, before, members }) {
     if (!request.rollout) return []
-    const counts = { control: 0, worker: 0, etcd: 0 }
-    for (const { type } of observed.members) counts[type] += 1
-    const why = cannotLose(group.type, counts)
+    const why = cannotLose(group.type, countByType(observed.members))
     if (why === undefined) return []
     // What differs already, or is stopped, is not made worse by it.
     const next = members.find(
       (member) => !isStopped(member) && !differs(member, before) && differs(member, group.settings),
     )
     if (next === undefined) return []
-    const fields = (['offering', 'rootDiskSizeGB', 'affinityGroups'] as const).filter((field) =>
-      differs(next, { [field]: group.settings[field] }),
-    )
+    const fields = RESTART_SETTINGS.filter((field) => differs(next, { [field]: group.settings[field] }))
     return [violation(`${next.name} would have to be restarted: ${why}`, ...fields)]
   },
 ]
@@ -196,15 +190,8 @@ function firstSettings(groups: readonly NodeGroup[], clusterWide: Settings, memb
   return groups.map((group) => {
     const { offering, rootDiskSizeGB } = clusterWide
     const shared = sharedAffinity(members.filter((member) => member.group === group.name))
-    return {
-      ...group,
-      settings: {
-        ...(offering === undefined ? {} : { offering }),
-        ...(rootDiskSizeGB === undefined ? {} : { rootDiskSizeGB }),
-        ...(shared === undefined ? {} : { affinityGroups: [...shared] }),
-        ...group.settings,
-      },
-    }
+    const first = omitUndefined<NodeSettings>({ offering, rootDiskSizeGB, affinityGroups: shared?.slice() })
+    return { ...group, settings: { ...first, ...group.settings } }
   })
 }
 

@@ -1,7 +1,9 @@
 /** What the ledger expects of new nodes, recorded with the claim of their batch: their predecessors may be gone when they join. */
+
+import type { Taint } from '../../../api/builtin/node.ts'
 import { MAX_BATCH } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { healthyDaemonSets } from '../../placement/daemons.ts'
-import type { Member, NodesObserved, Taint } from '../model.ts'
+import type { Member, NodesObserved } from '../model.ts'
 import { isInLedger, type Ledger, replacementRecordOf, surgeOf } from '../replace/ledger.ts'
 import type { RunFacts } from '../run/run-facts.ts'
 import { inheritanceOf, lastingTaints } from './inheritance.ts'

@@ -2,11 +2,13 @@
  * The labels and taints that a replacement takes over from its predecessor: those that people put on a node to steer pods. What
  * describes the old machine, or belongs to a controller that labels the new one by itself, stays behind.
  */
+
+import type { Taint } from '../../../api/builtin/node.ts'
 import type { Replacement } from '../../../api/v1alpha1/replacement-status.ts'
 import { GROUP } from '../../../api/v1alpha1/resources.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { someOf } from '../../some-of.ts'
-import type { Member, NodeFacts, Taint } from '../model.ts'
+import type { Member, NodeFacts } from '../model.ts'
 import { type NodeAction, nodeFence } from '../run/action.ts'
 
 type Inheritance = Pick<Replacement, 'labels' | 'taints'>

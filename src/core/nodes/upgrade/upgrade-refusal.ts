@@ -1,10 +1,11 @@
 /** Why an upgrade may not start. The first rule that objects wins. */
+
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { stateOf } from '../cluster/held-cluster.ts'
 import { missingData, named, type Problem } from '../limits/problem.ts'
 import { cannotLose } from '../limits/quorum.ts'
 import type { Member, NodesObserved } from '../model.ts'
-import { isRunning, isServing } from '../run/run-facts.ts'
+import { countByType, isRunning, isServing } from '../run/run-facts.ts'
 import type { NodeVersion, UpgradeFacts } from './upgrade-facts.ts'
 import { isPartlyUpgraded, unfinishedUpgrade } from './upgrade-record.ts'
 import { compareVersions, isBehind, parseVersion, sameVersion } from './version.ts'
@@ -49,8 +50,15 @@ function unsupportedRequest({ operation, cluster, capabilities }: NodesObserved,
 
 const minorOf = (version: string | undefined): number => parseVersion(version)?.minor ?? 0
 
-const withVersions = (nodes: readonly NodeVersion[]): string =>
-  named(nodes.map(({ name, version }) => `${name} (${version || 'no version'})`))
+/** Refuses if there are any such nodes. `describe` gets their names and versions. */
+function refuseFor(
+  nodes: readonly NodeVersion[],
+  reason: NodeReason,
+  describe: (names: string) => string,
+): Problem | undefined {
+  const names = named(nodes.map(({ name, version }) => `${name} (${version || 'no version'})`))
+  return nodes.length === 0 ? undefined : refuse(reason, describe(names))
+}
 
 /** How many minor releases a kubelet may be older than its API server. */
 const allowedSkew = ({ version }: NodeVersion): number => (minorOf(version) < 25 ? 2 : 3)
@@ -88,31 +96,30 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
   },
   function versionsAreKnown({ nodes }) {
     const unknown = nodes.filter(({ version }) => parseVersion(version) === undefined)
-    if (unknown.length === 0) return undefined
-    return refuse(NodeReason.VersionRefused, `cannot read the kubelet version of ${withVersions(unknown)}`)
+    return refuseFor(unknown, NodeReason.VersionRefused, (names) => `cannot read the kubelet version of ${names}`)
   },
   function noDowngrade({ nodes, target }) {
     const newer = nodes.filter(({ version }) => compareVersions(version, target) > 0)
-    if (newer.length === 0) return undefined
-    return refuse(NodeReason.VersionRefused, `${target} would downgrade ${withVersions(newer)}`)
+    return refuseFor(newer, NodeReason.VersionRefused, (names) => `${target} would downgrade ${names}`)
   },
   function noMinorIsSkipped({ nodes, target }) {
     const old = nodes.filter(({ isControl, version }) => isControl && minorOf(version) < minorOf(target) - 1)
-    if (old.length === 0) return undefined
     const next = Math.min(...old.map(({ version }) => minorOf(version))) + 1
-    return refuse(
+    return refuseFor(
+      old,
       NodeReason.VersionSkew,
-      `${target} skips a minor version for ${withVersions(old)}: upgrade to 1.${next} first`,
+      (names) => `${target} skips a minor version for ${names}: upgrade to 1.${next} first`,
     )
   },
   function noKubeletOvertakesAnApiServer({ nodes, upgrade, target }) {
     const server = { name: 'the API server', version: upgrade.serverVersion, isControl: true }
     const unmanaged = [...(nodes.some(({ isControl }) => isControl) ? [] : [server]), ...upgrade.ungroupedNodes]
     const old = unmanaged.filter(({ isControl, version }) => isControl && minorOf(version) < minorOf(target))
-    if (old.length === 0) return undefined
-    return refuse(
+    return refuseFor(
+      old,
       NodeReason.VersionSkew,
-      `kubelets at ${target} would be newer than ${withVersions(old)}, which no node group covers: upgrade the control plane first`,
+      (names) =>
+        `kubelets at ${target} would be newer than ${names}, which no node group covers: upgrade the control plane first`,
     )
   },
   function noKubeletFallsTooFarBehind({ observed, nodes, upgrade, target }) {
@@ -120,16 +127,16 @@ const RULES: readonly ((question: Question) => Problem | undefined)[] = [
     const old = [...nodes, ...upgrade.ungroupedNodes].filter(
       (node) => parseVersion(node.version) !== undefined && minorOf(target) - minorOf(node.version) > allowedSkew(node),
     )
-    if (old.length === 0) return undefined
-    return refuse(
+    return refuseFor(
+      old,
       NodeReason.VersionSkew,
-      `an API server at ${target} does not support the kubelet of ${withVersions(old)}: upgrade to the control plane's current version first`,
+      (names) =>
+        `an API server at ${target} does not support the kubelet of ${names}: upgrade to the control plane's current version first`,
     )
   },
   function apiStaysAvailable({ observed: { members, operation }, target }) {
-    const { control = [], worker = [], etcd = [] } = Object.groupBy(members, ({ type }) => type)
-    const why = cannotLose('control', { control: control.length, worker: worker.length, etcd: etcd.length })
-    const isAffected = control.some((member) => isBehind(member, target))
+    const why = cannotLose('control', countByType(members))
+    const isAffected = members.some((member) => member.type === 'control' && isBehind(member, target))
     if (why === undefined || !isAffected || operation.spec.allowApiDowntime) return undefined
     return refuse(
       NodeReason.ApiDowntime,

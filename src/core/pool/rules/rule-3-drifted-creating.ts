@@ -3,7 +3,8 @@
  * what makes a roll-back fast, and why a bad template never blocks a later good one.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { type PoolRule, recycle, remaining } from '../facts.ts'
+import { type PoolRule, remaining } from '../facts.ts'
+import { recycle } from '../recycle.ts'
 
 /** Documented log line. */
 const DRIFTED_CREATING = 'Drifted Creating: recycling without waiting for timeout'
@@ -14,9 +15,6 @@ export const driftedCreatingRule: PoolRule = {
   unseenWrites: true,
   apply(facts, draft) {
     const drifted = remaining(facts.by.creating, draft).filter((member) => member.drifted)
-    const gone = drifted.map((member) =>
-      recycle(member, { reason: 'spec_drift', cause: Reason.DriftedCreating, message: DRIFTED_CREATING }),
-    )
-    return { actions: gone.map(({ action }) => action), notes: gone.map(({ note }) => note) }
+    return recycle(drifted, () => ({ reason: 'spec_drift', cause: Reason.DriftedCreating, message: DRIFTED_CREATING }))
   },
 }

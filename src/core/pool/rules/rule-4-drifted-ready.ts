@@ -8,8 +8,9 @@
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { spend } from '../budget.ts'
-import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, recycle, remaining } from '../facts.ts'
+import { type Draft, memberNote, oldestFirst, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
+import { recycle } from '../recycle.ts'
 
 /** Documented log lines. */
 const DRIFTED_READY = 'Drifted Ready: rolling recycle'
@@ -27,21 +28,20 @@ export const driftedReadyRule: PoolRule = {
     // Their replacement could never become Ready.
     if (facts.unsupported.length > 0) return {}
     const { allowed, hold } = decide(facts, draft, candidates.length)
-    const gone = candidates
-      .slice(0, allowed)
-      .map((member) => recycle(member, { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY }))
+    const cause = { reason: 'spec_drift', cause: Reason.DriftedReady, message: DRIFTED_READY } as const
+    const { actions, notes } = recycle(candidates.slice(0, allowed), () => cause)
     const next = candidates[allowed]
     const held = next === undefined || hold === undefined ? [] : [memberNote(next, hold)]
     return {
-      actions: gone.map(({ action }) => action),
-      notes: [...gone.map(({ note }) => note), ...held],
+      actions,
+      notes: [...notes, ...held],
       wakeAt: driftInFlight(facts).map((member) => member.since + facts.options.creatingTimeoutMs),
     }
   },
 }
 
 /** Members being recycled for drift that still count against `maxRecycling`. */
-export const driftInFlight = ({ by, options, now }: PoolFacts): readonly Member[] =>
+const driftInFlight = ({ by, options, now }: PoolFacts): readonly Member[] =>
   by.recycling.filter((member) => isDriftRecycle(member) && now - member.since <= options.creatingTimeoutMs)
 
 export const isDriftRecycle = (member: Member): boolean =>

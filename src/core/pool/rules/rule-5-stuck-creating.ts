@@ -3,8 +3,9 @@
  * room for is held instead: another would find no room either.
  */
 
-import { type PoolRule, recycle, remaining } from '../facts.ts'
+import { type PoolRule, remaining } from '../facts.ts'
 import { isStuckCreating, lastKnownCause, timeoutReason } from '../failures.ts'
+import { recycle } from '../recycle.ts'
 
 export const stuckCreatingRule: PoolRule = {
   name: 'stuck-creating',
@@ -13,19 +14,16 @@ export const stuckCreatingRule: PoolRule = {
   apply(facts, draft) {
     const { options, now } = facts
     const creating = remaining(facts.by.creating, draft)
-    const gone = creating
-      .filter((member) => isStuckCreating(member, options, now))
-      .map((member) =>
-        recycle(member, {
-          reason: 'stuck_creating',
-          cause: timeoutReason(member),
-          message: `Creating for longer than ${options.creatingTimeoutMs / 1000} s: recycling${member.activeBootstrap ? ` (bootstrap ${member.activeBootstrap} is still running)` : ''}${lastKnownCause(member)}`,
-          level: 'Warning',
-        }),
-      )
+    const stuck = creating.filter((member) => isStuckCreating(member, options, now))
+
+    const recycled = recycle(stuck, (member) => ({
+      reason: 'stuck_creating',
+      cause: timeoutReason(member),
+      message: `Creating for longer than ${options.creatingTimeoutMs / 1000} s: recycling${member.activeBootstrap ? ` (bootstrap ${member.activeBootstrap} is still running)` : ''}${lastKnownCause(member)}`,
+      level: 'Warning',
+    }))
     return {
-      actions: gone.map(({ action }) => action),
-      notes: gone.map(({ note }) => note),
+      ...recycled,
       // One millisecond later it is stuck, not merely due.
       wakeAt: creating.map((member) => member.since + options.creatingTimeoutMs + 1),
     }

@@ -6,8 +6,9 @@
  * - A member that the host has no room for goes as soon as it is not needed.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
-import { type Draft, type PoolFacts, type PoolRule, recycle, remaining } from '../facts.ts'
+import { type Draft, type PoolFacts, type PoolRule, remaining } from '../facts.ts'
 import type { Member } from '../member.ts'
+import { recycle } from '../recycle.ts'
 import { targetOf } from '../target.ts'
 
 export const scaleDownRule: PoolRule = {
@@ -24,14 +25,8 @@ export const scaleDownRule: PoolRule = {
     const blocked = surplusBlocked(facts, draft, surplus)
     const { gone, wakeAt } = surplusReady(facts, free, surplus)
     const cause = facts.observed.pool.status?.upgrade === undefined ? Reason.ScalingDown : Reason.SurgeSurplus
-    const recycled = [...gone, ...blocked].map((member) =>
-      recycle(member, {
-        reason: 'scale_down',
-        cause,
-        message: `Surplus: ${free.length} Ready, ${needed} needed; recycling`,
-      }),
-    )
-    return { actions: recycled.map(({ action }) => action), notes: recycled.map(({ note }) => note), wakeAt }
+    const message = `Surplus: ${free.length} Ready, ${needed} needed; recycling`
+    return { ...recycle([...gone, ...blocked], () => ({ reason: 'scale_down', cause, message })), wakeAt }
   },
 }
 
