@@ -1,4 +1,4 @@
-interface ErrorDefinition {
+export interface ErrorDefinition {
   readonly status: number
   /** The default of `error`. */
   readonly error: string

@@ -86,7 +86,7 @@ const BODY_ERRORS = [
   'unsupported_media_type',
 ] as const
 
-interface RouteSchema extends FastifySchema {
+export interface RouteSchema extends FastifySchema {
   readonly response?: object
   /** Without the errors that follow from needing a credential or taking a body. */
   readonly errors?: readonly ApiErrorReason[]
