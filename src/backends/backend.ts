@@ -1,8 +1,8 @@
 /**
  * A backend makes and destroys leasable clusters. Controllers know only this file.
  *
- * Every call answers what is *observed now* and returns quickly: provisioning goes on in the background and the call is
- * repeated. All calls are idempotent. `test/contract/backend-contract.ts` is the suite that every backend passes, the fake too.
+ * Every call returns the observed state quickly: provisioning continues in the background and the controller calls
+ * again. All calls are idempotent. `test/contract/backend-contract.ts` is the suite that every backend passes, the fake too.
  */
 import type { ManifestEntry } from '../api/v1alpha1/cluster-instance.ts'
 import type { Backend as BackendSpec, ClusterTemplate, Resources } from '../api/v1alpha1/cluster-pool.ts'
@@ -10,19 +10,19 @@ import type { ReadinessGate } from '../api/v1alpha1/pool-policy.ts'
 import type { Reason } from '../api/v1alpha1/reasons.ts'
 import type { Inspection } from '../core/cleanup/inspection.ts'
 
-/** Which member, and what it was created with; never the pool's present spec. */
+/** Identifies a member and holds the spec that it was created with, not the pool's current spec. */
 export interface MemberTarget {
   readonly namespace: string
   /** Name of the ClusterInstance. */
   readonly name: string
-  /** UID of the ClusterInstance: a member of the same name with another UID is somebody else. */
+  /** UID of the ClusterInstance: the same name with another UID is a different member. */
   readonly uid: string
   readonly backend: BackendSpec
   readonly cluster: ClusterTemplate
   /** For `ensure`: the member has run before, with this admin kubeconfig. If it is gone it must not be recreated empty. */
   readonly provisioned?: { readonly kubeconfig: string | undefined } | undefined
   readonly resources?: Resources | undefined
-  /** What `ensure` reported when the member first ran. By it a backend tells a lost member from a new one. */
+  /** What `ensure` reported when the member first ran. Backends use it to tell a lost member from a new one. */
   readonly creationManifest?: readonly ManifestEntry[] | undefined
   /** A lease holds it, so the backend should protect it from the host. */
   readonly leased?: boolean
@@ -30,7 +30,7 @@ export interface MemberTarget {
 
 export interface MemberProblem {
   /**
-   * Provisioning: on its way; call again, or wait for `subscribe`.
+   * Provisioning: it is starting; call again, or wait for `subscribe`.
    * Unschedulable: the host cannot take it, nor a replacement; it is held, not failed.
    * Failed: it cannot come up, or has lost its data; destroy it and make another.
    */
@@ -54,7 +54,7 @@ export interface UnsupportedSetting {
 export interface DestroyState {
   /** True only when it was observed that nothing is left. */
   readonly gone: boolean
-  /** What is still there, for a person. */
+  /** Describes what still exists. */
   readonly remaining: readonly string[]
 }
 
@@ -69,12 +69,12 @@ export interface BackendCapabilities {
   readonly maxConcurrentCreates: number
 }
 
-/** What a backend would make; also of backends whose clusters this version cannot run (docs/adr/0004-render-before-run.md). */
+/** Renders what a backend would create. Backends that this version cannot run have one too (docs/adr/0004-render-before-run.md). */
 export interface BackendRenderer {
   readonly type: string
-  /** Source 4 of the spec hash: what this backend would make now of a template, as plain JSON without names or secrets. */
+  /** Returns the `workload` source of the spec hash: what this backend would create from a template, as plain JSON without names or secrets. */
   fingerprint(spec: BackendSpec, cluster: ClusterTemplate, poolAnnotations?: Readonly<Record<string, string>>): unknown
-  /** Gates of a pool that names none; empty when a member that answers is ready. [C] */
+  /** Returns the gates of a pool that names none. With no gates, a member is ready once its API server responds. */
   defaultGates(cluster: ClusterTemplate): readonly ReadinessGate[]
 }
 
@@ -95,9 +95,9 @@ export interface Backend extends BackendRenderer {
    * member. Changes nothing and uses no cache. A lookup that fails throws or is `unknown`, never `absent`.
    */
   inspect?(target: MemberTarget): Promise<Inspection>
-  /** Calls `listener` with the instance name whenever a member may have changed state. Answers the unsubscribe function. */
+  /** Calls `listener` with the instance name whenever a member may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (instance: string) => void): () => void
-  /** Lets go of members without stopping them (an operator restart finds them again). */
+  /** Detaches from members without stopping them; a restarted operator finds them again. */
   close(): Promise<void>
 }
 

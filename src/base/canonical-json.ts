@@ -1,5 +1,5 @@
 /**
- * One text for one meaning: object keys sorted, members that are `undefined` dropped, numbers in their shortest form.
+ * Serializes equal values to equal text: it sorts object keys, drops `undefined` members and writes numbers in their shortest form.
  * The spec hash is taken over this text, so re-ordering a manifest never changes it. Lists keep their order: it has a meaning.
  */
 export function canonicalJson(value: unknown): string {
@@ -11,11 +11,11 @@ function sorted(value: unknown): unknown {
   if (value === null || typeof value !== 'object') return stable(value)
   const entries = Object.entries(value).filter(([, member]) => member !== undefined)
   entries.sort(([left], [right]) => (left < right ? -1 : 1))
-  // A null prototype and defineProperty-free assignment would still move integer-like keys first; that order is stable too.
+  // JavaScript moves integer-like keys to the front, which is also a stable order.
   return Object.fromEntries(entries.map(([key, member]) => [key, sorted(member)]))
 }
 
-/** -0 and 0 mean the same; a number that JSON cannot carry is a mistake of the caller, told apart from `null`. */
+/** Writes -0 as 0, and a number that JSON cannot represent as text, so that it differs from `null`. */
 function stable(value: unknown): unknown {
   if (typeof value === 'bigint') return value.toString()
   if (typeof value !== 'number') return value

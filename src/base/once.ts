@@ -1,4 +1,4 @@
-/** Works something out when it is first asked for, and keeps it. */
+/** Returns a function that computes a value on its first call and caches it. */
 export function once<T>(make: () => T): () => T {
   let made: { readonly value: T } | undefined
   return () => {

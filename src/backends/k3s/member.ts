@@ -13,7 +13,7 @@ export interface K3sMember {
   readonly inCluster: boolean
 }
 
-/** Ends a pass over a member early; `ensure` answers with the problem. */
+/** Ends the reconcile of a member early; `ensure` returns the problem. */
 export class MemberProblemError extends Error {
   override readonly name = 'MemberProblemError'
   readonly problem: MemberProblem

@@ -22,11 +22,11 @@ export interface RenderTarget {
   readonly namespace: string
   /** UID of the ClusterInstance. */
   readonly uid?: string
-  /** What it owns goes with it, should the operator never get to delete it. */
+  /** Lets the garbage collector delete the objects if the operator never does. */
   readonly owner?: OwnerReference
 }
 
-/** Stands for every name in a fingerprint: the same template gives the same text for every member. */
+/** Replaces every name in a fingerprint, so that a template gives the same text for every member. */
 export const FINGERPRINT_NAME = 'kobe-render-fingerprint'
 export const FINGERPRINT_TARGET: RenderTarget = { name: FINGERPRINT_NAME, namespace: FINGERPRINT_NAME }
 
@@ -53,7 +53,7 @@ export function metadataOf(target: RenderTarget, suffix: string, role?: string):
   })
 }
 
-/** The Secret of that suffix; values are given in plain and encoded here. */
+/** Renders the Secret `<name>-<suffix>` from plain-text values. */
 export function secretOf(target: RenderTarget, suffix: string, values: Readonly<Record<string, string>>): Manifest {
   const encoded = Object.entries(values).map(([key, value]) => [key, Buffer.from(value).toString('base64')] as const)
   return {

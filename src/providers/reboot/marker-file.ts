@@ -54,7 +54,7 @@ export function markerFootprint(
   return { description: `DaemonSet ${namespace}/${name}`, remove }
 }
 
-/** Brings the DaemonSet in line with the settings, and answers what its pods say of each node. */
+/** Reconciles the DaemonSet with the settings, and returns what its pods report for each node. */
 export async function observeMarkers(
   api: ClusterApi,
   cluster: string,
@@ -100,7 +100,7 @@ async function removeUnwanted({ client }: ClusterApi, pods: readonly ClusterPod[
   await deleteExact(client, DAEMON_SETS, { name: owner.name, namespace }, owner.uid)
 }
 
-/** Answers the hash that its up-to-date pods carry. */
+/** Returns the hash that its up-to-date pods carry. */
 async function applyDaemonSet({ client }: ClusterApi, wanted: ReturnType<typeof renderDaemonSet>): Promise<string> {
   const templateHash = wanted.metadata.annotations[HASH_ANNOTATION]
   const present = await getIfPresent(client, DAEMON_SETS, wanted.metadata)

@@ -27,7 +27,7 @@ const MAX_RETRY_AFTER_SECONDS = 300
 export const webhookSettings = (config: ClusterTarget['config']) =>
   applyDefaults(toStructural(WebhookSettingsSchema), config['webhook'] ?? {}) as WebhookSettings
 
-/** Answers the parsed JSON of the response. @throws ProviderError */
+/** Returns the parsed JSON of the response. @throws ProviderError */
 export async function callWebhook(
   { client, clock }: ProviderDeps,
   cluster: ClusterTarget,

@@ -44,7 +44,7 @@ function nodeAffinity({ cluster }: K3sInput): Block | undefined {
   return { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [{ matchExpressions }] } }
 }
 
-/** Away from the servers of the *other* members; those of one member are kept apart by it as well only when it has its own rule. */
+/** Keeps a server away from the servers of other members. It does not separate the servers of one member. */
 function antiAffinity({ name, cluster }: K3sInput): Block | undefined {
   const spread = cluster.placement?.interInstance?.spread
   if (spread === undefined) return undefined

@@ -4,7 +4,7 @@ import { hasMirrors, type K3sInput, type K3sRole, usesClaim } from './input.ts'
 
 interface Mounted {
   readonly mount: Block
-  /** Absent: the volume comes from a claim template. */
+  /** Absent if the volume comes from a claim template. */
   readonly volume?: Block
 }
 
