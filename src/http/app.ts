@@ -5,14 +5,14 @@ import { authenticatorFor } from './auth/methods.ts'
 import { reportPolicyNotes } from './auth/policy-notes.ts'
 import { createSessions } from './auth/sessions.ts'
 import { cloudStackRoutes } from './cloudstack/routes.ts'
-import { type ClusterServices, createClusterServices } from './clusters/cluster-services.ts'
+import { createClusterServices } from './clusters/cluster-services.ts'
 import { clusterRoutes } from './clusters/routes/cluster.ts'
 import { clustersRoutes } from './clusters/routes/clusters.ts'
 import { unregisterRoute } from './clusters/routes/unregister.ts'
 import { createLeaseProxy } from './connect/lease-proxy.ts'
 import type { ConnectProxy } from './connect/proxy.ts'
 import { DEFAULT_LIMITS, type HttpDeps } from './deps.ts'
-import { createLeaseServices, type LeaseServices } from './leases/lease-services.ts'
+import { createLeaseServices } from './leases/lease-services.ts'
 import { leaseRoutes } from './leases/routes/lease.ts'
 import { leaseDiagnosticsRoutes } from './leases/routes/lease-diagnostics.ts'
 import { leaseEventRoutes } from './leases/routes/lease-events.ts'
@@ -26,14 +26,13 @@ import { operationsRoutes } from './operations/routes/operations.ts'
 import { poolRoutes } from './pools/routes/pools.ts'
 import { quarantineRoutes } from './pools/routes/quarantine.ts'
 import { rotationRoutes } from './rotation/routes.ts'
-import { auditRefusals } from './server/audit-refusals.ts'
+import { auditRefusals, requestIdOf } from './server/audit-call.ts'
 import { answer, installErrorHandler } from './server/error-handler.ts'
 import { healthRoutes } from './server/health-routes.ts'
 import { createHttpMetrics } from './server/metrics.ts'
 import { installOpenApi } from './server/openapi.ts'
 import { createRateLimit } from './server/rate-limit.ts'
 import { createRefusalLog } from './server/refusal-log.ts'
-import { requestIdOf } from './server/request-id.ts'
 import { installRequestLimits } from './server/request-limits.ts'
 import type { RouteDeps } from './server/route-deps.ts'
 import { statusRoutes } from './server/status-routes.ts'
@@ -82,36 +81,28 @@ export function createApp(deps: HttpDeps): FastifyInstance {
   })
   // Registered as a plugin, so that the OpenAPI plugin, which comes first, sees every route.
   app.register((scope, _options, done) => {
-    addLeaseRoutes(scope, leases)
+    leasesRoutes(scope, leases)
+    leaseRoutes(scope, leases)
+    leaseEventRoutes(scope, leases)
+    leaseDiagnosticsRoutes(scope, leases)
+    leasePlanRoutes(scope, leases)
+    leaseReceiptRoutes(scope, leases)
     poolRoutes(scope, leases)
     quarantineRoutes(scope, route)
-    addClusterRoutes(scope, clusters)
+    const notes = createOperationNotes(deps)
+    cloudStackRoutes(scope, clusters)
+    clustersRoutes(scope, clusters)
+    clusterRoutes(scope, clusters)
+    unregisterRoute(scope, clusters)
+    rotationRoutes(scope, clusters)
+    operationsRoutes(scope, clusters)
+    operationRoutes(scope, clusters, notes)
+    operationEventRoutes(scope, clusters, notes)
     statusRoutes(scope, route, authenticator)
     healthRoutes(scope, route)
     done()
   })
   return app
-}
-
-function addLeaseRoutes(app: FastifyInstance, leases: LeaseServices): void {
-  leasesRoutes(app, leases)
-  leaseRoutes(app, leases)
-  leaseEventRoutes(app, leases)
-  leaseDiagnosticsRoutes(app, leases)
-  leasePlanRoutes(app, leases)
-  leaseReceiptRoutes(app, leases)
-}
-
-function addClusterRoutes(app: FastifyInstance, clusters: ClusterServices): void {
-  const notes = createOperationNotes(clusters.deps)
-  cloudStackRoutes(app, clusters)
-  clustersRoutes(app, clusters)
-  clusterRoutes(app, clusters)
-  unregisterRoute(app, clusters)
-  rotationRoutes(app, clusters)
-  operationsRoutes(app, clusters)
-  operationRoutes(app, clusters, notes)
-  operationEventRoutes(app, clusters, notes)
 }
 
 /** `--endpoint http://host/` makes some clients ask for `//v1/status`. The query is left alone. */

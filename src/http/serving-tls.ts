@@ -2,7 +2,7 @@
 export interface ServingTls {
   readonly cert: string
   readonly key: string
-  /** Absent: clients use their system CAs. */
+  /** Without it, clients use their system CAs. */
   readonly ca?: string
   /** The address that goes with the certificate, where that can change. */
   readonly publicUrl?: string

@@ -1,6 +1,6 @@
 import type { HttpDeps } from '../deps.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
-import { isSameNamespace } from '../server/namespace.ts'
+import { isSameNamespace } from '../server/read-object.ts'
 import { type Authenticator, createAuthenticator } from './authenticator.ts'
 import { createCloudStackVerifier } from './cloudstack-keys.ts'
 import { createServiceAccountVerifier } from './service-account.ts'

@@ -1,17 +1,15 @@
 /** Request and response schemas of the cluster routes (camelCase). */
+
 import { type Static, type TSchema, Type } from '@sinclair/typebox'
+import { choice, flag, object, optional, text } from '../../api/field.ts'
 import { HealthCheckStatusSchema } from '../../api/v1alpha1/health-check.ts'
 import { ManagedClusterSchema, PROVIDER_TYPES } from '../../api/v1alpha1/managed-cluster.ts'
 import { NODE_TYPES } from '../../api/v1alpha1/node-group.ts'
 import { NODE_STEPS, RestartSchema } from '../../api/v1alpha1/node-operation.ts'
 import { CLUSTER_STATES, OPERATION_OUTCOMES, OPERATION_TYPES } from '../../api/v1alpha1/node-phases.ts'
 import { RotationFields } from '../rotation/rotation-view.ts'
-import { ConditionView } from '../server/condition-schema.ts'
+import { array, ConditionView, count } from '../server/schema.ts'
 
-const text = (description: string) => Type.String({ description })
-const count = (description: string) => Type.Integer({ description, minimum: 0 })
-const choice = <const V extends readonly string[]>(values: V, description: string) =>
-  Type.Unsafe<V[number]>({ type: 'string', enum: [...values], description })
 /** Checked against the schema of the kind, which `docs/reference/kinds.md` describes field by field. */
 const partOfKind = (description: string) =>
   Type.Unsafe<Record<string, unknown>>({ type: 'object', description, additionalProperties: true })
@@ -20,37 +18,36 @@ const partOfKind = (description: string) =>
 const Amount = (description: string) =>
   Type.Unsafe<number | string>({ anyOf: [{ type: 'integer', minimum: 1 }, { type: 'string' }], description })
 
-const SettingsView = Type.Object(
+const SettingsView = object(
+  'Desired settings for every node in the group.',
   {
-    offering: Type.Optional(text("Machine size, in the provider's terms.")),
-    rootDiskSizeGB: Type.Optional(Type.Integer({ description: 'Size of the root disk in GB.', minimum: 1 })),
-    affinityGroups: Type.Optional(
-      Type.Array(text('One group.'), {
-        description: "The complete list of the machine's affinity groups.",
-        maxItems: 64,
-      }),
+    offering: optional(text("Machine size, in the provider's terms.")),
+    rootDiskSizeGB: optional(Type.Integer({ description: 'Size of the root disk in GB.', minimum: 1 })),
+    affinityGroups: optional(
+      array("The complete list of the machine's affinity groups.", text('One group.'), { maxItems: 64 }),
     ),
-    image: Type.Optional(text('Image of the machine. Only a replacement changes it.')),
+    image: optional(text('Image of the machine. Only a replacement changes it.')),
   },
-  { description: 'Desired settings for every node in the group.', additionalProperties: false },
+  { additionalProperties: false },
 )
 
 const removable = <T extends TSchema>(setting: T) =>
-  Type.Optional(
+  optional(
     Type.Unsafe<Static<T> | null>({
       anyOf: [setting, { type: 'null' }],
       description: `${setting.description} \`null\` removes the setting.`,
     }),
   )
 
-const SettingsChange = Type.Object(
+const SettingsChange = object(
+  'Changes to the settings of a group.',
   {
     offering: removable(SettingsView.properties.offering),
     rootDiskSizeGB: removable(SettingsView.properties.rootDiskSizeGB),
     affinityGroups: removable(SettingsView.properties.affinityGroups),
     image: removable(SettingsView.properties.image),
   },
-  { description: 'Changes to the settings of a group.', additionalProperties: false },
+  { additionalProperties: false },
 )
 
 export const SettingsByGroup = Type.Record(Type.String(), SettingsChange, {
@@ -59,59 +56,50 @@ export const SettingsByGroup = Type.Record(Type.String(), SettingsChange, {
 })
 export type SettingsByGroup = Static<typeof SettingsByGroup>
 
-export const SelectorBody = Type.Object(
+export const SelectorBody = object(
+  'Selects the nodes that match all given criteria.',
   {
-    matchLabels: Type.Optional(
-      Type.Record(Type.String(), Type.String(), { description: 'Labels the Node must have.' }),
-    ),
-    zones: Type.Optional(
-      Type.Array(text('One zone.'), { description: 'The machine must be in one of these zones.', maxItems: 64 }),
-    ),
-    names: Type.Optional(
-      Type.Array(text('One name.'), {
-        description: 'The Node or machine must have one of these names.',
-        maxItems: 512,
-      }),
-    ),
+    matchLabels: optional(Type.Record(Type.String(), Type.String(), { description: 'Labels the Node must have.' })),
+    zones: optional(array('The machine must be in one of these zones.', text('One zone.'), { maxItems: 64 })),
+    names: optional(array('The Node or machine must have one of these names.', text('One name.'), { maxItems: 512 })),
   },
-  { description: 'Selects the nodes that match all given criteria.', additionalProperties: false },
+  { additionalProperties: false },
 )
 
 const { when, id, conditions, annotations } = RestartSchema.properties
 const signals = ({ items, description = '' }: typeof conditions) =>
-  Type.Optional(Type.Array(items, { description, maxItems: 16 }))
+  optional(array(description, items, { maxItems: 16 }))
 
-export const RestartBody = Type.Object(
+export const RestartBody = object(
+  'Also restart nodes whose settings are up to date.',
   { when, conditions: signals(conditions), annotations: signals(annotations), id },
-  { description: 'Also restart nodes whose settings are up to date.', additionalProperties: false },
+  { additionalProperties: false },
 )
 
 export const MaxUnavailable = Amount(
   'Overrides how many workers per group may be unavailable at once: a number, or a percentage such as `10%`.',
 )
-export const AllowLastWorker = Type.Boolean({
-  description: "Allow taking down the cluster's only worker, which causes downtime. Default false.",
-})
+export const AllowLastWorker = flag(
+  "Allow taking down the cluster's only worker, which causes downtime. Default false.",
+)
 
-export const CreateClusterBody = Type.Object(
+export const CreateClusterBody = object(
+  'An existing cluster whose nodes Kobe should manage. Set exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.',
   {
     name: text('Name of the cluster; a DNS label.'),
-    labels: Type.Optional(Type.Record(Type.String(), Type.String(), { description: 'Labels of the ManagedCluster.' })),
-    annotations: Type.Optional(Type.Record(Type.String(), Type.String(), { description: 'Its annotations.' })),
-    kubeconfig: Type.Optional(
+    labels: optional(Type.Record(Type.String(), Type.String(), { description: 'Labels of the ManagedCluster.' })),
+    annotations: optional(Type.Record(Type.String(), Type.String(), { description: 'Its annotations.' })),
+    kubeconfig: optional(
       text(
         "The cluster's kubeconfig. Stored in a Secret and never returned. It must not use `exec`, `auth-provider` or file paths. At most 256 KiB and 5,000 YAML tokens.",
       ),
     ),
-    kubeconfigSecret: Type.Optional(
+    kubeconfigSecret: optional(
       text('Name of a Secret that holds the kubeconfig under the key `kubeconfig`, instead of the text.'),
     ),
-    inCluster: Type.Optional(
-      Type.Boolean({ description: 'Manage the cluster that the operator runs in, without a kubeconfig.' }),
-    ),
-    endpoints: Type.Optional(
-      Type.Array(text('URL, https.'), {
-        description: 'Other API servers of the cluster, tried in turn while the first is down.',
+    inCluster: optional(flag('Manage the cluster that the operator runs in, without a kubeconfig.')),
+    endpoints: optional(
+      array('Other API servers of the cluster, tried in turn while the first is down.', text('URL, https.'), {
         maxItems: 16,
       }),
     ),
@@ -122,50 +110,36 @@ export const CreateClusterBody = Type.Object(
       required: ['type'],
       additionalProperties: true,
     }),
-    webhookSecret: Type.Optional(
+    webhookSecret: optional(
       text(
         'The signing secret for provider `webhook`; replaces `provider.webhook.secretRef`. Kept in a Secret and never shown again.',
       ),
     ),
-    webhookCa: Type.Optional(text('CA certificates of the webhook, in PEM; replaces `provider.webhook.caSecretRef`.')),
-    nodeGroups: Type.Array(
-      Type.Object(
-        {
-          name: text('Name of the group.'),
-          type: choice(NODE_TYPES, "Role of the group's nodes."),
-          selector: Type.Optional(SelectorBody),
-          settings: Type.Optional(SettingsView),
-          maxUnavailable: Type.Optional(Amount('Maximum number of unavailable nodes. Default 1.')),
-        },
-        { description: 'One group.' },
-      ),
-      { description: 'The groups, as in `spec.nodeGroups` of a ManagedCluster.', maxItems: 64 },
-    ),
-    drain: Type.Optional(partOfKind('As `spec.drain` of a ManagedCluster.')),
-    nodeTimeout: Type.Optional(text('How long one batch may take. Default `1800s`.')),
-    healthChecks: Type.Optional(
-      Type.Array(partOfKind('One check.'), {
-        description: 'As `spec.healthChecks` of a ManagedCluster.',
-        maxItems: 32,
+    webhookCa: optional(text('CA certificates of the webhook, in PEM; replaces `provider.webhook.caSecretRef`.')),
+    nodeGroups: array(
+      'The groups, as in `spec.nodeGroups` of a ManagedCluster.',
+      object('One group.', {
+        name: text('Name of the group.'),
+        type: choice(NODE_TYPES, "Role of the group's nodes."),
+        selector: optional(SelectorBody),
+        settings: optional(SettingsView),
+        maxUnavailable: optional(Amount('Maximum number of unavailable nodes. Default 1.')),
       }),
+      { maxItems: 64 },
     ),
-    pace: Type.Optional(partOfKind('As `spec.pace` of a ManagedCluster.')),
-    order: Type.Optional(
-      Type.Array(text('A type or the name of a group.'), {
-        description: 'Order of the groups. Default: etcd, control, worker.',
-      }),
+    drain: optional(partOfKind('As `spec.drain` of a ManagedCluster.')),
+    nodeTimeout: optional(text('How long one batch may take. Default `1800s`.')),
+    healthChecks: optional(
+      array('As `spec.healthChecks` of a ManagedCluster.', partOfKind('One check.'), { maxItems: 32 }),
     ),
-    policy: Type.Optional(partOfKind('As `spec.policy` of a ManagedCluster.')),
-    notifications: Type.Optional(
-      Type.Array(partOfKind('One receiver.'), {
-        description: 'As `spec.notifications` of a ManagedCluster.',
-        maxItems: 8,
-      }),
+    pace: optional(partOfKind('As `spec.pace` of a ManagedCluster.')),
+    order: optional(
+      array('Order of the groups. Default: etcd, control, worker.', text('A type or the name of a group.')),
     ),
-  },
-  {
-    description:
-      'An existing cluster whose nodes Kobe should manage. Set exactly one of `kubeconfig`, `kubeconfigSecret` and `inCluster`.',
+    policy: optional(partOfKind('As `spec.policy` of a ManagedCluster.')),
+    notifications: optional(
+      array('As `spec.notifications` of a ManagedCluster.', partOfKind('One receiver.'), { maxItems: 8 }),
+    ),
   },
 )
 export type CreateClusterBody = Static<typeof CreateClusterBody>
@@ -176,120 +150,91 @@ const { connection: _flattened, ...SPEC_FIELDS } = ManagedClusterSchema.properti
 export const CREATE_CLUSTER_FIELDS = Type.Object({ ...CreateClusterBody.properties, ...SPEC_FIELDS })
 export const SPEC_FIELD_NAMES: readonly string[] = Object.keys(SPEC_FIELDS)
 
-export const StoreSettingsBody = Type.Object(
-  { groups: SettingsByGroup },
-  { description: 'Settings to store. Nodes change only in a later rollout.' },
-)
+export const StoreSettingsBody = object('Settings to store. Nodes change only in a later rollout.', {
+  groups: SettingsByGroup,
+})
 export type StoreSettingsBody = Static<typeof StoreSettingsBody>
 
-const GroupView = Type.Object(
-  {
-    name: text('Name of the group.'),
-    type: choice(NODE_TYPES, "Role of the group's nodes."),
-    nodes: Type.Optional(count('Number of nodes. All counts are absent until the cluster is first observed.')),
-    ready: Type.Optional(count('Available nodes.')),
-    outOfDate: Type.Optional(count('Nodes that differ from the settings of the group.')),
-    unavailable: Type.Optional(count('Nodes that are unavailable for any reason.')),
-    settings: SettingsView,
-    maxUnavailable: Amount('Maximum number of unavailable nodes.'),
-  },
-  { description: 'One group.' },
-)
+const GroupView = object('One group.', {
+  name: text('Name of the group.'),
+  type: choice(NODE_TYPES, "Role of the group's nodes."),
+  nodes: optional(count('Number of nodes. All counts are absent until the cluster is first observed.')),
+  ready: optional(count('Available nodes.')),
+  outOfDate: optional(count('Nodes that differ from the settings of the group.')),
+  unavailable: optional(count('Nodes that are unavailable for any reason.')),
+  settings: SettingsView,
+  maxUnavailable: Amount('Maximum number of unavailable nodes.'),
+})
 
 const clusterFields = {
   name: text('Name of the cluster.'),
   uid: text('UID of the ManagedCluster; distinguishes it from a later one with the same name.'),
-  createdAt: Type.Optional(text('When it was registered (RFC 3339).')),
+  createdAt: optional(text('When it was registered (RFC 3339).')),
   state: choice(CLUSTER_STATES, 'Lifecycle state of the cluster.'),
   provider: text('The machine provider.'),
-  operation: Type.Optional(
-    Type.Object(
-      {
-        name: text('Name of the operation.'),
-        type: choice(OPERATION_TYPES, 'Operation type.'),
-        since: text('When it acquired the cluster (RFC 3339).'),
-      },
-      { description: 'The operation that holds the cluster, if any.' },
-    ),
+  operation: optional(
+    object('The operation that holds the cluster, if any.', {
+      name: text('Name of the operation.'),
+      type: choice(OPERATION_TYPES, 'Operation type.'),
+      since: text('When it acquired the cluster (RFC 3339).'),
+    }),
   ),
-  lastOperation: Type.Optional(
-    Type.Object(
-      {
-        name: text('Name of the operation.'),
-        phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
-        endedAt: text('When it released the cluster (RFC 3339).'),
-      },
-      { description: 'The previous operation.' },
-    ),
+  lastOperation: optional(
+    object('The previous operation.', {
+      name: text('Name of the operation.'),
+      phase: choice(OPERATION_OUTCOMES, 'How it ended.'),
+      endedAt: text('When it released the cluster (RFC 3339).'),
+    }),
   ),
   ...RotationFields.properties,
-  groups: Type.Array(GroupView, { description: 'The groups, in the order of the ManagedCluster.' }),
-  healthChecks: Type.Optional(
-    Type.Array(Type.Omit(HealthCheckStatusSchema, ['specHash']), { description: 'Last results of the health checks.' }),
+  groups: array('The groups, in the order of the ManagedCluster.', GroupView),
+  healthChecks: optional(array('Last results of the health checks.', Type.Omit(HealthCheckStatusSchema, ['specHash']))),
+  version: optional(text('Kubernetes version of the oldest kubelet.')),
+  upgradingTo: optional(text('Target of an upgrade that is running or unfinished.')),
+  capacity: optional(
+    object('Total capacity of the control and worker machines.', {
+      cpu: count('CPU cores.'),
+      memory: text('Memory as a Kubernetes quantity.'),
+    }),
   ),
-  version: Type.Optional(text('Kubernetes version of the oldest kubelet.')),
-  upgradingTo: Type.Optional(text('Target of an upgrade that is running or unfinished.')),
-  capacity: Type.Optional(
-    Type.Object(
-      { cpu: count('CPU cores.'), memory: text('Memory as a Kubernetes quantity.') },
-      { description: 'Total capacity of the control and worker machines.' },
-    ),
+  lastError: optional(text('Why the last operation stopped and which nodes failed; absent after a success.')),
+  ungrouped: optional(array('The first few nodes and machines that match no group.', text('Name.'))),
+  sameClusterAs: optional(
+    array('Other registrations of the same Kubernetes cluster that you may view.', text('Name.')),
   ),
-  lastError: Type.Optional(text('Why the last operation stopped and which nodes failed; absent after a success.')),
-  ungrouped: Type.Optional(
-    Type.Array(text('Name.'), { description: 'The first few nodes and machines that match no group.' }),
-  ),
-  sameClusterAs: Type.Optional(
-    Type.Array(text('Name.'), { description: 'Other registrations of the same Kubernetes cluster that you may view.' }),
-  ),
-  conditions: Type.Optional(Type.Array(ConditionView, { description: 'Absent when there are none.' })),
+  conditions: optional(array('Absent when there are none.', ConditionView)),
 }
 
-const NodeView = Type.Object(
-  {
-    name: text('Node name, or the machine name if it has no Node.'),
-    group: text('Name of its group.'),
-    type: choice(NODE_TYPES, 'Operation type.'),
-    zone: Type.Optional(text('Zone of its machine.')),
-    machine: Type.Optional(
-      text(
-        'Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.',
-      ),
+const NodeView = object('One node.', {
+  name: text('Node name, or the machine name if it has no Node.'),
+  group: text('Name of its group.'),
+  type: choice(NODE_TYPES, 'Operation type.'),
+  zone: optional(text('Zone of its machine.')),
+  machine: optional(
+    text(
+      'Machine state, such as `Running` or `Stopped`; absent if the provider is unreachable or has no such machine.',
     ),
-    ready: Type.Optional(
-      Type.Boolean({
-        description: 'Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.',
-      }),
-    ),
-    cordon: Type.Optional(
-      choice(['none', 'ours', 'foreign'], 'Who cordoned it: `ours` for an operation, `foreign` for anyone else.'),
-    ),
-    marked: Type.Optional(Type.Boolean({ description: 'Whether an operation has marked it.' })),
-    outOfDate: Type.Array(text('One difference.'), {
-      description: 'Why a rollout would restart it; empty if it is up to date.',
-    }),
-    restartRequired: Type.Optional(text('How it requests a restart; absent if it does not.')),
-    step: Type.Optional(choice(NODE_STEPS, 'Its step in the current operation.')),
-    since: Type.Optional(text('When it entered that step (RFC 3339).')),
-    waitingFor: Type.Optional(text('What that step waits for, or why it failed.')),
-  },
-  { description: 'One node.' },
-)
+  ),
+  ready: optional(flag('Whether its Node is Ready; absent if it has no Node or the cluster is unreachable.')),
+  cordon: optional(
+    choice(['none', 'ours', 'foreign'], 'Who cordoned it: `ours` for an operation, `foreign` for anyone else.'),
+  ),
+  marked: optional(flag('Whether an operation has marked it.')),
+  outOfDate: array('Why a rollout would restart it; empty if it is up to date.', text('One difference.')),
+  restartRequired: optional(text('How it requests a restart; absent if it does not.')),
+  step: optional(choice(NODE_STEPS, 'Its step in the current operation.')),
+  since: optional(text('When it entered that step (RFC 3339).')),
+  waitingFor: optional(text('What that step waits for, or why it failed.')),
+})
 
-export const ClusterView = Type.Object(clusterFields, { description: 'One cluster.' })
+export const ClusterView = object('One cluster.', clusterFields)
 export type ClusterView = Static<typeof ClusterView>
 
-export const ClusterDetail = Type.Object(
-  {
-    ...clusterFields,
-    nodes: Type.Array(NodeView, { description: 'In the order of the groups, then by name.' }),
-  },
-  { description: 'One cluster with its nodes.' },
-)
+export const ClusterDetail = object('One cluster with its nodes.', {
+  ...clusterFields,
+  nodes: array('In the order of the groups, then by name.', NodeView),
+})
 export type ClusterDetail = Static<typeof ClusterDetail>
 
-export const ClusterList = Type.Object(
-  { clusters: Type.Array(ClusterView, { description: 'By name.' }) },
-  { description: 'The clusters you may see.' },
-)
+export const ClusterList = object('The clusters you may see.', { clusters: array('By name.', ClusterView) })
 export type ClusterList = Static<typeof ClusterList>

@@ -1,6 +1,6 @@
 /**
- * Who may pass: the token of the lease, as the cluster's administrator, or a ServiceAccount token that the cluster accepts, as that
- * account. Both only while the lease is Bound and unexpired and both sides of its binding agree. A wrong token and an unknown lease
+ * Authorizes proxy requests. The lease's token acts as the cluster's administrator; a ServiceAccount token that the cluster accepts
+ * acts as that account. Both work only while the lease is Bound and unexpired and both sides of its binding agree. A wrong token and an unknown lease
  * get the same answer; only the holder of a lease is told what state it is in.
  */
 

@@ -9,9 +9,9 @@ import { errorMessage } from '../../base/error-message.ts'
 import { audit } from '../../kube/audit.ts'
 import type { HttpDeps, HttpLimits } from '../deps.ts'
 import type { LeaseUse } from '../leases/lease-use.ts'
+import { requestIdOf } from '../server/audit-call.ts'
 import type { HttpMetrics } from '../server/metrics.ts'
 import type { RefusalLog } from '../server/refusal-log.ts'
-import { requestIdOf } from '../server/request-id.ts'
 import type { Authorize, AuthorizedAccess } from './authorize.ts'
 import { forward } from './forward.ts'
 import type { Guests } from './guest.ts'
@@ -22,7 +22,7 @@ import { ConnectError, type Refusal, rawRefusal, refusalHeaders, refusalOf, stat
 import { tunnel } from './upgrade.ts'
 
 export interface ConnectProxy {
-  /** Undefined: the request is not for a leased cluster. */
+  /** Returns undefined if the request is not for a leased cluster. */
   route(incoming: IncomingMessage): ConnectRoute | undefined
   handle(route: ConnectRoute, incoming: IncomingMessage, outgoing: ServerResponse): Promise<void>
   handleUpgrade(route: ConnectRoute, incoming: IncomingMessage, client: Duplex, head: Buffer): Promise<void>

@@ -7,7 +7,7 @@ import { bearerOf } from '../auth/credential-verifier.ts'
 import { subprotocolToken } from './headers.ts'
 
 export interface ConnectRoute {
-  /** Undefined: neither the path nor a lease token names one; a ServiceAccount token still may. */
+  /** Undefined if neither the path nor a lease token names the lease. A ServiceAccount token may still identify it. */
   readonly leaseName: string | undefined
   /** Path and query for the cluster, exactly as they were sent: decoding them would change their meaning. */
   readonly target: string
@@ -19,7 +19,7 @@ const KOBE_API_PATH = /^\/+v1(?:[/?]|$)/
 const KUBERNETES_PATH = /^\/(?:apis?|version|openapi|openid)(?:[/?]|$)/
 const CLIENT_GO_AGENT = ' kubernetes/'
 
-/** Undefined: the request is for Kobe itself. */
+/** Returns undefined if the request is for Kobe itself. */
 export function routeOf(
   { url = '', headers }: Pick<IncomingMessage, 'url' | 'headers'>,
   leaseOfToken: (token: string) => string | undefined,

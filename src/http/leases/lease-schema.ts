@@ -6,8 +6,7 @@ import { CLEANUP_MODES } from '../../api/v1alpha1/cluster-lease.ts'
 import { TeardownReceiptSchema } from '../../api/v1alpha1/lease-binding.ts'
 import { LEASE_PHASES } from '../../api/v1alpha1/phases.ts'
 import { RECEIPT_STATES } from '../../core/cleanup/receipt.ts'
-import { ConditionView } from '../server/condition-schema.ts'
-import { array, count } from '../server/schema.ts'
+import { array, ConditionView, count } from '../server/schema.ts'
 
 const nullable = <T extends TSchema>(schema: T) => optional(Type.Union([schema, Type.Null()]))
 

@@ -4,7 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { PoolTimes } from '../../core/lease/estimate.ts'
 import type { Caches } from '../deps.ts'
-import { isSameNamespace } from '../server/namespace.ts'
+import { isSameNamespace } from '../server/read-object.ts'
 
 interface WaitTimes {
   of(pool: string): PoolTimes

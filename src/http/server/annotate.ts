@@ -4,7 +4,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 
-/** Undefined: the object is gone. */
+/** Returns undefined if the object is gone. */
 export async function annotate<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,

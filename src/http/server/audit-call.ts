@@ -1,8 +1,12 @@
-/** The audit line of an API call that changed something. */
-import type { FastifyRequest } from 'fastify'
+/** The audit lines of API requests, and the request ID that they carry. */
+
+import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { type AuditEvent, audit } from '../../kube/audit.ts'
+import type { RandomIds } from '../deps.ts'
+import { ApiError } from '../errors.ts'
 import type { RouteDeps } from './route-deps.ts'
 
+/** Audits a call that changed something. */
 export function auditCall(
   { deps, sessions }: RouteDeps,
   request: FastifyRequest,
@@ -11,4 +15,36 @@ export function auditCall(
 ): void {
   const { policyName: policy, identity } = sessions.principalOf(request)
   audit(deps.log, event, { ...fields, policy, identity, requestId: request.id, sourceIp: request.ip })
+}
+
+/** The caller chooses the path and some details, so their length is limited. */
+const LONGEST_TEXT = 256
+
+/** Audits the requests that are refused because of who sent them, on every route. */
+export function auditRefusals(app: FastifyInstance, { sessions, refusals }: RouteDeps): void {
+  app.addHook('onError', async (request, _reply, error: unknown) => {
+    if (!(error instanceof ApiError)) return
+    const { status, reason, details } = error
+    if (status !== 401 && status !== 403 && details.hidden !== true) return
+    const principal = sessions.knownPrincipal(request)
+    refusals.record('request.refused', {
+      policy: principal?.policyName,
+      identity: principal?.identity,
+      sourceIp: request.ip,
+      requestId: request.id,
+      method: request.method,
+      // The query of `/client/api` holds its credential.
+      path: request.url.slice(0, LONGEST_TEXT).split('?', 1)[0],
+      reason,
+      detail: status === 401 ? undefined : details.detail?.slice(0, LONGEST_TEXT),
+    })
+  })
+}
+
+const HARMLESS = /^[A-Za-z0-9._:-]{1,128}$/
+
+/** Returns the caller's `x-request-id` if it is safe to log, otherwise a new one. */
+export function requestIdOf(header: string | string[] | undefined, random: Pick<RandomIds, 'uuid'>): string {
+  const given = Array.isArray(header) ? header[0] : header
+  return given !== undefined && HARMLESS.test(given) ? given : random.uuid()
 }

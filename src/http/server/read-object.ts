@@ -1,7 +1,11 @@
-/** Reads an object by a caller-supplied name. */
+/** Reads objects in the namespace that HTTP serves, by names that callers supply. */
+
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { CLUSTER_POOLS } from '../../api/v1alpha1/resources.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
+import type { HttpDeps } from '../deps.ts'
 
 /** Invalid names are never sent to the API server. */
 export const OBJECT_NAME = /^[a-z0-9]([-a-z0-9.]{0,251}[a-z0-9])?$/
@@ -14,4 +18,17 @@ export async function readObject<T extends KubeObject>(
 ): Promise<T | undefined> {
   if (!OBJECT_NAME.test(ref.name)) return undefined
   return await getIfPresent(client, type, ref)
+}
+
+/** Caches may span namespaces; HTTP serves one. */
+export function isSameNamespace(namespace: string): (object: KubeObject) => boolean {
+  return (object) => object.metadata.namespace === namespace
+}
+
+/** A cache miss falls back to the API server, because the pool may have just been created. */
+export async function findPool(
+  { caches, client, namespace }: Pick<HttpDeps, 'caches' | 'client' | 'namespace'>,
+  name: string,
+): Promise<ClusterPool | undefined> {
+  return caches.pools.get(namespace, name) ?? (await readObject(client, CLUSTER_POOLS, { name, namespace }))
 }

@@ -1,6 +1,7 @@
 /** Schemas that several routes share, and the builders that `api/field.ts` has only in their form for CRDs. */
+
 import { type ArrayOptions, type TArray, type TInteger, type TSchema, Type } from '@sinclair/typebox'
-import { optional, text } from '../../api/field.ts'
+import { object, optional, text } from '../../api/field.ts'
 
 export const count = (description: string): TInteger => Type.Integer({ description, minimum: 0 })
 
@@ -13,3 +14,15 @@ export const EVENT_STREAM = {
   description: 'The stream.',
   content: { 'text/event-stream': { schema: { type: 'string' } } },
 }
+
+export const ConditionView = object(
+  'One aspect of the state of the object.',
+  {
+    type: text('Aspect.'),
+    status: text('True, False or Unknown.'),
+    reason: text('Stable code.'),
+    message: text('A sentence.'),
+    lastTransitionTime: text('When the status last changed.'),
+  },
+  { additionalProperties: true },
+)

@@ -1,8 +1,11 @@
 /** Waiting for an object, driven by the cache: nothing is polled and a waiter costs one map entry. */
+
 import type { ServerResponse } from 'node:http'
+import type { FastifyReply } from 'fastify'
 import { parseDuration } from '../../api/duration.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { ApiError } from '../errors.ts'
+import type { RouteDeps } from './route-deps.ts'
 
 interface WaitDeps<T> {
   readonly store: {
@@ -51,8 +54,18 @@ export function waitMs(text: string | undefined, longest: number): number {
   return Math.min(ms, longest)
 }
 
+/** Waits like `waitForObject`, until the client hangs up at the latest. Then authenticates again, because policies may have changed. */
+export async function longPoll<T>(
+  { deps, sessions, closing }: RouteDeps,
+  { raw, request }: FastifyReply,
+  { store, name, ...until }: Pick<WaitDeps<T>, 'store'> & { name: string; ms: number; done: (object: T) => boolean },
+): Promise<void> {
+  await waitForObject({ store, clock: deps.clock }, name, { ...until, signal: untilClosed(raw, closing) })
+  await sessions.require(request)
+}
+
 /** Aborts when the client hangs up, or when `closing` does. */
-export function untilClosed(response: ServerResponse, closing: AbortSignal): AbortSignal {
+function untilClosed(response: ServerResponse, closing: AbortSignal): AbortSignal {
   const gone = new AbortController()
   // Without a reason, every response would construct a DOMException and its stack trace.
   response.once('close', () => gone.abort('closed'))

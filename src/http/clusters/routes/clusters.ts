@@ -9,14 +9,14 @@ import { createCluster } from '../create-cluster.ts'
 import { visibleClusters } from '../find-cluster.ts'
 import { recordChange } from '../record-change.ts'
 
-const clustersRoute = routeSchemas({ tags: ['clusters'] })
+const collectionRoute = routeSchemas({ tags: ['clusters'] })
 
-const LIST_SCHEMA = clustersRoute('listClusters', {
+const LIST_SCHEMA = collectionRoute('listClusters', {
   summary: 'List the clusters you may see',
   response: { 200: ClusterList },
 })
 
-const CREATE_SCHEMA = clustersRoute('createCluster', {
+const CREATE_SCHEMA = collectionRoute('createCluster', {
   summary: 'Register an existing cluster',
   description:
     'Creates a ManagedCluster. An uploaded kubeconfig is stored in a Secret that the cluster owns, and is never returned. Requires the verb `create`; Secrets, URLs, `inCluster` and most providers also need `create` and `rollout` on `*`.',

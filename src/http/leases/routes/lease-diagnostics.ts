@@ -5,49 +5,32 @@ import { formatTimestamp } from '../../../api/timestamp.ts'
 import { ownerKey } from '../../../core/access/owner.ts'
 import type { StoredDiagnostics } from '../../deps.ts'
 import { ApiError } from '../../errors.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { DiagnosticsView } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { diagnosticsUrl } from '../lease-view.ts'
 import { ownLease } from '../own-lease.ts'
-import { LeaseParams } from './lease.ts'
+import { type LeaseParams, leaseRoute } from './lease.ts'
 
 type Params = Static<typeof LeaseParams>
-const COMMON = [
-  'unauthorized',
-  'lease_not_found',
-  'diagnostics_not_found',
-  'internal',
-  'kubernetes_unavailable',
-  'rate_limited',
-  'starting',
-] as const
 
-const VIEW_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'getLeaseDiagnostics',
+const VIEW_SCHEMA = leaseRoute('getLeaseDiagnostics', {
   summary: 'Get the diagnostics summary of a lease',
   description:
     'Diagnostics are captured when the lease ends, if the request or the pool enables them. They stay available after the lease is deleted, until they expire.',
-  security: BEARER,
-  params: LeaseParams,
-  response: { 200: DiagnosticsView, ...errorResponses(...COMMON) },
-}
-const BUNDLE_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'downloadLeaseDiagnostics',
+  response: { 200: DiagnosticsView },
+  errors: ['diagnostics_not_found', 'rate_limited'],
+})
+const BUNDLE_SCHEMA = leaseRoute('downloadLeaseDiagnostics', {
   summary: 'Download the diagnostics of a lease',
   description: 'Events, resources and logs of the cluster as it was when the lease ended. Secrets are left out.',
-  security: BEARER,
-  params: LeaseParams,
   response: {
     200: {
       description: 'The bundle.',
       content: { 'application/json': { schema: { type: 'object', additionalProperties: true } } },
     },
-    ...errorResponses(...COMMON),
   },
-}
+  errors: ['diagnostics_not_found', 'rate_limited'],
+})
 
 export function leaseDiagnosticsRoutes(app: FastifyInstance, services: LeaseServices): void {
   const options = { onRequest: services.sessions.requireCounted }

@@ -1,27 +1,21 @@
 /** `/v1/leases/{id}/events`: the lease after each of its changes, as server-sent events. */
+
 import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import { isOver } from '../../../core/lease/lease-state.ts'
 import { eventText, type Follower, stillAllowed, streamEvents } from '../../server/event-stream.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { EVENT_STREAM } from '../../server/schema.ts'
 import { leaseAnswer } from '../lease-answer.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { ownLease } from '../own-lease.ts'
-import { LeaseParams } from './lease.ts'
+import { type LeaseParams, leaseRoute } from './lease.ts'
 
-const SCHEMA = {
-  tags: ['leases'],
-  operationId: 'watchLease',
+const SCHEMA = leaseRoute('watchLease', {
   summary: 'Follow a lease',
   description:
     'Server-sent events. `lease` carries the same object as `GET /v1/leases/{id}`, initially and after each change. The final event, `gone`, means that the lease ended or was deleted. A keep-alive comment is sent every 15 s.',
-  security: BEARER,
-  params: LeaseParams,
-  response: {
-    200: { description: 'The stream.', content: { 'text/event-stream': { schema: { type: 'string' } } } },
-    ...errorResponses('unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'),
-  },
-}
+  response: { 200: EVENT_STREAM },
+})
 
 export function leaseEventRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { sessions, store } = services

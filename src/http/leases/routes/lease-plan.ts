@@ -3,42 +3,27 @@ import type { Static } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyRequest } from 'fastify'
 import type { LeaseObserved } from '../../../core/lease/observed.ts'
 import { ApiError } from '../../errors.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
 import { LeaseExplanation, LeasePlan } from '../lease-plan-schema.ts'
 import { leaseExplanation, leasePlan } from '../lease-plan-view.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { ownLease } from '../own-lease.ts'
 import { waitingView } from '../waiting-view.ts'
-import { LeaseParams } from './lease.ts'
+import { type LeaseParams, leaseRoute } from './lease.ts'
 
 type Params = Static<typeof LeaseParams>
 
-const ERRORS = errorResponses(
-  'unauthorized',
-  'lease_not_found',
-  'internal',
-  'kubernetes_unavailable',
-  'rate_limited',
-  'starting',
-)
-const PLAN_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'planLease',
+const PLAN_SCHEMA = leaseRoute('planLease', {
   summary: 'Preview the next reconcile of a lease',
   description: 'Computed from the current state. Nothing is changed.',
-  security: BEARER,
-  params: LeaseParams,
-  response: { 200: LeasePlan, ...ERRORS },
-}
-const EXPLAIN_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'explainLease',
+  response: { 200: LeasePlan },
+  errors: ['rate_limited'],
+})
+const EXPLAIN_SCHEMA = leaseRoute('explainLease', {
   summary: 'Explain the state of a lease',
   description: "Based on the planner's current notes. Contains no credential.",
-  security: BEARER,
-  params: LeaseParams,
-  response: { 200: LeaseExplanation, ...ERRORS },
-}
+  response: { 200: LeaseExplanation },
+  errors: ['rate_limited'],
+})
 
 export function leasePlanRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { clock } = services.deps

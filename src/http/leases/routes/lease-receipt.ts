@@ -1,6 +1,8 @@
 /** `/v1/leases/{id}/receipt`: read and acknowledge the proof of a verified cleanup. */
+
 import { Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
+import { optional, text } from '../../../api/field.ts'
 import { formatTimestamp } from '../../../api/timestamp.ts'
 import type { ClusterLease } from '../../../api/v1alpha1/cluster-lease.ts'
 import { ConditionType, findCondition } from '../../../api/v1alpha1/conditions.ts'
@@ -13,35 +15,27 @@ import { isActive } from '../../../core/lease/lease-state.ts'
 import { ApiError } from '../../errors.ts'
 import { annotate } from '../../server/annotate.ts'
 import { auditCall } from '../../server/audit-call.ts'
-import { errorResponses } from '../../server/openapi.ts'
-import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
+import { longPoll, waitMs } from '../../server/wait.ts'
 import { ReceiptView } from '../lease-schema.ts'
 import type { LeaseServices } from '../lease-services.ts'
 import { ownLease, ownLeaseNow } from '../own-lease.ts'
-import { COMMON, leaseOperation } from './lease.ts'
+import { leaseRoute } from './lease.ts'
 
-const GET_SCHEMA = {
-  ...leaseOperation(
-    'getReceipt',
-    'Get the teardown receipt of a lease',
-    'With `wait`, long-polls until there is a receipt.',
-  ),
+const GET_SCHEMA = leaseRoute('getReceipt', {
+  summary: 'Get the teardown receipt of a lease',
+  description: 'With `wait`, long-polls until there is a receipt.',
   querystring: Type.Object({
-    wait: Type.Optional(Type.String({ description: 'Wait up to this long (at most `60s`).' })),
+    wait: optional(text('Wait up to this long (at most `60s`).')),
   }),
-  response: { 200: ReceiptView, ...errorResponses('receipt_not_found', 'invalid_wait', 'invalid_request', ...COMMON) },
-}
-const ACKNOWLEDGE_SCHEMA = {
-  ...leaseOperation(
-    'acknowledgeReceipt',
-    'Acknowledge a teardown receipt',
-    'Allows the lease to be deleted, and the receipt with it. Store the receipt first.',
-  ),
-  response: {
-    204: { type: 'null', description: 'Acknowledged.' },
-    ...errorResponses('receipt_not_found', 'receipt_not_final', ...COMMON),
-  },
-}
+  response: { 200: ReceiptView },
+  errors: ['invalid_wait', 'receipt_not_found', 'invalid_request'],
+})
+const ACKNOWLEDGE_SCHEMA = leaseRoute('acknowledgeReceipt', {
+  summary: 'Acknowledge a teardown receipt',
+  description: 'Allows the lease to be deleted, and the receipt with it. Store the receipt first.',
+  response: { 204: { type: 'null', description: 'Acknowledged.' } },
+  errors: ['receipt_not_found', 'receipt_not_final'],
+})
 
 export function leaseReceiptRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { sessions, store, deps, limits } = services
@@ -54,13 +48,7 @@ export function leaseReceiptRoutes(app: FastifyInstance, services: LeaseServices
       const view = receiptView(services, await ownLease(store, sessions.principalOf(request), id))
       if (ms === 0 || view.receipt !== undefined) return view
       const done = ({ status }: ClusterLease) => status?.teardownReceipt !== undefined
-      await waitForObject({ store, clock: deps.clock }, id, {
-        ms,
-        done,
-        signal: untilClosed(reply.raw, services.closing),
-      })
-      // The policies may have changed during the wait.
-      await sessions.require(request)
+      await longPoll(services, reply, { store, name: id, ms, done })
       return receiptView(services, ownLeaseNow(store, sessions.principalOf(request), id))
     },
   )

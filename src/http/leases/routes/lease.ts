@@ -1,15 +1,17 @@
 /** `/v1/leases/{id}`: get, wait, extend, heartbeat, release. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify'
+import { optional, text } from '../../../api/field.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerOf } from '../../../core/access/owner.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { isActive, phaseOf } from '../../../core/lease/lease-state.ts'
 import { auditCall } from '../../server/audit-call.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
-import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
+import { longPoll, waitMs } from '../../server/wait.ts'
 import { leaseAnswer } from '../lease-answer.ts'
 import { durationField } from '../lease-request.ts'
 import { ExtendLeaseBody, HeartbeatTaken, LeaseDetail, LeaseExtended } from '../lease-schema.ts'
@@ -17,19 +19,14 @@ import type { LeaseServices } from '../lease-services.ts'
 import { waitingOf } from '../lease-view.ts'
 import { isOwn, ownLease, ownLeaseNow, releasableLease } from '../own-lease.ts'
 
-export const LeaseParams = Type.Object({ id: Type.String({ description: 'Id of the lease.' }) })
+export const LeaseParams = Type.Object({ id: text('Id of the lease.') })
 type Params = Static<typeof LeaseParams>
 const WaitQuery = Type.Object({
-  wait: Type.Optional(
-    Type.String({
-      description: 'Wait up to this long (at most `60s`) for the lease to leave Pending.',
-    }),
-  ),
+  wait: optional(text('Wait up to this long (at most `60s`) for the lease to leave Pending.')),
 })
 const ReleaseQuery = Type.Object({
-  reason: Type.Optional(
-    Type.String({
-      description: "Why somebody else's lease is ended, as one line. Its holder is shown this text.",
+  reason: optional(
+    text("Why somebody else's lease is ended, as one line. Its holder is shown this text.", {
       maxLength: 200,
       pattern: '^[^\\u0000-\\u001f\\u007f-\\u009f]*$',
     }),
@@ -37,71 +34,50 @@ const ReleaseQuery = Type.Object({
 })
 type ReleaseRoute = { Params: Params; Querystring: Static<typeof ReleaseQuery> }
 
-export const COMMON = ['unauthorized', 'lease_not_found', 'internal', 'kubernetes_unavailable', 'starting'] as const
-export const leaseOperation = (operationId: string, summary: string, description: string) => ({
+export const leaseRoute = routeSchemas({
   tags: ['leases'],
-  operationId,
-  summary,
-  description,
-  security: BEARER,
   params: LeaseParams,
+  errors: ['lease_not_found', 'kubernetes_unavailable'],
 })
 
-const GET_SCHEMA = {
-  ...leaseOperation(
-    'getLease',
-    'Get a lease',
+const GET_SCHEMA = leaseRoute('getLease', {
+  summary: 'Get a lease',
+  description:
     'With `wait`, long-polls until the lease is no longer Pending. A Pending response sets `Retry-After`; a Bound one includes the kubeconfig.',
-  ),
   querystring: WaitQuery,
-  response: { 200: LeaseDetail, ...errorResponses('invalid_wait', 'invalid_request', ...COMMON) },
-}
-const EXTEND_SCHEMA = {
-  ...leaseOperation(
-    'extendLease',
-    'Extend a lease',
+  response: { 200: LeaseDetail },
+  errors: ['invalid_wait', 'invalid_request'],
+})
+const EXTEND_SCHEMA = leaseRoute('extendLease', {
+  summary: 'Extend a lease',
+  description:
     'Moves the expiry, at most `maxExtensions` times and never past `boundAt` plus the `maxTtl` of the policy.',
-  ),
   querystring: FieldValidation,
   body: ExtendLeaseBody,
-  response: {
-    200: LeaseExtended,
-    ...errorResponses(
-      'invalid_json',
-      'invalid_ttl',
-      'lease_not_bound',
-      'extension_budget_exhausted',
-      'extension_too_long',
-      'extension_refused',
-      'request_timeout',
-      'conflict_retryable',
-      'body_too_large',
-      'unsupported_media_type',
-      'invalid_request',
-      ...COMMON,
-    ),
-  },
-}
-const RELEASE_SCHEMA = {
-  ...leaseOperation(
-    'releaseLease',
-    'Release a lease',
+  response: { 200: LeaseExtended },
+  errors: [
+    'invalid_ttl',
+    'lease_not_bound',
+    'extension_budget_exhausted',
+    'extension_too_long',
+    'extension_refused',
+    'conflict_retryable',
+  ],
+})
+const RELEASE_SCHEMA = leaseRoute('releaseLease', {
+  summary: 'Release a lease',
+  description:
     "Also cancels a pending lease. Releasing an ended lease is not an error. With `view` and `release` under `leases`, the caller can end anybody's lease in the pools of its rule.",
-  ),
   querystring: ReleaseQuery,
-  response: {
-    204: { type: 'null', description: 'Released.' },
-    ...errorResponses('leases_forbidden', 'conflict_retryable', 'invalid_request', ...COMMON),
-  },
-}
-const HEARTBEAT_SCHEMA = {
-  ...leaseOperation(
-    'heartbeatLease',
-    'Send a heartbeat',
-    'Resets `idle_timeout`, as using the cluster does. Does not change the expiry.',
-  ),
-  response: { 200: HeartbeatTaken, ...errorResponses('lease_ended', 'conflict_retryable', ...COMMON) },
-}
+  response: { 204: { type: 'null', description: 'Released.' } },
+  errors: ['leases_forbidden', 'conflict_retryable', 'invalid_request'],
+})
+const HEARTBEAT_SCHEMA = leaseRoute('heartbeatLease', {
+  summary: 'Send a heartbeat',
+  description: 'Resets `idle_timeout`, as using the cluster does. Does not change the expiry.',
+  response: { 200: HeartbeatTaken },
+  errors: ['lease_ended', 'conflict_retryable'],
+})
 export function leaseRoutes(app: FastifyInstance, services: LeaseServices): void {
   const { sessions, store, writes } = services
   const options = { onRequest: sessions.require }
@@ -156,16 +132,13 @@ async function getLease(
   request: FastifyRequest<{ Params: Params; Querystring: Static<typeof WaitQuery> }>,
   reply: FastifyReply,
 ) {
-  const { sessions, store, deps, limits } = services
+  const { sessions, store, limits } = services
   const { id } = request.params
   const principal = sessions.principalOf(request)
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
   let current = await ownLease(store, principal, id)
   if (ms > 0 && phaseOf(current) === 'Pending') {
-    const signal = untilClosed(reply.raw, services.closing)
-    await waitForObject({ store, clock: deps.clock }, id, { ms, signal, done: (lease) => phaseOf(lease) !== 'Pending' })
-    // The policies may have changed during the wait.
-    await sessions.require(request)
+    await longPoll(services, reply, { store, name: id, ms, done: (lease) => phaseOf(lease) !== 'Pending' })
     current = ownLeaseNow(store, sessions.principalOf(request), id)
   }
   const answer = await leaseAnswer(services, current, request)

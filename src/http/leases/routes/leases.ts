@@ -1,15 +1,18 @@
 /** `/v1/leases`: create and list. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import type { FastifyInstance } from 'fastify'
+import { choice, object, optional, text } from '../../../api/field.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import { ownerKey, splitType } from '../../../core/access/owner.ts'
 import { isClamped } from '../../../core/lease/admission/new-lease.ts'
 import { leaseAuditFields } from '../../../core/lease/audit-fields.ts'
 import { retryAfterSeconds } from '../../../core/lease/estimate.ts'
 import { byAge } from '../../../core/lease/lease-state.ts'
-import { findPool } from '../../pools/find-pool.ts'
 import { auditCall } from '../../server/audit-call.ts'
-import { BEARER, errorResponses } from '../../server/openapi.ts'
+import { routeSchemas } from '../../server/openapi.ts'
+import { findPool } from '../../server/read-object.ts'
+import { array, IdempotencyHeaders } from '../../server/schema.ts'
 import { FieldValidation } from '../../server/unknown-fields.ts'
 import { parseLeaseRequest } from '../lease-request.ts'
 import { CreateLeaseBody, LeaseCreated, LeaseSummary } from '../lease-schema.ts'
@@ -18,88 +21,63 @@ import { leaseSummary } from '../lease-view.ts'
 import { allVisibleLeases, isOwn } from '../own-lease.ts'
 import { waitingView } from '../waiting-view.ts'
 
-const CreateHeaders = Type.Object({
-  'idempotency-key': Type.Optional(Type.String({ description: 'Alternative to `idempotencyKey`.' })),
-})
 const ListQuery = Type.Object({
-  alias: Type.Optional(Type.String({ description: 'Only the leases with this alias.' })),
-  all: Type.Optional(
-    Type.Unsafe<'true' | 'false'>({
-      type: 'string',
-      enum: ['true', 'false'],
-      description:
-        "Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.",
-    }),
+  alias: optional(text('Only the leases with this alias.')),
+  all: optional(
+    choice(
+      ['true', 'false'],
+      "Also everybody else's leases in the pools of your rule, without `metadata`. Needs `view` under `leases`.",
+    ),
   ),
 })
-const ListedLease = Type.Object(
-  {
-    ...LeaseSummary.properties,
-    requester: Type.Optional(Type.String({ description: 'Identity of the requester.' })),
-    policy: Type.Optional(Type.String({ description: 'The AccessPolicy of the requester.' })),
-  },
-  { description: 'One lease in a list.' },
-)
+const ListedLease = object('One lease in a list.', {
+  ...LeaseSummary.properties,
+  requester: optional(text('Identity of the requester.')),
+  policy: optional(text('The AccessPolicy of the requester.')),
+})
 
-const CREATE_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'createLease',
+const collectionRoute = routeSchemas({ tags: ['leases'] })
+
+const CREATE_SCHEMA = collectionRoute('createLease', {
   summary: 'Request a cluster',
   description:
     'Returns immediately; the lease is Pending until a cluster is bound. Wait with `GET /v1/leases/{id}?wait=60s`. Checks, in order: credential, schema, `profile`, policy, `alias`, `ttl`, quota, unacknowledged receipts, alias in use, pool.',
-  security: BEARER,
-  headers: CreateHeaders,
+  headers: IdempotencyHeaders,
   querystring: FieldValidation,
   body: CreateLeaseBody,
-  response: {
-    202: LeaseCreated,
-    ...errorResponses(
-      'invalid_json',
-      'invalid_profile',
-      'invalid_alias',
-      'invalid_ttl',
-      'ttl_too_short',
-      'invalid_idempotency_key',
-      'unauthorized',
-      'pool_forbidden',
-      'pool_not_found',
-      'request_timeout',
-      'alias_in_use',
-      'body_too_large',
-      'unsupported_media_type',
-      'invalid_request',
-      'idempotency_mismatch',
-      'cleanup_mode_unsupported',
-      'quota_exhausted',
-      'receipts_unacknowledged',
-      'rate_limited',
-      'server_busy',
-      'internal',
-      'admission_busy',
-      'pool_exhausted',
-      'capacity_blocked',
-      'pool_deleting',
-      'kubernetes_unavailable',
-      'starting',
-    ),
-  },
-}
+  response: { 202: LeaseCreated },
+  errors: [
+    'invalid_profile',
+    'invalid_alias',
+    'invalid_ttl',
+    'ttl_too_short',
+    'invalid_idempotency_key',
+    'pool_forbidden',
+    'pool_not_found',
+    'alias_in_use',
+    'idempotency_mismatch',
+    'cleanup_mode_unsupported',
+    'quota_exhausted',
+    'receipts_unacknowledged',
+    'rate_limited',
+    'admission_busy',
+    'pool_exhausted',
+    'capacity_blocked',
+    'pool_deleting',
+    'kubernetes_unavailable',
+  ],
+})
 
-const LIST_SCHEMA = {
-  tags: ['leases'],
-  operationId: 'listLeases',
+const LIST_SCHEMA = collectionRoute('listLeases', {
   summary: 'List your leases',
   description: "All of the caller's leases, including ended ones that are not deleted yet.",
-  security: BEARER,
   querystring: ListQuery,
-  response: {
-    200: Type.Array(ListedLease, { description: 'Oldest first.' }),
-    ...errorResponses('unauthorized', 'leases_forbidden', 'invalid_request', 'internal', 'starting'),
-  },
-}
+  response: { 200: array('Oldest first.', ListedLease) },
+  errors: ['leases_forbidden', 'invalid_request'],
+})
 
 export function leasesRoutes(app: FastifyInstance, services: LeaseServices): void {
-  app.post<{ Body: CreateLeaseBody; Headers: Static<typeof CreateHeaders> }>(
+  app.post<{ Body: CreateLeaseBody; Headers: Static<typeof IdempotencyHeaders> }>(
     '/v1/leases',
     { schema: CREATE_SCHEMA, onRequest: services.sessions.requireCounted },
     async (request, reply) => {

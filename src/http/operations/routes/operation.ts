@@ -8,7 +8,7 @@ import { cancelAsCaller } from '../../clusters/caller-actions.ts'
 import type { ClusterServices } from '../../clusters/cluster-services.ts'
 import { visibleOperation, visibleOperationNow } from '../../clusters/find-cluster.ts'
 import { routeSchemas } from '../../server/openapi.ts'
-import { untilClosed, waitForObject, waitMs } from '../../server/wait.ts'
+import { longPoll, waitMs } from '../../server/wait.ts'
 import { explainOperation } from '../explain-operation.ts'
 import type { OperationNotes } from '../operation-notes.ts'
 import { OperationExplanation, OperationView } from '../operation-schema.ts'
@@ -90,10 +90,7 @@ async function getOperation(services: ClusterServices, request: OperationRequest
   const ms = waitMs(request.query.wait, limits.longestWaitMs)
   let current = await visibleOperation(services, sessions.principalOf(request), name)
   if (ms > 0 && !hasEnded(current)) {
-    const signal = untilClosed(reply.raw, services.closing)
-    await waitForObject({ store: operations, clock: deps.clock }, name, { ms, signal, done: hasEnded })
-    // The policies may have changed during the wait.
-    await sessions.require(request)
+    await longPoll(services, reply, { store: operations, name, ms, done: hasEnded })
     current = visibleOperationNow(services, sessions.principalOf(request), name)
   }
   return operationView(current, deps.clock.now())

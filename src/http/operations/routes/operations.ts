@@ -20,9 +20,9 @@ const ListQuery = Type.Object({
 
 const DEFAULT_LIMIT = 50
 
-const operationsRoute = routeSchemas({ tags: ['operations'] })
+const collectionRoute = routeSchemas({ tags: ['operations'] })
 
-const LIST_SCHEMA = operationsRoute('listOperations', {
+const LIST_SCHEMA = collectionRoute('listOperations', {
   summary: 'List operations on the clusters you may see',
   description: 'The last ten ended operations of each cluster are kept.',
   querystring: ListQuery,
@@ -30,7 +30,7 @@ const LIST_SCHEMA = operationsRoute('listOperations', {
   errors: ['invalid_request'],
 })
 
-const CREATE_SCHEMA = operationsRoute('createOperation', {
+const CREATE_SCHEMA = collectionRoute('createOperation', {
   summary: 'Start an operation on a cluster',
   description:
     'Returns once the operation has acquired the cluster or lost it to another. With `settings`, it acquires the cluster, stores them, then rolls; if they are rejected or cannot be stored, it is cancelled and nothing changes. Requires the verb `rollout` (plus `set` with settings or overrides, and for Scale and Upgrade), `power` for Start and Stop, or `destroy` for Destroy.',

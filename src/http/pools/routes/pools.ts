@@ -18,11 +18,10 @@ import { LeaseSummary } from '../../leases/lease-schema.ts'
 import type { LeaseServices } from '../../leases/lease-services.ts'
 import { leaseSummary } from '../../leases/lease-view.ts'
 import { waitingView } from '../../leases/waiting-view.ts'
-import { isSameNamespace } from '../../server/namespace.ts'
 import { routeSchemas } from '../../server/openapi.ts'
+import { findPool, isSameNamespace } from '../../server/read-object.ts'
 import type { RouteDeps } from '../../server/route-deps.ts'
 import { array } from '../../server/schema.ts'
-import { findPool } from '../find-pool.ts'
 import { PoolExplanation } from '../pool-explanation-schema.ts'
 import { poolExplanation } from '../pool-explanation-view.ts'
 import { PoolPlan } from '../pool-plan-schema.ts'
@@ -33,14 +32,14 @@ import { poolView } from '../pool-view.ts'
 const PoolParams = Type.Object({ name: text('Name of the pool.') })
 type Params = Static<typeof PoolParams>
 
-const poolsRoute = routeSchemas({ tags: ['pools'] })
+const collectionRoute = routeSchemas({ tags: ['pools'] })
 const poolRoute = routeSchemas({
   tags: ['pools'],
   params: PoolParams,
   errors: ['pool_forbidden', 'pool_not_found', 'kubernetes_unavailable'],
 })
 
-const LIST_SCHEMA = poolsRoute('listPools', {
+const LIST_SCHEMA = collectionRoute('listPools', {
   summary: 'List the pools you may use',
   response: { 200: array('By name.', PoolView) },
 })

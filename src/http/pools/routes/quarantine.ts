@@ -23,14 +23,14 @@ import { FieldValidation } from '../../server/unknown-fields.ts'
 import { QuarantineView, quarantineView } from '../quarantine-view.ts'
 
 const ERRORS = ['quarantine_forbidden', 'rate_limited'] as const
-const listRoute = routeSchemas({ tags: ['pools'], errors: ERRORS })
+const collectionRoute = routeSchemas({ tags: ['pools'], errors: ERRORS })
 const memberRoute = routeSchemas({
   tags: ['pools'],
   params: Type.Object({ name: text('Name of the member.') }),
   errors: [...ERRORS, 'quarantine_not_found', 'kubernetes_unavailable'],
 })
 
-const LIST_SCHEMA = listRoute('listQuarantine', {
+const LIST_SCHEMA = collectionRoute('listQuarantine', {
   summary: 'List quarantined members',
   response: { 200: array('Oldest first.', QuarantineView) },
 })
