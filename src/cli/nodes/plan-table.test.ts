@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest'
 import type { CommandContext } from '../define-command.ts'
-import { renderTable } from '../output.ts'
+import { createOutput } from '../output.ts'
 import { printPlan, printPlanInShort, type RolloutPlan } from './plan-table.ts'
 
 const EMPTY: RolloutPlan = {
@@ -16,11 +16,11 @@ const EMPTY: RolloutPlan = {
 }
 
 function printed(print: typeof printPlan, plan: Partial<RolloutPlan>, format = 'table'): string {
-  const lines: string[] = []
-  const line = (text = '') => lines.push(text)
-  const output = { line, note: line, table: (head: string[], rows: string[][]) => line(renderTable(head, rows)) }
+  const written: string[] = []
+  const sink = { write: (text: string) => written.push(text) }
+  const output = createOutput(sink, sink, { color: false })
   print({ output, format } as unknown as CommandContext, { ...EMPTY, ...plan })
-  return lines.join('\n')
+  return written.join('')
 }
 
 test.each([printPlan, printPlanInShort])('pending answers about restarts are not called nothing to do', (print) => {
