@@ -116,10 +116,12 @@ function writesPer({ written }: Pick<OperatorFigures, 'written'>, count: number)
     const sum = Object.entries(written).reduce((total, [kind, times]) => total + (choose(kind) ? times : 0), 0)
     return Math.round((sum / count) * 10) / 10
   }
-  // A member has a Secret too, its kubeconfig: one per member that was made meanwhile.
+  // Each new member has a Secret too. It may not have been created yet, so at least the lease's token is counted.
   const members = written['create ClusterInstance'] ?? 0
+  const tokens = Math.max(count, (written['create Secret'] ?? 0) - members)
   // One of the writes on an instance is the reservation.
-  const lease = Math.round((per((kind) => LEASE_WRITES.test(kind)) + 1 - members / count) * 10) / 10
+  const own = per((kind) => LEASE_WRITES.test(kind) && kind !== 'create Secret')
+  const lease = Math.round((own + 1 + tokens / count) * 10) / 10
   return {
     perLease: {
       lease,

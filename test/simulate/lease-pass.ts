@@ -7,7 +7,8 @@ import { ownerOf } from '../../src/core/access/owner.ts'
 import { takenBy } from '../../src/core/instance/holder.ts'
 import { leasedStatus } from '../../src/core/instance/instance-status.ts'
 import type { LeaseAction } from '../../src/core/lease/action.ts'
-import { instanceCarries, isFree } from '../../src/core/lease/candidates.ts'
+import { instanceCarries, isFree, isReservedFor } from '../../src/core/lease/candidates.ts'
+import { isPending } from '../../src/core/lease/lease-state.ts'
 import { leaseStatusChanged } from '../../src/core/lease/lease-status.ts'
 import type { BoundInstance } from '../../src/core/lease/observed.ts'
 import { planLease } from '../../src/core/lease/plan-lease.ts'
@@ -57,7 +58,10 @@ function writeStatus(world: World, lease: ClusterLease, { actions, status }: Pla
 
 function boundOf(world: World, lease: ClusterLease): BoundInstance {
   const { status } = lease
-  if (status?.binding === undefined) return { state: 'none' }
+  if (status?.binding === undefined) {
+    const instance = [...cached(world).instances.values()].find((one) => isReservedFor(one, lease))
+    return instance === undefined || !isPending(lease) ? { state: 'none' } : { state: 'found', instance }
+  }
   const seen = cached(world).instances.get(status.binding.instance.name)
   if (seen?.metadata.uid === status.binding.instance.uid && (instanceCarries(lease, seen) || isFree(seen))) {
     return { state: 'found', instance: seen }

@@ -15,23 +15,26 @@ import { secretText } from '../../kube/secret-data.ts'
 import type { ControllerDeps } from '../deps.ts'
 
 export async function createConnectToken(deps: ControllerDeps, lease: ClusterLease): Promise<void> {
-  const { client, own, random } = deps
+  const { client, caches, random } = deps
   try {
-    await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)))
+    caches.secrets.record(await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES))))
   } catch (error) {
     if (!isKubeError(error, 'AlreadyExists')) throw error
     const present = await client.get(SECRETS, tokenRef(lease))
-    // Keep a token that we created before a crash or a lost response.
-    if (!isTokenOf(present, lease)) await replaceForeign(deps, present, lease)
+    // Keep a token that was created before a crash or a lost response.
+    caches.secrets.record(isTokenOf(present, lease) ? present : await replaceForeign(deps, present, lease))
   }
-  own.tokens.created(lease.metadata.uid)
 }
 
-/** Left by an earlier lease with the same name, whose holder would otherwise gain access to this cluster. */
-async function replaceForeign({ client, random }: ControllerDeps, present: Secret, lease: ClusterLease): Promise<void> {
+/** Replaces the token of an earlier lease with the same name, whose holder would otherwise gain access to this cluster. */
+async function replaceForeign(
+  { client, random }: ControllerDeps,
+  present: Secret,
+  lease: ClusterLease,
+): Promise<Secret> {
   const { uid, resourceVersion } = fenceOf(present)
   await client.delete(SECRETS, tokenRef(lease), { uid, resourceVersion })
-  await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)))
+  return await client.create(SECRETS, renderToken(lease, random.hex(TOKEN_BYTES)))
 }
 
 /** Records the token's digest on the lease, before the token is deleted. Returns the lease if it was written. */
@@ -46,14 +49,15 @@ export async function keepTokenDigest(deps: ControllerDeps, lease: ClusterLease)
   return patch && (await client.patch(CLUSTER_LEASES, refOf(lease), patch))
 }
 
-export async function deleteConnectToken({ client, own }: ControllerDeps, lease: ClusterLease): Promise<void> {
+export async function deleteConnectToken({ client, caches }: ControllerDeps, lease: ClusterLease): Promise<void> {
+  const ref = tokenRef(lease)
+  const cached = caches.secrets.get(ref.namespace, ref.name)
   try {
-    await client.delete(SECRETS, tokenRef(lease))
+    await client.delete(SECRETS, ref)
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
   }
-  // Only the deletion of the lease clears the entry, and it may have come first.
-  if (!own.leases.isGone(lease.metadata.uid)) own.tokens.deleted(lease.metadata.uid)
+  if (cached !== undefined) caches.secrets.recordDeletion(cached)
 }
 
 function tokenRef({ metadata: { namespace, name } }: ClusterLease): ObjectRef {

@@ -10,86 +10,75 @@ import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.
 import { assertNever } from '../../base/assert-never.ts'
 import { leasedStatus } from '../../core/instance/instance-status.ts'
 import type { LeaseAction } from '../../core/lease/action.ts'
+import { isFree, isReservedFor } from '../../core/lease/candidates.ts'
 import { leaseStatusChanged, leaseStatusOf } from '../../core/lease/lease-status.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
+import { bindLostNote } from '../../core/lease/pending.ts'
+import { isQueued } from '../../core/lease/queue.ts'
 import { retainedUntil } from '../../core/lease/terminal.ts'
 import type { Plan } from '../../core/plan.ts'
 import { refOf } from '../../kube/client/request-path.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { ignoreLostRace, isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
+import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import type { ControllerDeps } from '../deps.ts'
-import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
-import { waitsAsBefore } from './changes.ts'
+import type { NotePublisher } from '../note-publisher.ts'
+import type { Binder } from './binder.ts'
 import { createConnectToken, deleteConnectToken, keepTokenDigest } from './connect-token.ts'
 import type { Captures } from './diagnostics/captures.ts'
-import type { Holders } from './holders.ts'
 import { auditReceipt, countReceipt } from './lease-audit.ts'
-import { policyOf } from './policy.ts'
-import type { PoolQueues } from './pool-queues.ts'
 import { probeCandidates } from './probe-candidates.ts'
 import type { QueueStatusThrottle } from './queue-status-throttle.ts'
 
 interface LeasePass {
   readonly deps: ControllerDeps
-  readonly holders: Holders
-  readonly queues: PoolQueues
-  /** Absent when diagnostics are disabled. */
+  readonly binder: Binder
   readonly captures?: Captures
-  /** Absent: status writes are not throttled. */
   readonly throttle?: QueueStatusThrottle
+  readonly notes?: NotePublisher
   readonly observed: LeaseObserved
   readonly now: number
   /** The lease as this pass last wrote it; each write is fenced with it. At first the observed one. */
   lease: ClusterLease
 }
 
-/** `lost`: another writer was faster. `again`: there is something new to plan from. */
-export type LeasePassResult = 'gone' | 'lost' | 'again' | 'done'
+/** `lost` means that another writer was faster, and `again` that there is something new to plan from. */
+type LeasePassResult = 'gone' | 'lost' | 'again' | 'done'
 
 export async function executeLease(pass: LeasePass, plan: Plan<LeaseAction, LeaseStatus>): Promise<LeasePassResult> {
   for (const action of plan.actions) {
-    const landed = await act(pass, action)
-    if (!landed) return 'lost'
+    if (!(await act(pass, action))) return 'lost'
   }
   if (plan.actions.some(({ kind }) => kind === 'DeleteLease' || kind === 'RemoveFinalizer')) return 'gone'
-  const write = await writeLeaseStatus(pass, plan.status)
-  if (write === 'gone') return 'gone'
-  return write === 'written' || plan.actions.length > 0 ? 'again' : 'done'
+  const planned = pass.lease
+  const written = await writeLeaseStatus(pass, plan.status)
+  if (written === undefined) return 'gone'
+  return written === planned && plan.actions.length === 0 ? 'done' : 'again'
 }
 
-async function writeLeaseStatus(pass: LeasePass, status: LeaseStatus): Promise<WriteResult> {
-  const { lease } = pass
-  if (!leaseStatusChanged(lease, status)) return 'unchanged'
-  if ((pass.throttle?.holdMs(lease, status) ?? 0) > 0) return 'unchanged'
-  const result = await writeStatus(leaseTarget(pass), lease, status)
+/** Returns the stored lease, which is the same object if nothing was written, or undefined if the lease is gone. */
+async function writeLeaseStatus(
+  { deps, lease, throttle }: LeasePass,
+  status: LeaseStatus,
+): Promise<ClusterLease | undefined> {
+  if (!leaseStatusChanged(lease, status) || throttle?.holdMs(lease, status)) return lease
+  const written = await writeStatus(deps.client, deps.caches.leases, lease, status)
+  if (written === undefined) return undefined
+  if (isQueued(lease) && isQueued(written)) throttle?.recordWrite(written)
   const receipt = status.teardownReceipt
-  if (result === 'written' && receipt?.abandoned && !lease.status?.teardownReceipt?.abandoned) {
-    auditReceipt(pass.deps.log, receipt, lease)
-    countReceipt(pass.deps, receipt, lease)
+  if (receipt?.abandoned && !lease.status?.teardownReceipt?.abandoned) {
+    auditReceipt(deps.log, receipt, lease)
+    countReceipt(deps, receipt, lease)
   }
-  return result
+  return written
 }
-
-const leaseTarget = (pass: LeasePass) => ({
-  client: pass.deps.client,
-  type: CLUSTER_LEASES,
-  record: (written: ClusterLease) => wrote(pass, written),
-})
 
 function wrote(pass: LeasePass, lease: ClusterLease): void {
-  const before = pass.lease
   pass.lease = lease
-  pass.deps.own.leases.record(lease)
-  if (waitsAsBefore(lease, before)) {
-    pass.throttle?.recordWrite(lease)
-    return
-  }
-  pass.holders.note(lease)
-  if (lease.status?.binding === undefined) pass.queues.outdated(lease.spec.poolRef)
-  else pass.queues.shrunk(lease.spec.poolRef)
+  pass.deps.caches.leases.record(lease)
 }
 
-/** False: the write was lost to another writer. */
+/** Returns false if another writer was faster. */
 async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
   const { deps, observed } = pass
   switch (action.kind) {
@@ -100,11 +89,12 @@ async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
       await removeFinalizer(deps.client, CLUSTER_LEASES, observed.lease, Finalizer.leaseCleanup)
       return true
     case 'ProbeCandidate':
-      return probe(pass, action)
+      await probeCandidates(pass, chosenMember(observed, action))
+      return true
     case 'RecordIntent':
-      return recordWithinQuota(pass, action)
+      return ignoreLostRace(() => recordIntent(pass, action))
     case 'ReserveInstance':
-      return landed(() => reserveInstance(pass, action))
+      return ignoreLostRace(() => reserveInstance(pass, action))
     case 'CreateConnectToken':
       await createConnectToken(deps, observed.lease)
       return true
@@ -112,21 +102,11 @@ async function act(pass: LeasePass, action: LeaseAction): Promise<boolean> {
       if (observed.bound.state === 'found') pass.captures?.start(observed.lease, observed.bound.instance)
       return true
     case 'DeleteConnectToken':
-      return landed(() => revokeToken(pass))
+      return ignoreLostRace(() => revokeToken(pass))
     case 'DeleteLease':
       return deleteLease(pass, action)
     default:
       return assertNever(action)
-  }
-}
-
-async function landed(write: () => Promise<void>): Promise<boolean> {
-  try {
-    await write()
-    return true
-  } catch (error) {
-    if (isKubeError(error, 'Conflict', 'NotFound')) return false
-    throw error
   }
 }
 
@@ -139,75 +119,57 @@ async function revokeToken(pass: LeasePass): Promise<void> {
 
 type Action<K extends LeaseAction['kind']> = Extract<LeaseAction, { kind: K }>
 
-async function probe({ deps, queues, observed }: LeasePass, { uid }: Action<'ProbeCandidate'>): Promise<boolean> {
-  const instance = chosenMember(observed, ({ metadata }) => metadata.uid === uid)
-  if (instance !== undefined) await probeCandidates({ deps, queues, observed }, instance)
-  return true
-}
-
-/** Leases of one requester are planned concurrently, so the quota is checked again here, synchronously. */
-async function recordWithinQuota(pass: LeasePass, action: Action<'RecordIntent'>): Promise<boolean> {
-  const { deps, holders, queues, lease } = pass
-  const { refusal, quota } = policyOf(deps, holders, lease)
-  if (refusal !== undefined || (quota !== undefined && quota.held >= quota.cap)) return false
-  const chosen = holders.choosing({ ...lease, status: { ...leaseStatusOf(lease), binding: action.binding } })
-  let recorded = false
-  try {
-    recorded = await landed(() => recordIntent(pass, action))
-    return recorded
-  } finally {
-    chosen()
-    if (!recorded) queues.outdated(lease.spec.poolRef)
-  }
-}
-
 async function recordIntent(pass: LeasePass, { binding }: Action<'RecordIntent'>): Promise<void> {
-  await patchStatus<LeaseStatus, ClusterLease>(leaseTarget(pass), pass.lease, { ...leaseStatusOf(pass.lease), binding })
+  const { deps, binder, observed, lease } = pass
+  pass.lease = await binder.whileWriting(lease, chosenMember(observed, binding.instance), () =>
+    patchStatus<LeaseStatus, ClusterLease>(deps.client, deps.caches.leases, lease, {
+      ...leaseStatusOf(lease),
+      binding,
+    }),
+  )
 }
 
 async function reserveInstance(pass: LeasePass, action: Action<'ReserveInstance'>): Promise<void> {
-  const { deps, queues, observed, now } = pass
-  const instance = chosenMember(
-    observed,
-    ({ metadata }) => metadata.uid === action.uid && metadata.resourceVersion === action.resourceVersion,
-  )
-  if (instance === undefined) throw new TypeError(`the plan reserves ${action.name}, which was not observed`)
-  const target = { client: deps.client, type: CLUSTER_INSTANCES, record: deps.own.instances.record }
+  const { deps, binder, observed, lease, now } = pass
+  const { client, caches } = deps
+  const instance = chosenMember(observed, action)
+  const status = leasedStatus(instance, action.binding, now)
+  if (action.creationManifest !== undefined) status.creationManifest = action.creationManifest
   try {
-    const status = leasedStatus(instance, action.binding, now)
-    if (action.creationManifest !== undefined) status.creationManifest = action.creationManifest
-    await patchStatus(target, instance, status)
-    queues.shrunk(observed.lease.spec.poolRef)
+    await binder.whileWriting(lease, instance, () => patchStatus(client, caches.instances, instance, status))
   } catch (error) {
-    // The cache still shows it free: without a look at it the next try would go for the same member again.
-    if (isKubeError(error, 'Conflict')) {
-      deps.own.instances.record(await deps.client.get(CLUSTER_INSTANCES, refOf(instance)))
-    }
-    queues.outdated(observed.lease.spec.poolRef)
+    if (!isKubeError(error, 'Conflict')) throw error
+    // The cache may still show the member as free, and the next pass would choose it again.
+    const current = await client.get(CLUSTER_INSTANCES, refOf(instance))
+    caches.instances.record(current)
+    if (!isFree(current) && !isReservedFor(current, lease)) pass.notes?.publish(lease, [bindLostNote(action.name)])
     throw error
   }
 }
 
-/** Checks the assigned and the bound member first, to avoid scanning the pool. */
+/** Returns the member as it was planned from. Checks the assigned and the bound member first, to avoid scanning the pool. */
 function chosenMember(
   observed: LeaseObserved,
-  isIt: (instance: ClusterInstance) => boolean,
-): ClusterInstance | undefined {
+  { uid, resourceVersion }: { readonly uid: string; readonly resourceVersion?: string },
+): ClusterInstance {
   const { lease, queue, bound } = observed
+  const isIt = (one: ClusterInstance | undefined): boolean =>
+    one?.metadata.uid === uid && (resourceVersion === undefined || one.metadata.resourceVersion === resourceVersion)
   const expected = [queue?.memberFor(lease.metadata.uid), bound.state === 'found' ? bound.instance : undefined]
-  return expected.find((instance) => instance !== undefined && isIt(instance)) ?? observed.instances.find(isIt)
+  const member = expected.find(isIt) ?? observed.instances.find(isIt)
+  if (member === undefined) throw new TypeError(`the plan names instance ${uid}, which was not observed`)
+  return member
 }
 
 async function deleteLease(
-  { deps, observed }: LeasePass,
+  { deps, lease }: LeasePass,
   { uid, resourceVersion }: Action<'DeleteLease'>,
 ): Promise<boolean> {
   try {
-    await deps.client.delete(CLUSTER_LEASES, refOf(observed.lease), { uid, resourceVersion })
+    await deps.client.delete(CLUSTER_LEASES, refOf(lease), { uid, resourceVersion })
     return true
   } catch (error) {
-    if (isKubeError(error, 'NotFound')) return true
-    if (isKubeError(error, 'Conflict')) return false
+    if (isKubeError(error, 'Conflict', 'NotFound')) return error.code === 'NotFound'
     throw error
   }
 }

@@ -6,30 +6,21 @@ import { parseTimestamp } from '../../api/timestamp.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
-import { createHolders } from './holders.ts'
+import { Binder } from './binder.ts'
 import { observeLease } from './observe.ts'
-import { createPoolQueues } from './pool-queues.ts'
 
-/** Undefined: the caches do not have the lease. Costs a look at every lease. */
+/** Returns undefined if the lease is not in the cache. It scans all leases and instances. */
 export async function inspectLease(
   deps: ControllerDeps,
   ref: { readonly namespace: string; readonly name: string },
 ): Promise<LeaseObserved | undefined> {
   const lease = deps.caches.leases.get(ref.namespace, ref.name)
   if (lease === undefined) return undefined
-  const holders = createHolders(deps)
-  const lastServed = lastServedIn(deps, lease.spec.poolRef)
-  // Subscribing replays the cached leases; unsubscribe right away.
-  holders.follow()()
-  return await observeLease(deps, { holders, lastServed, queues: createPoolQueues(deps, { lastServed, holders }) }, ref)
-}
-
-function lastServedIn({ caches }: ControllerDeps, pool: string): ReadonlyMap<string, number> {
-  const served = new Map<string, number>()
-  for (const lease of caches.leases.byIndex(BY_POOL, pool)) {
-    const at = parseTimestamp(lease.status?.boundAt)
-    const key = ownerOf(lease)
-    if (at !== undefined) served.set(key, Math.max(at, served.get(key) ?? 0))
+  const binder = new Binder(deps)
+  for (const other of deps.caches.leases.byIndex(BY_POOL, lease.spec.poolRef)) {
+    const at = parseTimestamp(other.status?.boundAt)
+    const owner = ownerOf(other)
+    if (at !== undefined) binder.lastServed.set(owner, Math.max(at, binder.lastServed.get(owner) ?? 0))
   }
-  return served
+  return await observeLease(deps, { binder }, lease)
 }

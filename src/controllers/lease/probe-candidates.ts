@@ -4,7 +4,7 @@ import { accepts, candidatesOf } from '../../core/lease/candidates.ts'
 import type { LeaseObserved } from '../../core/lease/observed.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { memberOf } from '../instance/member-target.ts'
-import type { PoolQueues } from './pool-queues.ts'
+import type { Binder } from './binder.ts'
 
 const HEDGE_AFTER_MS = 250
 /** Bounds the extra load when the probes are slow because the host is. */
@@ -12,7 +12,7 @@ const MAX_HEDGES = 4
 
 interface ProbeContext {
   readonly deps: ControllerDeps
-  readonly queues: PoolQueues
+  readonly binder: Binder
   readonly observed: LeaseObserved
 }
 
@@ -27,7 +27,7 @@ export async function probeCandidates(context: ProbeContext, first: ClusterInsta
     pending.add(instance)
     cancelHedge = context.deps.clock.setTimer(HEDGE_AFTER_MS, () => start(others.next().value))
     isHealthy(context.deps, instance).then((healthy) => {
-      // Those that were overtaken are passed over until they respond.
+      // Slower members count as unhealthy until they respond.
       if (healthy && pending.has(instance)) passOverUpTo(instance)
       pending.delete(instance)
       record(context, instance, healthy)
@@ -60,11 +60,11 @@ async function isHealthy(deps: ControllerDeps, instance: ClusterInstance): Promi
 }
 
 function record(
-  { deps, queues, observed }: ProbeContext,
+  { deps, binder, observed }: ProbeContext,
   { metadata: { uid } }: ClusterInstance,
   healthy: boolean,
 ): void {
   const before = deps.probes.get(uid)
   deps.probes.set(uid, { healthy, at: deps.clock.now() })
-  if (before?.healthy === false || !healthy) queues.outdated(observed.lease.spec.poolRef)
+  if (before?.healthy === false || !healthy) binder.invalidate(observed.lease.spec.poolRef)
 }

@@ -104,3 +104,6 @@ const exact = ({ metadata }: { metadata: { name?: string; uid?: string } }) => (
 /** Whether the instance carries exactly the binding of this lease. */
 export const instanceCarries = (lease: ClusterLease, instance: ClusterInstance): boolean =>
   lease.status?.binding !== undefined && instance.status?.binding?.bindingId === lease.status.binding.bindingId
+
+export const isReservedFor = ({ status }: ClusterInstance, { metadata }: ClusterLease): boolean =>
+  status?.phase === 'Leased' && status.binding?.lease.uid === metadata.uid

@@ -7,6 +7,8 @@ export function phaseOf(lease: ClusterLease): LeasePhase {
   return lease.status?.phase ?? 'Pending'
 }
 
+export const isPending = (lease: ClusterLease): boolean => phaseOf(lease) === 'Pending'
+
 /** Counts against the quota and holds its alias. */
 export function isActive(lease: ClusterLease): boolean {
   const phase = phaseOf(lease)

@@ -6,6 +6,7 @@ import type { LeasePolicy } from '../access/lease-grant.ts'
 import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
 import type { LastProbe } from './last-probe.ts'
+import type { LastServed } from './queue.ts'
 import type { QueueView } from './queue-view.ts'
 
 /**
@@ -30,7 +31,9 @@ export interface LeaseObserved {
   /** UIDs of members that leases have, or had (`takenBy`), whatever the members say of themselves. Default: none. */
   readonly taken?: ReadonlySet<string>
   /** View of `pending` and `instances` that the leases of the pool share. Absent: the plan makes its own. */
-  readonly queue?: QueueView
+  readonly queue?: QueueView | undefined
+  /** This process chose the `bound` instance for the lease and has not finished binding it. */
+  readonly isBinding?: boolean
   readonly bound: BoundInstance
   /** Last probes by instance UID. */
   readonly probes: ReadonlyMap<string, LastProbe>
@@ -38,25 +41,25 @@ export interface LeaseObserved {
    * When a requester (`ownerOf`) was last given a member of this pool, epoch milliseconds. A hint for the order of the
    * queue only: what is not known counts as never.
    */
-  readonly lastServed: ReadonlyMap<string, number>
+  readonly lastServed: LastServed
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
   /** Of the free member that a lease with a verified cleanup has chosen. */
   readonly inspection?: Inspection | undefined
   /** Why the AccessPolicy of the requester grants it nothing. */
-  readonly refusal?: string
+  readonly refusal?: string | undefined
   /** What it grants; absent: nothing, or no limits. */
-  readonly policy?: LeasePolicy
-  /** Active leases of the requester, this one not counted, and how many it may have. */
-  readonly quota?: { readonly held: number; readonly cap: number }
+  readonly policy?: LeasePolicy | undefined
+  /** Active leases of the requester, this one not counted, and how many it may have. Absent if the quota cannot be reached. */
+  readonly quota?: { readonly held: number; readonly cap: number } | undefined
   readonly connectTokenExists: boolean
   /**
    * When this process last saw activity on the lease, or began watching it; epoch milliseconds. Absent: the stored time is
    * used.
    */
-  readonly heardAt?: number
+  readonly heardAt?: number | undefined
   /** Absent: `none`. */
-  readonly diagnostics?: CaptureState
+  readonly diagnostics?: CaptureState | undefined
   /** A new UUID, used when this pass begins a binding. */
   readonly bindingId: string
 }

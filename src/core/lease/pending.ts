@@ -12,7 +12,7 @@ import { extendManifest } from '../cleanup/inspection.ts'
 import type { Note } from '../plan.ts'
 import { resolvePoolOptions } from '../pool/resolve-options.ts'
 import type { LeaseAction } from './action.ts'
-import { bindingOf, instanceCarries, isFree } from './candidates.ts'
+import { bindingOf, isFree, isReservedFor } from './candidates.ts'
 import { needsFinalizer } from './diagnostics.ts'
 import { boundStatus, leaseStatusOf, ttlOf, waitingStatus } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
@@ -37,9 +37,9 @@ export function planPending(observed: LeaseObserved, now: number): LeaseStep {
       now,
     )
   }
-  const { binding } = leaseStatusOf(lease)
+  const binding = lease.status?.binding ?? reservationOf(observed)
   // The member is already reserved, so the binding is completed regardless.
-  if (binding !== undefined && bound.state === 'found' && isReserved(observed, bound.instance)) {
+  if (binding !== undefined && bound.state === 'found' && isReserved(bound.instance, binding)) {
     return finish(observed, binding, [], now)
   }
   const ended = endsEarly(observed, now)
@@ -69,8 +69,12 @@ function resume(observed: LeaseObserved, binding: LeaseBinding, instance: Cluste
 const isStillFree = (observed: LeaseObserved, instance: ClusterInstance): boolean =>
   isFree(instance) && observed.taken?.has(instance.metadata.uid) !== true
 
-const isReserved = ({ lease }: LeaseObserved, instance: ClusterInstance): boolean =>
-  instanceCarries(lease, instance) && instance.status?.phase === InstancePhase.Leased
+const isReserved = ({ status }: ClusterInstance, { bindingId }: LeaseBinding): boolean =>
+  status?.binding?.bindingId === bindingId && status.phase === InstancePhase.Leased
+
+/** Returns the binding of a lease that has reserved its member without recording an intent. */
+const reservationOf = ({ lease, bound }: LeaseObserved): LeaseBinding | undefined =>
+  bound.state === 'found' && isReservedFor(bound.instance, lease) ? bound.instance.status?.binding : undefined
 
 function endsEarly(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, pool } = observed
@@ -124,7 +128,9 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
   if (chosen === undefined || binding === undefined) return wait(observed, queue, notes, now)
   if (!isFresh(observed, chosen, now)) return { actions: [probeOf(chosen)], notes }
   if (wantsProof(lease)) return { ...beginVerifiedBinding(lease, binding), notes }
-  const step = finish(observed, binding, [{ kind: 'RecordIntent', binding }, reserve(chosen, binding)], now)
+  // A lost intent is replaced first. Otherwise the member would be recycled for not matching it.
+  const intent: LeaseAction[] = lease.status?.binding === undefined ? [] : [{ kind: 'RecordIntent', binding }]
+  const step = finish(observed, binding, [...intent, reserve(chosen, binding)], now)
   return { ...step, notes: [...notes, ...(step.notes ?? [])] }
 }
 
@@ -135,7 +141,10 @@ const mayHave = ({ refusal, quota }: LeaseObserved): boolean =>
 function queueOf(observed: LeaseObserved, now: number): QueueView {
   if (observed.queue !== undefined && observed.lease.status?.binding === undefined) return observed.queue
   const { pool, instances, probes, lastServed, taken } = observed
-  return viewQueue(omitUndefined({ pool, instances, probes, lastServed, taken, pending: asQueued(observed) }), now)
+  return viewQueue(
+    omitUndefined({ pool, instances: () => instances, probes, lastServed, taken, pending: asQueued(observed) }),
+    now,
+  )
 }
 
 function isFresh({ probes }: LeaseObserved, { metadata }: ClusterInstance, now: number): boolean {
@@ -157,10 +166,14 @@ function asQueued({ lease, pending }: LeaseObserved) {
 
 function lostNotes({ lease, refusal }: LeaseObserved): Note[] {
   const { binding } = leaseStatusOf(lease)
-  if (binding === undefined || refusal !== undefined) return []
-  const message = `instance ${binding.instance.name} changed before it could be reserved; trying the next`
-  return [leaseNote({ reason: Reason.BindLost, message })]
+  return binding === undefined || refusal !== undefined ? [] : [bindLostNote(binding.instance.name)]
 }
+
+export const bindLostNote = (instance: string): Note =>
+  leaseNote({
+    reason: Reason.BindLost,
+    message: `instance ${instance} changed before it could be reserved; trying the next`,
+  })
 
 function reserve({ metadata }: ClusterInstance, binding: LeaseBinding): LeaseAction & { kind: 'ReserveInstance' } {
   const { name, uid, resourceVersion = '' } = metadata

@@ -59,10 +59,10 @@ const live = (options: LeaseOptions = {}, over: Partial<LeaseObserved> = {}) =>
   )
 
 describe('binding', () => {
-  test('is three writes in order: intent, reservation, Bound', () => {
+  test('is three writes in order: reservation, token, Bound', () => {
     const plan = planLease(observe({}, { instances: [aReady({ n: 1 })] }), T0)
-    expect(plan.actions.map(({ kind }) => kind)).toEqual(['RecordIntent', 'ReserveInstance', 'CreateConnectToken'])
-    expect(plan.actions[1]).toMatchObject({
+    expect(plan.actions.map(({ kind }) => kind)).toEqual(['ReserveInstance', 'CreateConnectToken'])
+    expect(plan.actions[0]).toMatchObject({
       name: 'pool-ci-small-1',
       uid: 'uid-1',
       resourceVersion: '1',
@@ -87,12 +87,12 @@ describe('binding', () => {
     const instances = [aReady({ n: 1 })]
     expect(deeds(observe({}, { instances, probes: new Map() }))).toEqual(['ProbeCandidate 1'])
     expect(deeds(observe({}, { instances }), T0 + 2 * SECOND)).toEqual(['ProbeCandidate 1'])
-    expect(deeds(observe({}, { instances }), T0 + SECOND)[0]).toBe('RecordIntent')
+    expect(deeds(observe({}, { instances }), T0 + SECOND)[0]).toBe('ReserveInstance 1')
   })
 
   test('one that just failed its probe is passed over, and tried again later', () => {
     const probes = new Map([...healthy(2), ['uid-1', { healthy: false, at: T0 }]] as const)
-    expect(deeds(observe({}, { instances: [aReady({ n: 1 }), aReady({ n: 2 })], probes }))[1]).toBe('ReserveInstance 2')
+    expect(deeds(observe({}, { instances: [aReady({ n: 1 }), aReady({ n: 2 })], probes }))[0]).toBe('ReserveInstance 2')
     const plan = planLease(observe({}, { instances: [aReady({ n: 1 })], probes }), T0)
     expect(plan.actions).toEqual([])
     expect(plan.requeueAfterMs).toBe(2 * SECOND)
@@ -127,7 +127,7 @@ describe('binding', () => {
       'ReserveInstance 2',
     ],
   ])('%s', (_name, instances, expected) => {
-    expect(deeds(observe({}, { instances }))[1]).toBe(expected)
+    expect(deeds(observe({}, { instances }))[0]).toBe(expected)
   })
 
   test('a lease that refuses outdated members is not given one, and does not block the next', () => {
@@ -135,13 +135,13 @@ describe('binding', () => {
     const easy = aLease({ name: 'lease-2' })
     const over = { pending: [picky, easy], instances: [aReady({ n: 1, specHash: HASH_B })] }
     expect(deeds(observe({}, { ...over, lease: picky }))).toEqual([])
-    expect(deeds(observe({}, { ...over, lease: easy }))[1]).toBe('ReserveInstance 1')
+    expect(deeds(observe({}, { ...over, lease: easy }))[0]).toBe('ReserveInstance 1')
   })
 
   test('leases take different members, in the order of the queue', () => {
     const leases = [1, 2, 3].map((n) => aLease({ name: `lease-${n}`, createdAt: T0 + n * SECOND }))
     const instances = [aReady({ n: 1 }), aReady({ n: 2 })]
-    const taken = leases.map((lease) => deeds(observe({}, { lease, pending: leases, instances }))[1])
+    const taken = leases.map((lease) => deeds(observe({}, { lease, pending: leases, instances }))[0])
     expect(taken).toEqual(['ReserveInstance 1', 'ReserveInstance 2', undefined])
   })
 
@@ -189,6 +189,18 @@ describe('a half-done binding', () => {
     const observed = half({ state: 'found', instance: aLeased({ n: 1 }) }, { connectTokenExists: true })
     expect(deeds(observed)).toEqual([])
     expect(next(observed)).toMatchObject({ phase: 'Bound', clusterName: 'pool-ci-small-1' })
+  })
+
+  test.each<[string, Partial<LeaseObserved>, string, number]>([
+    ['before its token was created', {}, 'Bound', T0 + 5 * MINUTE],
+    ['by this process', { connectTokenExists: true, isBinding: true }, 'Bound', T0 + 5 * MINUTE],
+    // It cannot be told from a bound lease whose status was erased, so its TTL must not start again.
+    ['by another process, after its token was created', { connectTokenExists: true }, 'StatusChanged', T0],
+  ])('that was interrupted %s is finished from the reservation', (_name, over, ...[reason, boundAt]) => {
+    const found = { state: 'found', instance: aLeased({ n: 1, stateSince: at(T0) }) } as const
+    const plan = planLease(observe({}, { bound: found, instances: [aReady({ n: 2 })], ...over }), T0 + 5 * MINUTE)
+    expect(plan.status).toMatchObject({ phase: 'Bound', binding, boundAt: at(boundAt) })
+    expect(plan.notes).toMatchObject([{ reason }])
   })
 
   test('a reserved member is kept even when the queue timeout has passed or the pool is going', () => {

@@ -4,7 +4,8 @@
  * Bound: kept until it expires, goes without use, is deleted, or loses its instance.
  * Released or Expired: token gone, instance let go, then the object goes.
  *
- * A binding is three writes: the intent on the lease, the reservation on the instance (compare-and-swap), Bound on the lease.
+ * A binding is three writes: the reservation on the instance (compare-and-swap), the token, and Bound on the lease. A verified
+ * cleanup records its intent on the lease first.
  * Whatever a crash leaves between them is finished or given up here from what is observed.
  */
 

@@ -1,12 +1,20 @@
 import { describe, expect, test } from 'vitest'
 import { aLease, aPool, aReady, HASH_A, SECOND, T0 } from '../../../test/support/objects/builders.ts'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { type QueueInput, viewQueue } from './queue-view.ts'
 
 const pool = aPool({}, { status: { currentSpecHash: HASH_A } as NonNullable<ReturnType<typeof aPool>['status']> })
 const waiting = (name: string, requester: string, second: number) =>
   aLease({ name, requester, createdAt: T0 + second * SECOND })
-const view = (input: Partial<QueueInput>) =>
-  viewQueue({ pool, pending: [], instances: [], probes: new Map(), lastServed: new Map(), ...input }, T0)
+function view({ instances, ...input }: Partial<Omit<QueueInput, 'instances'>> & { instances: ClusterInstance[] }) {
+  const { pending = [] } = input
+  const queue = viewQueue(
+    { pool, pending, instances: () => instances, probes: new Map(), lastServed: new Map(), ...input },
+    T0,
+  )
+  const served = () => pending.map(({ metadata }) => metadata.uid).filter((uid) => queue.memberFor(uid))
+  return { ...queue, served }
+}
 
 describe('the view of a queue', () => {
   test('gives each lease its place and the first ones the members there are', () => {
@@ -34,13 +42,6 @@ describe('the view of a queue', () => {
     const pending = [waiting('a1', 'alice', 1), waiting('a2', 'alice', 2), waiting('b', 'bob', 3)]
     const instances = [aReady({ n: 1 }), aReady({ n: 2 }), aReady({ n: 3 })]
     expect([...view({ pending, instances, allowance: () => 1 }).served()].sort()).toEqual(['uid-a1', 'uid-b'])
-  })
-
-  test('keeps the place of a lease whose choice is being written, and gives it no other member', () => {
-    const pending = [waiting('a', 'alice', 1), waiting('b', 'bob', 2)]
-    const queue = view({ pending, instances: [aReady({ n: 1 })], isChoosing: ({ metadata }) => metadata.name === 'a' })
-    expect(pending.map(({ metadata }) => queue.position(metadata.uid!))).toEqual([1, 2])
-    expect([...queue.served()]).toEqual(['uid-b'])
   })
 
   test('says when members that failed their probe just now may be tried again', () => {

@@ -12,7 +12,7 @@ import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
 import { type Allowance, assign } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
 import type { LastProbe } from './last-probe.ts'
-import { queueOrder } from './queue.ts'
+import { type LastServed, queueOrder } from './queue.ts'
 
 /** A member whose probe passed so recently is handed out without another. */
 export const PROBE_FRESH_MS = 2_000
@@ -22,8 +22,6 @@ export interface QueueView {
   position(uid: string): number
   /** The member assigned to the lease. */
   memberFor(uid: string): ClusterInstance | undefined
-  /** UIDs of the leases that have a member assigned. */
-  served(): Iterable<string>
   members(): readonly Member[]
   /** When members that failed their probe just now may be tried again, epoch milliseconds; the view is outdated then. */
   readonly retryAt: readonly number[]
@@ -33,37 +31,33 @@ export interface QueueInput {
   readonly pool: ClusterPool | undefined
   /** Every Pending lease of the pool. */
   readonly pending: readonly ClusterLease[]
-  /** Asked for when a lease has to be told why it waits, or to find the free members. */
-  readonly instances: readonly ClusterInstance[]
+  /** Called to explain why a lease waits, or to find the free members. */
+  readonly instances: () => readonly ClusterInstance[]
   /** UIDs of members that other leases have, or had. Default: none. */
   readonly taken?: ReadonlySet<string>
   /** Free members that no pending lease has chosen and no other has taken, best first. Default: found among the instances. */
   readonly candidates?: Iterable<Candidate>
   readonly probes: ReadonlyMap<string, LastProbe>
-  readonly lastServed: ReadonlyMap<string, number>
-  /** Its choice of a member is being written: it keeps its place and is given no other. Default: none. */
-  readonly isChoosing?: (lease: ClusterLease) => boolean
+  readonly lastServed: LastServed
   /** Default: no limits. */
   readonly allowance?: Allowance
 }
 
 /** `now` is epoch milliseconds. */
 export function viewQueue(input: QueueInput, now: number): QueueView {
-  const { pool, pending, probes, lastServed, isChoosing = () => false } = input
+  const { pool, pending, probes, lastServed } = input
   const queue = once(() => queueOrder(pending, lastServed))
   const places = once(() => new Map(queue().map((lease, index) => [lease.metadata.uid, index + 1])))
   const retryAt: number[] = []
   const matched = once(() => {
     if (pool === undefined) return new Map<string, Candidate>()
-    const candidates = input.candidates ?? candidatesOf(pool, input.instances, input)
-    const takers = queue().filter((lease) => !isChoosing(lease))
-    return assign(takers, passing(candidates, { probes, now, retryAt }), input.allowance)
+    const candidates = input.candidates ?? candidatesOf(pool, input.instances(), input)
+    return assign(queue(), passing(candidates, { probes, now, retryAt }), input.allowance)
   })
   return {
     position: (uid) => places().get(uid) ?? 0,
     memberFor: (uid) => matched().get(uid)?.instance,
-    served: () => matched().keys(),
-    members: once(() => membersOf(pool, input.instances)),
+    members: once(() => membersOf(pool, input.instances())),
     get retryAt() {
       matched()
       return retryAt
@@ -77,10 +71,18 @@ function* passing(
   { probes, now, retryAt }: { readonly probes: QueueInput['probes']; readonly now: number; readonly retryAt: number[] },
 ): Iterable<Candidate> {
   for (const candidate of candidates) {
-    const probe = probes.get(candidate.uid)
-    if (probe === undefined || probe.healthy || now - probe.at >= PROBE_FRESH_MS) yield candidate
-    else retryAt.push(probe.at + PROBE_FRESH_MS)
+    const until = failedProbeUntil(probes, candidate.uid, now)
+    if (until === undefined) yield candidate
+    else retryAt.push(until)
   }
+}
+
+/** Returns when a member that has just failed its probe may be offered again, or undefined if it may be offered now. */
+export function failedProbeUntil(probes: QueueInput['probes'], uid: string, now: number): number | undefined {
+  const probe = probes.get(uid)
+  return probe === undefined || probe.healthy || now - probe.at >= PROBE_FRESH_MS
+    ? undefined
+    : probe.at + PROBE_FRESH_MS
 }
 
 function membersOf(pool: ClusterPool | undefined, instances: readonly ClusterInstance[]): readonly Member[] {

@@ -14,6 +14,9 @@ export const isQueued = (lease: ClusterLease): boolean =>
   lease.status?.binding === undefined &&
   lease.metadata.deletionTimestamp === undefined
 
+/** When each requester was last given a member, in epoch milliseconds. */
+export type LastServed = Pick<ReadonlyMap<string, number>, 'get'>
+
 interface Waiting {
   readonly lease: ClusterLease
   /** The API server's timestamp, whose fixed format sorts as text. */
@@ -23,10 +26,7 @@ interface Waiting {
   readonly turn: number
 }
 
-export function queueOrder(
-  pending: readonly ClusterLease[],
-  lastServed: ReadonlyMap<string, number> = new Map(),
-): ClusterLease[] {
+export function queueOrder(pending: readonly ClusterLease[], lastServed: LastServed = new Map()): ClusterLease[] {
   const served = (waiting: Waiting): number => lastServed.get(waiting.requester) ?? Number.NEGATIVE_INFINITY
   const inTurn = (left: Waiting, right: Waiting): number =>
     right.lease.spec.priority - left.lease.spec.priority ||

@@ -11,19 +11,19 @@ import { boundStatus, leaseStatusOf } from './lease-status.ts'
 import type { LeaseObserved } from './observed.ts'
 import { end, type LeaseStep, leaseNote } from './step.ts'
 
-/** Undefined: the Pending lease was never bound. */
+/** Returns undefined if the Pending lease was never bound. */
 export function restoreBinding(observed: LeaseObserved, now: number): LeaseStep | undefined {
   const { lease, bound, connectTokenExists } = observed
   const before = leaseStatusOf(lease)
-  // A binding that is half done.
-  if (before.binding && !before.boundAt) return undefined
+  // The binding is only half done, or has not begun. No kubeconfig exists before the token does.
+  if (!before.boundAt && (before.binding || observed.isBinding || !connectTokenExists)) return undefined
   const { binding, phase, stateSince } = (bound.state === 'found' && bound.instance.status) || {}
   const isNamed = binding?.lease.uid === lease.metadata.uid
   if (isNamed && phase === InstancePhase.Leased) {
     const status = restoredStatus(observed, binding, before.boundAt || stateSince, now)
     return { status, notes: [restoredNote(binding.instance.name)] }
   }
-  const wasBound = Boolean(before.boundAt) || (isNamed && connectTokenExists)
+  const wasBound = Boolean(before.boundAt) || isNamed
   const message = 'its status was changed back to Pending, and the cluster that it had is gone'
   return wasBound ? end(observed, LeasePhase.Released, { reason: Reason.InstanceVanished, message }, now) : undefined
 }

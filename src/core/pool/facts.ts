@@ -4,7 +4,7 @@ import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
-import { heldBy } from '../instance/holder.ts'
+import { heldBy, leaseUidOf } from '../instance/holder.ts'
 import { whyUnmanaged } from '../instance/unmanaged.ts'
 import { chosenBy } from '../lease/candidates.ts'
 import { phaseOf } from '../lease/lease-state.ts'
@@ -29,7 +29,7 @@ export interface PoolFacts {
    * write that the cache does not show: it is no reserve to count on.
    */
   readonly named: ReadonlySet<string>
-  /** Leases that wait and have not chosen a member yet. */
+  /** Leases that wait and have neither chosen nor reserved a member yet. */
   readonly queueDepth: number
   readonly failures: FailureAccount
   /** What the pool asks for and its backend can never give. */
@@ -45,6 +45,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
   )
   const waiting = leases.filter(isWaiting)
   const chosen = chosenBy(waiting)
+  const reserving = new Set(waiting.length === 0 ? [] : instances.filter(isLeased).map(leaseUidOf))
   const by = byBucket(members)
   return {
     observed,
@@ -54,7 +55,7 @@ export function gatherFacts(observed: PoolObserved, now: number): PoolFacts {
     by,
     claimed: new Set(by.ready.map((member) => member.uid).filter((uid) => chosen.has(uid))),
     named: new Set(leases.flatMap((lease) => lease.status?.binding?.instance.uid ?? [])),
-    queueDepth: waiting.filter((lease) => !lease.status?.binding).length,
+    queueDepth: waiting.filter(({ metadata, status }) => !status?.binding && !reserving.has(metadata.uid)).length,
     failures: accountFailures({ status: pool.status, members, options, specHash, now }),
     unsupported: unsupportedParts(observed),
   }
@@ -75,6 +76,8 @@ function asHeld(member: Member, { status }: ClusterInstance, held: ReadonlySet<s
   const isGoing = status?.phase === InstancePhase.Recycling || member.bucket === 'quarantined'
   return member.bucket === 'leased' || isGoing || !held.has(member.uid) ? member : { ...member, bucket: 'leased' }
 }
+
+const isLeased = ({ status }: ClusterInstance): boolean => status?.phase === InstancePhase.Leased
 
 const isWaiting = (lease: ClusterLease): boolean =>
   phaseOf(lease) === 'Pending' && lease.metadata.deletionTimestamp === undefined
@@ -134,23 +137,6 @@ export function addOutcome(draft: Draft, outcome: RuleOutcome): Draft {
 /** The managed members of a bucket that no earlier rule of this pass recycles. */
 export const remaining = (members: readonly Member[], draft: Draft): Member[] =>
   members.filter((member) => member.unmanaged === undefined && !draft.recycled.has(member.uid))
-
-/** The action that recycles a member, and the note that says so. */
-export function recycle(member: Member, why: RecycleCause): { action: PoolAction; note: Note } {
-  const { name, uid, resourceVersion } = member
-  const { reason, cause, message, level = 'Info' } = why
-  return {
-    action: { kind: 'RecycleInstance', name, uid, resourceVersion, reason, cause, message },
-    note: memberNote(member, { reason: cause, message, level }),
-  }
-}
-
-interface RecycleCause {
-  readonly reason: PoolRecycleReason
-  readonly cause: Reason
-  readonly message: string
-  readonly level?: Note['level']
-}
 
 /** A note about one member. */
 export const memberNote = (

@@ -56,7 +56,7 @@ describe('a fixed pool', () => {
     expectSound(world)
   })
 
-  test('the whole life of a lease takes nine writes on the lease and its instance', () => {
+  test('the whole life of a lease takes eight writes on the lease and its instance', () => {
     const world = aWorld({ size: 1 })
     advance(world, T0 + MINUTE)
     const before = { ...world.writesTo }
@@ -64,8 +64,8 @@ describe('a fixed pool', () => {
     settle(world)
     release(world, 'lease-1')
     advance(world, world.now + MINUTE)
-    // Created, intent, Bound, Released, deleted.
-    expect(world.writesTo.leases - before.leases).toBe(5)
+    // Created, Bound, Released, deleted.
+    expect(world.writesTo.leases - before.leases).toBe(4)
     // Reserved, Recycling, deleted, finalizer off; and its replacement: created, stamped, booting, Ready.
     expect(world.writesTo.instances - before.instances).toBe(4 + 4)
   })

@@ -1,5 +1,5 @@
 /** An informer that shows a given set of objects and never changes. */
-import type { KubeObject } from '../../../src/api/resource.ts'
+import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { leaseUidOf } from '../../../src/core/instance/holder.ts'
@@ -16,12 +16,21 @@ function poolOf({ spec }: ClusterLease | ClusterInstance): string | undefined {
   return typeof spec.poolRef === 'string' ? spec.poolRef : spec.poolRef?.name
 }
 
-export function cacheOf<T extends KubeObject>(seen: Objects, plural: string) {
+export function cacheOf<T extends KubeObject>(seen: Objects, type: ResourceType<T>) {
+  const { plural } = type
+  const added = new Map<string, (object: T) => readonly string[]>()
   const objects = ofKind<T>(seen, plural)
   return {
+    type,
     get: (_namespace: string | undefined, name: string) => seen.get(keyOf(plural, name)) as T | undefined,
     list: () => objects,
-    byIndex: (index: string, value: string) => objects.filter((object) => INDEXES[index]?.(object) === value),
+    byIndex: (index: string, value: string) =>
+      objects.filter((object) => added.get(index)?.(object).includes(value) ?? INDEXES[index]?.(object) === value),
+    addIndex: (index: string, valuesOf: (object: T) => readonly string[]) => added.set(index, valuesOf),
+    // The writes of the process are laid over `seen` between passes.
+    record: () => undefined,
+    recordDeletion: () => undefined,
+    isGone: () => false,
     lastResourceVersion: () => '0',
     on(listener: (change: { type: 'ADDED'; object: T }) => void) {
       for (const object of objects) listener({ type: 'ADDED', object })

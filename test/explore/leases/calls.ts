@@ -77,7 +77,7 @@ function depsOf(world: World, { client }: Session, serial: number) {
     setTimer: () => () => undefined,
   }
   const store = createLeaseStore({
-    cache: cacheOf<ClusterLease>(new Map(), 'clusterleases'),
+    cache: cacheOf(new Map(), CLUSTER_LEASES),
     client,
     clock,
     namespace: NAMESPACE,

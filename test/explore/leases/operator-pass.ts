@@ -3,20 +3,24 @@
  * made from the world. Left out are the work queue and the loop that runs a pass again: each pass is a step of its own.
  */
 
-import type { KubeObject } from '../../../src/api/resource.ts'
+import { SECRETS } from '../../../src/api/builtin/core.ts'
+import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { LeaseBinding } from '../../../src/api/v1alpha1/lease-binding.ts'
+import {
+  ACCESS_POLICIES,
+  CLUSTER_INSTANCES,
+  CLUSTER_LEASES,
+  CLUSTER_POOLS,
+} from '../../../src/api/v1alpha1/resources.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
+import { Binder } from '../../../src/controllers/lease/binder.ts'
 import { executeLease } from '../../../src/controllers/lease/execute.ts'
-import { createHolders } from '../../../src/controllers/lease/holders.ts'
 import { observeLease } from '../../../src/controllers/lease/observe.ts'
-import { createPoolQueues } from '../../../src/controllers/lease/pool-queues.ts'
 import type { LeaseAction } from '../../../src/core/lease/action.ts'
-import { leaseStatusOf } from '../../../src/core/lease/lease-status.ts'
 import type { LeaseObserved } from '../../../src/core/lease/observed.ts'
 import { planLease } from '../../../src/core/lease/plan-lease.ts'
 import type { Plan } from '../../../src/core/plan.ts'
-import type { OwnWrites } from '../../../src/kube/cache/own-writes.ts'
 import { isKubeError } from '../../../src/kube/errors.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { StatusPrunedError } from '../../../src/kube/pruned-status.ts'
@@ -80,23 +84,22 @@ async function run(start: World, at: number, { about, from, fault }: Begin): Pro
   const serial = from?.serial ?? start.serial
   const session = openSession(start, from?.answers, fault)
   const deps = depsOf(start, session, seen, `${serial}-${at}-${about}`)
-  const holders = createHolders(deps)
-  holders.follow()
-  // One process: what another pass is writing at this moment counts already.
+  const binder = new Binder(deps)
+  // A choice that another pass of the same process is writing at this moment counts already.
   const choosing = from === undefined ? choosingNow(operator, seen) : undefined
-  if (choosing !== undefined) holders.choosing(choosing)
-  const queues = createPoolQueues(deps, { lastServed: new Map(), holders })
-  const ref = { namespace: NAMESPACE, name: about }
+  if (choosing !== undefined)
+    binder.whileWriting(choosing.lease, choosing.member, () => new Promise(noRequest)).catch(givesUp)
 
   let thought: { readonly observed: LeaseObserved; readonly plan: Plan<LeaseAction, LeaseStatus> } | undefined
   let result: string | undefined
   const whole = (async () => {
-    const observed = await observeLease(deps, { lastServed: new Map(), holders, queues }, ref)
-    if (observed === undefined) return
+    const lease = deps.caches.leases.get(NAMESPACE, about)
+    if (lease === undefined) return
+    const observed = await observeLease(deps, { binder }, lease)
     const now = deps.clock.now()
     const plan = planLease(observed, now)
     thought = { observed, plan }
-    result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan).catch(whenPruned)
+    result = await executeLease({ deps, binder, observed, now, lease: observed.lease }, plan).catch(whenPruned)
   })()
   const ended = await Promise.race([whole.then(noRequest, givesUp), session.stopped])
   const after = remembered(session, operator, { result, thought })
@@ -217,40 +220,27 @@ function overlaid(seen: Objects, { plural, object, gone }: Session['known'][numb
   return next.set(key, object)
 }
 
-/** The lease whose choice of a member a suspended pass of this process is writing, as it will be. */
-function choosingNow({ pass }: Operator, seen: Objects): ClusterLease | undefined {
-  if (pass?.next.plural !== 'clusterleases' || pass.next.verb !== 'patch') return undefined
-  const { status } = pass.next.body as { status?: { binding?: LeaseBinding; phase?: string } }
+/** Returns the choice of a member that a suspended pass of this process is writing, as an intent or as a reservation. */
+function choosingNow({ pass }: Operator, seen: Objects) {
+  if (pass?.next.verb !== 'patch') return undefined
+  const { status } = pass.next.body as { status?: { binding?: Partial<LeaseBinding>; phase?: string } }
+  const name = status?.phase === 'Bound' ? undefined : status?.binding?.instance?.name
   const lease = seen.get(keyOf('clusterleases', pass.about)) as ClusterLease | undefined
-  if (lease === undefined || !status?.binding || status.phase === 'Bound') return undefined
-  return { ...lease, status: { ...leaseStatusOf(lease), binding: status.binding } }
+  const member = seen.get(keyOf('clusterinstances', name ?? '')) as ClusterInstance | undefined
+  return lease && member && { lease, member }
 }
 
 function depsOf(world: World, { client }: Session, seen: Objects, id: string): ControllerDeps {
   const { now } = world
-  const own: OwnWrites<KubeObject> = {
-    record: () => undefined,
-    latest: (cached) => cached,
-    // What the process wrote is laid over its cache already.
-    recorded: () => [],
-    forget: () => undefined,
-    isGone: () => false,
-  }
   const members = ofKind(seen, 'clusterinstances')
   const deps = {
     client,
     caches: {
-      leases: cacheOf(seen, 'clusterleases'),
-      instances: cacheOf(seen, 'clusterinstances'),
-      pools: cacheOf(seen, 'clusterpools'),
-      policies: cacheOf(seen, 'accesspolicies'),
-      secrets: cacheOf(seen, 'secrets'),
-    },
-    own: {
-      leases: own,
-      instances: own,
-      pools: own,
-      tokens: { created: noRequest, deleted: noRequest, exists: noRequest },
+      leases: cacheOf(seen, CLUSTER_LEASES),
+      instances: cacheOf(seen, CLUSTER_INSTANCES),
+      pools: cacheOf(seen, CLUSTER_POOLS),
+      policies: cacheOf(seen, ACCESS_POLICIES),
+      secrets: cacheOf(seen, SECRETS),
     },
     // Every member answers its probes.
     probes: new Map(members.map(({ metadata }) => [metadata.uid ?? '', { healthy: true, at: now }])),

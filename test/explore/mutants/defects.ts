@@ -386,8 +386,8 @@ const MEMBER_DEFECTS: readonly PlantedDefect[] = [
     name: 'a lease is Bound without having reserved its member',
     breaks: 'I1',
     file: 'src/core/lease/pending.ts',
-    find: "[{ kind: 'RecordIntent', binding }, reserve(chosen, binding)]",
-    replace: "[{ kind: 'RecordIntent', binding }]",
+    find: '[...intent, reserve(chosen, binding)]',
+    replace: 'intent',
     worlds: ['small-lease'],
   },
   {

@@ -29,7 +29,7 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a member that another lease has is offered when it calls itself free',
     breaks: 'I2',
-    file: 'src/controllers/lease/pool-parts.ts',
+    file: 'src/controllers/lease/binder.ts',
     find: '.some((lease) => takenBy(lease) === uid)',
     replace: '.some((lease) => takenBy(lease) === null)',
     worlds: ['lease-changed'],

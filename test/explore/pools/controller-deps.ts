@@ -2,7 +2,7 @@
 
 import type { ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
-import { kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
+import { connectTokenSecretName, kubeconfigSecretName } from '../../../src/api/v1alpha1/labels.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../../src/api/v1alpha1/resources.ts'
 import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import type { LastProbe } from '../../../src/core/lease/last-probe.ts'
@@ -24,6 +24,7 @@ class Cache {
   readonly type: ResourceType
   readonly #session: Session
   readonly #kind: KindName
+  readonly #indexes = new Map<string, (object: Thing) => readonly string[]>()
 
   constructor(session: Session, kind: KindName) {
     this.#session = session
@@ -40,7 +41,12 @@ class Cache {
   }
 
   byIndex(index: string, value: string): Thing[] {
-    return this.list().filter((object) => INDEXES[index]?.(object) === value)
+    const added = this.#indexes.get(index)
+    return this.list().filter((object) => added?.(object).includes(value) ?? INDEXES[index]?.(object) === value)
+  }
+
+  addIndex(index: string, valuesOf: (object: Thing) => readonly string[]): void {
+    this.#indexes.set(index, valuesOf)
   }
 
   lastResourceVersion(): string {
@@ -94,13 +100,16 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   const leases = new Cache(session, 'leases')
   const backend = new WorldBackend(session)
   const id = (): string => `${name}-${session.world.serial}`
-  const tokens = { created: nothing, deleted: nothing, exists: (uid: string) => session.world.tokens.includes(uid) }
-  const secrets = { get: (_namespace: string, secret: string) => kubeconfigSecret(session, secret) }
+  const secrets = {
+    get: (_: string, secret: string) => secretOf(session, secret),
+    record: nothing,
+    recordDeletion: nothing,
+  }
   const deps = {
     __proto__: FIXED,
     client: new ApiClient(session),
     caches: { pools, instances, leases, secrets, bootstraps: EMPTY, policies: EMPTY },
-    own: { pools, instances, leases, tokens },
+    own: { pools, instances, leases },
     crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),
@@ -115,7 +124,12 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
   return deps as unknown as ControllerDeps
 }
 
-function kubeconfigSecret({ world }: Session, name: string) {
-  const uid = world.instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)?.metadata.uid
-  return uid !== undefined && world.kubeconfigs.includes(uid) ? { metadata: { ownerReferences: [{ uid }] } } : undefined
+/** The kubeconfig of a member or the token of a lease. */
+function secretOf({ world }: Session, name: string) {
+  const member = world.instances.find(({ metadata }) => kubeconfigSecretName(metadata.name) === name)
+  const owner = member ?? world.leases.find(({ metadata }) => connectTokenSecretName(metadata.name) === name)
+  const uid = owner?.metadata.uid ?? ''
+  return (member ? world.kubeconfigs : world.tokens).includes(uid)
+    ? { metadata: { ownerReferences: [{ uid }] } }
+    : undefined
 }

@@ -7,10 +7,9 @@ import { executeInstance } from '../../../src/controllers/instance/execute.ts'
 import type { InstanceMemory } from '../../../src/controllers/instance/instance-memory.ts'
 import { observeInstance } from '../../../src/controllers/instance/observe.ts'
 import type { MemberSetup } from '../../../src/controllers/instance/setup/member-setup.ts'
+import { Binder } from '../../../src/controllers/lease/binder.ts'
 import { executeLease } from '../../../src/controllers/lease/execute.ts'
-import { createHolders } from '../../../src/controllers/lease/holders.ts'
 import { observeLease } from '../../../src/controllers/lease/observe.ts'
-import { createPoolQueues } from '../../../src/controllers/lease/pool-queues.ts'
 import { executePool } from '../../../src/controllers/pool/execute.ts'
 import { observePool } from '../../../src/controllers/pool/observe.ts'
 import type { Evidence } from '../../../src/core/instance/observed.ts'
@@ -106,15 +105,14 @@ const instance: Planner = async (session, deps, name) => {
 }
 
 const lease: Planner = async (session, deps, name) => {
-  const holders = createHolders(deps)
-  const lastServed = new Map<string, number>()
-  const queues = createPoolQueues(deps, { lastServed, holders })
-  const observed = await observeLease(deps, { lastServed, holders, queues }, { namespace, name })
-  if (observed === undefined) return undefined
+  const cached = deps.caches.leases.get(namespace, name)
+  if (cached === undefined) return undefined
+  const binder = new Binder(deps)
+  const observed = await observeLease(deps, { binder }, cached)
   const { now } = session.world
   const plan = planLease(observed, now)
   const execute = async (): Promise<void> => {
-    const result = await executeLease({ deps, holders, queues, observed, now, lease: observed.lease }, plan)
+    const result = await executeLease({ deps, binder, observed, now, lease: observed.lease }, plan)
     const { uid, finalizers = [] } = observed.lease.metadata
     const isLast = finalizers.length === 0 || plan.actions.some(({ kind }) => kind === 'RemoveFinalizer')
     if (result === 'gone' && isLast) markGone(session, uid)

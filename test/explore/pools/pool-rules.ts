@@ -57,7 +57,10 @@ function caseOf(observed: PoolObserved, plan: Plan<PoolAction, PoolStatus>, now:
     readyMembers: observed.instances.filter((instance) => phaseOf(instance) === 'Ready'),
     queue: observed.leases.filter(
       ({ metadata, status }) =>
-        (status?.phase ?? 'Pending') === 'Pending' && !status?.binding && metadata.deletionTimestamp === undefined,
+        (status?.phase ?? 'Pending') === 'Pending' &&
+        !status?.binding &&
+        metadata.deletionTimestamp === undefined &&
+        !observed.instances.some((one) => one.status?.phase === 'Leased' && one.status.leaseRef?.uid === metadata.uid),
     ).length,
   }
 }

@@ -78,7 +78,7 @@ describe('the life of one lease', () => {
         .join('')}    reads: ${client.reads.slice(reads).join(', ') || 'none'}\n`,
     )
     expect(all.filter(({ failed }) => failed !== undefined && failed !== 'Conflict').map(describeWrite)).toEqual([])
-    expect(counted(all)['patch ClusterLease/status']).toBe(2)
+    expect(counted(all)['patch ClusterLease/status']).toBe(1)
     expect(counted(all)['create Secret']).toBe(2)
     expect(all.filter(({ failed }) => failed === undefined).length).toBeLessThanOrEqual(20)
   })

@@ -1,0 +1,243 @@
+/**
+ * Assigns the free members of each pool to its queue, as kube-scheduler assigns nodes to pods. A pool is assigned in one synchronous
+ * step, and each choice is then assumed: the member is offered to no other lease, and the lease counts against its quota. The lease
+ * controller makes the fenced writes of all assumed leases concurrently.
+ *
+ * An assumption is only a hint. The reservation of a member is a compare-and-swap, so losing or repeating one is safe.
+ */
+import { LRUCache } from 'lru-cache'
+import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { once } from '../../base/once.ts'
+import { leaseGrant } from '../../core/access/lease-grant.ts'
+import { ownerOf } from '../../core/access/owner.ts'
+import { takenBy } from '../../core/instance/holder.ts'
+import {
+  accepts,
+  type Candidate,
+  chosenBy,
+  compareCandidates,
+  isFree,
+  isReservedFor,
+  toCandidate,
+} from '../../core/lease/candidates.ts'
+import { isActive, isPending } from '../../core/lease/lease-state.ts'
+import type { LeaseObserved } from '../../core/lease/observed.ts'
+import { isQueued } from '../../core/lease/queue.ts'
+import { failedProbeUntil, type QueueView, viewQueue } from '../../core/lease/queue-view.ts'
+import { BY_INSTANCE, BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
+
+/** Index of Pending leases by pool. */
+export const PENDING = 'pending'
+/** Index of the leases that count against a quota, by requester. */
+export const ACTIVE = 'active'
+/** Index of free instances by pool. */
+const FREE = 'free'
+
+/** CI systems can have a new identity for every run. A forgotten requester counts as never served. */
+const MAX_REQUESTERS = 10_000
+
+type Deps = Pick<ControllerDeps, 'caches' | 'clock' | 'crdGuard' | 'probes'>
+
+interface Assumption {
+  readonly member: ClusterInstance
+  /** The choice is being written, so it cannot be withdrawn. */
+  isWriting: boolean
+}
+
+/** The result of assigning a pool. */
+interface Assignment {
+  readonly pending: readonly ClusterLease[]
+  /** The leases that got no member. */
+  readonly waiting: QueueView
+  /** When members that failed their probe may be offered again, in epoch milliseconds. */
+  readonly retryAt: readonly number[]
+}
+
+export class Binder {
+  /** When each requester was last assigned a member, in epoch milliseconds. */
+  readonly lastServed = new LRUCache<string, number>({ maxSize: MAX_REQUESTERS, sizeCalculation: () => 1 })
+  /** Called for each lease that is assigned a member. */
+  onAssumed: (lease: ClusterLease) => void = () => undefined
+  /** Called for each lease that loses its assumed member. */
+  onWithdrawn: (lease: ClusterLease) => void = () => undefined
+  readonly #deps: Deps
+  /** By lease UID. */
+  readonly #assumed = new Map<string, Assumption>()
+  /** By pool name. A pool without an entry is assigned again when it is next needed. */
+  readonly #assignments = new Map<string, Assignment>()
+  /** A large pool is sorted for every new lease, so the sort keys of its members are kept. */
+  readonly #candidates = new WeakMap<ClusterInstance, { template: string; candidate: Candidate | undefined }>()
+
+  constructor(deps: Deps) {
+    this.#deps = deps
+    const { leases, instances } = deps.caches
+    leases.addIndex(PENDING, (lease) => (isPending(lease) ? [lease.spec.poolRef] : []))
+    leases.addIndex(ACTIVE, (lease) => (isActive(lease) || lease.status?.phase === 'Bound' ? [ownerOf(lease)] : []))
+    instances.addIndex(FREE, (one) => (one.spec.poolRef !== undefined && isFree(one) ? [one.spec.poolRef.name] : []))
+  }
+
+  /** Returns the queue as a Pending lease sees it. Assigns its pool first if anything has changed. */
+  queueOf(lease: ClusterLease): Required<Pick<LeaseObserved, 'pending' | 'queue'>> {
+    const { namespace, uid } = lease.metadata
+    const { poolRef } = lease.spec
+    const known = this.#assignments.get(poolRef)
+    const { pending, waiting, retryAt } =
+      known && this.#isCurrent(known, lease) ? known : this.assign(namespace, poolRef)
+    const assumed = this.#assumed.get(uid)
+    const member = assumed && this.#latest(assumed)
+    const memberFor = (other: string) => (other === uid && member && isFree(member) ? member : undefined)
+    return { pending, queue: { position: waiting.position, members: waiting.members, retryAt, memberFor } }
+  }
+
+  /** Withdraws the assumptions that no longer hold, and assigns the free members to the queued leases. */
+  assign(namespace: string | undefined, name: string): Assignment {
+    const { caches, clock, crdGuard, probes } = this.#deps
+    const pool = caches.pools.get(namespace, name)
+    const pending = caches.leases.byIndex(PENDING, name)
+    for (const lease of pending.filter((one) => !this.#stillHolds(one))) {
+      this.forget(lease)
+      this.onWithdrawn(lease)
+    }
+    const queued = pending.filter((lease) => isQueued(lease) && !this.#holdsMember(lease))
+    const instances = once(() => caches.instances.byIndex(BY_POOL, name))
+    const view = (leases: readonly ClusterLease[], candidates: Iterable<Candidate>): QueueView => {
+      const input = { pool, pending: leases, candidates, probes, lastServed: this.lastServed }
+      return viewQueue({ ...input, instances, allowance: this.#allowance() }, clock.now())
+    }
+    const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free(pool) : []
+    const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
+    const unserved = queued.filter((lease) => !this.#assume(lease, matched?.memberFor(lease.metadata.uid)))
+    const assignment = { pending, waiting: view(unserved, []), retryAt: matched?.retryAt ?? [] }
+    if (pending.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
+    else this.#assignments.delete(name)
+    return assignment
+  }
+
+  /** The pool is assigned again when it is next needed. */
+  invalidate(pool: string): void {
+    this.#assignments.delete(pool)
+  }
+
+  /** Returns the UID of the member that is assumed for the lease. */
+  assumedFor({ metadata }: ClusterLease): string | undefined {
+    return this.#assumed.get(metadata.uid)?.member.metadata.uid
+  }
+
+  /** Keeps the choice of a member while `write` stores it. */
+  async whileWriting<R>({ metadata }: ClusterLease, member: ClusterInstance, write: () => Promise<R>): Promise<R> {
+    const assumption = { member, isWriting: true }
+    this.#assumed.set(metadata.uid, assumption)
+    try {
+      return await write()
+    } finally {
+      assumption.isWriting = false
+      // No event follows for a lease that was deleted while it was observed.
+      if (this.#deps.caches.leases.isGone(metadata.uid)) this.#assumed.delete(metadata.uid)
+    }
+  }
+
+  forget({ metadata }: ClusterLease): void {
+    this.#assumed.delete(metadata.uid)
+  }
+
+  /** Returns what the requester's AccessPolicy grants the lease. */
+  policyOf(lease: ClusterLease): Pick<LeaseObserved, 'refusal' | 'policy' | 'quota'> {
+    const grant = this.#grantOf(lease)
+    if (grant.kind !== 'granted') return grant.kind === 'refused' ? { refusal: grant.message } : {}
+    const { policy, maxConcurrentLeases: cap } = grant
+    // The quota of an assumed lease was checked when it was assigned.
+    const held = isPending(lease) && !this.assumedFor(lease) ? this.#heldByOthers(lease, cap) : undefined
+    return held === undefined ? { policy } : { policy, quota: { held, cap } }
+  }
+
+  #isCurrent({ waiting, retryAt }: Assignment, lease: ClusterLease): boolean {
+    if (this.#holdsMember(lease)) return this.#stillHolds(lease)
+    return waiting.position(lease.metadata.uid) > 0 && retryAt.every((at) => this.#deps.clock.now() < at)
+  }
+
+  #assume(lease: ClusterLease, member: ClusterInstance | undefined): boolean {
+    if (member === undefined) return false
+    this.#assumed.set(lease.metadata.uid, { member, isWriting: false })
+    this.lastServed.set(ownerOf(lease), this.#deps.clock.now())
+    this.onAssumed(lease)
+    return true
+  }
+
+  /** Returns false if the lease has an assumption that must be withdrawn. */
+  #stillHolds(lease: ClusterLease): boolean {
+    const { caches, clock, probes } = this.#deps
+    const assumption = this.#assumed.get(lease.metadata.uid)
+    if (assumption === undefined || assumption.isWriting) return true
+    const member = this.#latest(assumption)
+    if (member === undefined || !isQueued(lease)) return false
+    if (isReservedFor(member, lease)) return true
+    const pool = caches.pools.get(lease.metadata.namespace, lease.spec.poolRef)
+    const candidate = pool && toCandidate(pool, member)
+    if (candidate === undefined || !accepts(lease, candidate) || this.#isTaken(candidate)) return false
+    return failedProbeUntil(probes, candidate.uid, clock.now()) === undefined && this.#grantOf(lease).kind !== 'refused'
+  }
+
+  #latest({ member: { metadata } }: Assumption): ClusterInstance | undefined {
+    const member = this.#deps.caches.instances.get(metadata.namespace, metadata.name)
+    return member?.metadata.uid === metadata.uid ? member : undefined
+  }
+
+  /** Returns the free members of the pool, best first. */
+  #free(pool: ClusterPool): Candidate[] {
+    const template = `${pool.metadata.uid} ${pool.status?.currentSpecHash}`
+    const free: Candidate[] = []
+    for (const instance of this.#deps.caches.instances.byIndex(FREE, pool.metadata.name)) {
+      let known = this.#candidates.get(instance)
+      if (known?.template !== template) {
+        known = { template, candidate: toCandidate(pool, instance) }
+        this.#candidates.set(instance, known)
+      }
+      if (known.candidate !== undefined) free.push(known.candidate)
+    }
+    return free.sort(compareCandidates)
+  }
+
+  /** Leaves out the members that a lease has chosen, has or had. It is lazy, because a queue needs only the first few. */
+  *#offered(free: readonly Candidate[], pending: readonly ClusterLease[]): Iterable<Candidate> {
+    const assumed = pending.flatMap((lease) => this.assumedFor(lease) ?? [])
+    const chosen = new Set([...chosenBy(pending), ...assumed])
+    for (const candidate of free) if (!chosen.has(candidate.uid) && !this.#isTaken(candidate)) yield candidate
+  }
+
+  #isTaken({ instance, uid }: Candidate): boolean {
+    return this.#deps.caches.leases.byIndex(BY_INSTANCE, instance.metadata.name).some((lease) => takenBy(lease) === uid)
+  }
+
+  /** Whether the lease is bound, or its binding has begun. */
+  #holdsMember(lease: ClusterLease): boolean {
+    if (!isPending(lease) || lease.status?.binding !== undefined || this.assumedFor(lease)) return true
+    return this.#deps.caches.instances.byIndex(BY_LEASE, lease.metadata.uid).some((one) => isReservedFor(one, lease))
+  }
+
+  /** Returns undefined if all leases of the requester fit into its quota, as the HTTP API ensures. */
+  #heldByOthers(lease: ClusterLease, cap: number): number | undefined {
+    const active = this.#deps.caches.leases.byIndex(ACTIVE, ownerOf(lease))
+    if (active.length <= cap) return undefined
+    return active.filter((other) => other.metadata.uid !== lease.metadata.uid && this.#holdsMember(other)).length
+  }
+
+  /** Returns a function that tells how many more members a requester may hold. It counts once for each requester and quota. */
+  #allowance(): (lease: ClusterLease) => number | undefined {
+    const known = new Map<string, number | undefined>()
+    return (lease) => {
+      const grant = this.#grantOf(lease)
+      if (grant.kind !== 'granted') return grant.kind === 'refused' ? 0 : undefined
+      const cap = grant.maxConcurrentLeases
+      const key = `${cap} ${ownerOf(lease)}`
+      if (!known.has(key)) known.set(key, this.#heldByOthers(lease, cap))
+      const held = known.get(key)
+      return held === undefined ? undefined : Math.max(0, cap - held)
+    }
+  }
+
+  #grantOf(lease: ClusterLease) {
+    return leaseGrant(lease, (name) => this.#deps.caches.policies.get(lease.metadata.namespace, name))
+  }
+}

@@ -1,0 +1,110 @@
+/** Runs the binder when a change can give a queued lease a member, and reconciles the other queued leases a little later. */
+import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
+import { ConditionType, findCondition } from '../../api/v1alpha1/conditions.ts'
+import { ownerOf } from '../../core/access/owner.ts'
+import { isFree } from '../../core/lease/candidates.ts'
+import { isPending, phaseOf } from '../../core/lease/lease-state.ts'
+import { isQueued } from '../../core/lease/queue.ts'
+import type { Change } from '../../kube/cache/informer.ts'
+import type { Controller } from '../../kube/controller/controller.ts'
+import { objectKey } from '../../kube/object-key.ts'
+import type { ControllerDeps } from '../deps.ts'
+import { ACTIVE, type Binder, PENDING } from './binder.ts'
+
+/** The interval at which queued leases get their position and reason. It grows with the queue, to bound the cost. */
+const REFRESH_MS = { least: 100, perLease: 5, most: 5_000 }
+
+interface QueueState {
+  readonly binder: Binder
+  /** Requesters with a lease that waits because of their quota, which counts over all pools. */
+  readonly overQuota: Set<string>
+}
+
+/** Returns the functions that unsubscribe. */
+export function createQueueSources(
+  { caches, clock }: Pick<ControllerDeps, 'caches' | 'clock'>,
+  { binder, overQuota }: QueueState,
+  controller: Controller,
+): (() => void)[] {
+  /** Namespaces by pool name. */
+  const toAssign = new Map<string, string | undefined>()
+  const refreshes = new Map<string, () => void>()
+  let immediate: NodeJS.Immediate | undefined
+
+  const assignAll = (): void => {
+    immediate = undefined
+    for (const [pool, namespace] of toAssign) binder.assign(namespace, pool)
+    toAssign.clear()
+  }
+  const refreshLater = (pool: string): void => {
+    const { length } = refreshes.has(pool) ? [] : caches.leases.byIndex(PENDING, pool)
+    if (length === 0) return
+    const ms = Math.min(REFRESH_MS.most, Math.max(REFRESH_MS.least, length * REFRESH_MS.perLease))
+    const refresh = (): void => {
+      refreshes.delete(pool)
+      binder.invalidate(pool)
+      // The reconciles are spread over the interval, so that they do not delay bindings.
+      const waiting = caches.leases.byIndex(PENDING, pool).filter((lease) => !binder.assumedFor(lease))
+      for (const [at, lease] of waiting.entries()) controller.enqueueAfter(objectKey(lease), (at * ms) / waiting.length)
+    }
+    refreshes.set(pool, clock.setTimer(ms, refresh))
+  }
+  const wake = (namespace: string | undefined, pool: string): void => {
+    binder.invalidate(pool)
+    toAssign.set(pool, namespace)
+    immediate ??= setImmediate(assignAll)
+    refreshLater(pool)
+  }
+  const wakePoolOf = ({ metadata, spec }: ClusterLease): void => wake(metadata.namespace, spec.poolRef)
+
+  const leaseChanged = ({ type, object, old }: Change<ClusterLease>): void => {
+    if (type === 'DELETED' || !isPending(object)) binder.forget(object)
+    if (type === 'DELETED') freed(object)
+    else if (old === undefined) binder.invalidate(object.spec.poolRef)
+    else if (phaseOf(old) !== phaseOf(object) || isQueued(old) !== isQueued(object)) moved(object)
+  }
+  // A lease that got its member changes no assignment, only the reason why the others wait.
+  const moved = (lease: ClusterLease): void =>
+    phaseOf(lease) === 'Bound' ? refreshLater(lease.spec.poolRef) : freed(lease)
+  /** The lease has left the queue or ended. The member that it had chosen and its share of the quota may be free. */
+  const freed = (lease: ClusterLease): void => {
+    wakePoolOf(lease)
+    if (overQuota.delete(ownerOf(lease)))
+      caches.leases.byIndex(ACTIVE, ownerOf(lease)).filter(isPending).forEach(wakePoolOf)
+  }
+
+  binder.onAssumed = (lease) => controller.enqueueFirst(objectKey(lease))
+  binder.onWithdrawn = freed
+  return [
+    caches.leases.on(leaseChanged),
+    caches.instances.on(({ object, old }) => {
+      const pool = object.spec.poolRef?.name
+      if (pool !== undefined && isFree(object) && !(old && isFree(old))) wake(object.metadata.namespace, pool)
+    }),
+    caches.pools.on(({ type, object, old }) => {
+      if (type !== 'MODIFIED' || queueInputs(object) !== (old && queueInputs(old)))
+        wake(object.metadata.namespace, object.metadata.name)
+    }),
+    caches.policies.on(() => {
+      for (const lease of caches.leases.list().filter(isPending)) {
+        binder.invalidate(lease.spec.poolRef)
+        controller.enqueue(objectKey(lease))
+      }
+    }),
+    () => {
+      clearImmediate(immediate)
+      for (const cancel of refreshes.values()) cancel()
+    },
+  ]
+}
+
+/** Returns what the queue depends on. The counts of a pool are left out, because they change all the time. */
+function queueInputs({ metadata, status }: ClusterPool): string {
+  const { phase, creating = 0, currentSpecHash, nextAttemptAt, conditions } = status ?? {}
+  const findings = [ConditionType.CapacityBlocked, ConditionType.Stalled]
+    .map((type) => findCondition(conditions, type))
+    .map((condition) => [condition?.status, condition?.reason])
+  const notice = findCondition(conditions, ConditionType.Notice)?.message
+  return JSON.stringify([metadata.generation, phase, notice, creating > 0, currentSpecHash, nextAttemptAt, findings])
+}
