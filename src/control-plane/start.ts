@@ -1,8 +1,11 @@
 /** Puts a control plane together. */
+
 import { createAuthenticator } from './auth/authenticate.ts'
 import { bootstrap, NamespaceFurniture } from './bootstrap.ts'
 import { builtinResources, withPriorityClasses, withServiceAddresses } from './builtin/index.ts'
-import { startBackground } from './gc/background.ts'
+import { EventExpiry } from './gc/event-expiry.ts'
+import { GarbageCollector } from './gc/garbage-collector.ts'
+import { NamespaceCleaner } from './gc/namespace-cleaner.ts'
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 import { Rbac } from './rbac/rbac.ts'
 import type { Core } from './registry/core.ts'
@@ -118,5 +121,14 @@ function createCore(
     watches: new WatchHub(),
     now: () => Date.now(),
     onError,
+  }
+}
+
+/** Answers how to stop. */
+function startBackground(core: Core): () => void {
+  const parts = [new GarbageCollector(core), new NamespaceCleaner(core), new EventExpiry(core)]
+  for (const part of parts) part.start()
+  return () => {
+    for (const part of parts) part.stop()
   }
 }

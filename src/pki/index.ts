@@ -7,8 +7,8 @@ import type {
   ServingCertificateRequest,
 } from './certificates.ts'
 
-export type { ClientCertificateRequest, IssuedCertificate, Pki, PkiOptions } from './certificates.ts'
-export { type KubeconfigOptions, renderKubeconfig } from './kubeconfig.ts'
+export type { IssuedCertificate, Pki, PkiOptions } from './certificates.ts'
+export { renderKubeconfig } from './kubeconfig.ts'
 
 /** A new CA with a serving and an admin certificate. */
 export async function createPki(options: PkiOptions): Promise<Pki> {

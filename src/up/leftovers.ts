@@ -1,9 +1,8 @@
 /** Stops the host and member processes left by a crashed `kobe up`, and keeps their files. */
 import { basename } from 'node:path'
 import { createEmbeddedBackend } from '../backends/embedded/embedded-backend.ts'
-import { createLauncher } from '../backends/embedded/launcher.ts'
+import { createLauncher, memberNodeFlags } from '../backends/embedded/launcher.ts'
 import { stopMember } from '../backends/embedded/lifecycle/stop-all.ts'
-import { memberNodeFlags } from '../backends/embedded/node-flags.ts'
 import { UserError } from '../cli/user-error.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'

@@ -1,8 +1,11 @@
 /** The one screen that `kobe up` prints: what runs, where, and what to type next. */
 
-import { relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { delimiter, join, relative, resolve } from 'node:path'
 import { piece } from '../cli/live/line.ts'
 import type { Output } from '../cli/output.ts'
+import { quoted } from '../cli/show-lease.ts'
+import type { Variables } from '../config.ts'
 import type { Demo } from './up-options.ts'
 import { isSettled, type PoolSummary } from './wait-warm.ts'
 
@@ -71,4 +74,15 @@ function simulationRow(nodes: number | undefined): string[][] {
   if (nodes === undefined) return []
   const where = nodes === 1 ? 'node sim-1' : nodes === 0 ? 'no node yet' : `nodes sim-1 to sim-${nodes}`
   return [['simulation', where, 'on the host API: workloads run as objects only']]
+}
+
+/** What another terminal needs before `kobe` finds this program and this server. */
+export function shellSetup(env: Variables, cwd: string, stateDir: string): string[] {
+  const bin = env['PATH']?.split(delimiter).find((dir) => existsSync(join(dir, 'kobe')))
+  // npm puts node_modules/.bin on the PATH of `npm start` and `npx` only.
+  const isLocalInstall = bin?.endsWith(join('node_modules', '.bin')) === true
+  return [
+    ...(isLocalInstall ? [`export PATH=${quoted(bin)}:"$PATH"`] : []),
+    ...(stateDir === resolve(cwd, '.kobe') ? [] : [`export KOBE_STATE_DIR=${quoted(stateDir)}`]),
+  ]
 }

@@ -11,10 +11,9 @@ import type { StateDir } from '../operator/start/state-dir.ts'
 import { endOf } from '../operator/tls/authority/authority.ts'
 import { refreshTls } from '../operator/tls/tls-refresh.ts'
 import type { Storage } from './host.ts'
-import { printScreen } from './screen.ts'
+import { printScreen, shellSetup } from './screen.ts'
 import { ensureFirstPool, ensureLocalAdmin } from './seed.ts'
 import { type UpSettings, writeSettings } from './settings.ts'
-import { shellSetup } from './shell-setup.ts'
 import { EMBEDDED_VERSION, type UpContext } from './up-options.ts'
 import { type PoolSummary, waitWarm } from './wait-warm.ts'
 
@@ -45,7 +44,7 @@ export async function seedAndServe(up: UpContext, served: RunningServices): Prom
   const stopped = new AbortController()
   const refreshing = refreshTls(tls, operator, {
     ...up.tlsContext,
-    log: up.operatorLog.log,
+    log: up.log,
     signal: stopped.signal,
     hostEnds: host.caCert === '' ? {} : { host: endOf(host.caCert) },
     onCaChange: writeClientFile,

@@ -2,7 +2,7 @@
 
 import type { CommandContext } from '../cli/define-command.ts'
 import type { LogLevel } from '../config.ts'
-import type { OperatorLog } from '../operator/start/operator-log.ts'
+import type { Log } from '../kube/log.ts'
 import type { StateDir } from '../operator/start/state-dir.ts'
 import type { TlsContext } from '../operator/tls/authority/ensure-authority.ts'
 import type { ListenerOptions } from '../operator/tls/listener-tls.ts'
@@ -26,8 +26,7 @@ export interface UpOptions extends ListenerOptions {
   readonly syncImage?: string
 }
 
-const DEMOS = ['nodes'] as const
-export type Demo = (typeof DEMOS)[number]
+export type Demo = 'nodes'
 
 export const DEFAULT_HTTPS_PORT = 7443
 export const DEFAULT_HTTP_PORT = 7080
@@ -40,7 +39,7 @@ export interface UpContext {
   readonly dir: StateDir
   readonly tls: TlsSource
   readonly tlsContext: TlsContext
-  readonly operatorLog: OperatorLog
+  readonly log: Log
   /** Aborts when the disk first fills up. That ends a start, but not a server that already has users. */
   readonly diskFull: AbortSignal
   readonly startedAt: number

@@ -19,15 +19,20 @@ import {
   type MemberState,
   type MemberTarget,
 } from '../backend.ts'
-import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
 import { gitVersion } from './git-version.ts'
 import { ignoredSettings } from './ignored-settings.ts'
 import { inspect } from './inspect.ts'
-import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
+import {
+  createLauncher,
+  type Launcher,
+  type LaunchSpec,
+  type LaunchState,
+  memberNodeFlags,
+  renderAdminKubeconfig,
+} from './launcher.ts'
 import { createHealthProbe, type HealthProbe } from './lifecycle/health-probe.ts'
 import { lostMember } from './lifecycle/lost-member.ts'
 import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
-import { memberNodeFlags } from './node-flags.ts'
 import type { Isolation, Storage } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {

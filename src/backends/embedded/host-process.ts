@@ -6,11 +6,16 @@ import type { TokenRecord } from '../../control-plane/index.ts'
 import { isEndingSoon } from '../../core/certificates/plan-certificates.ts'
 import { type Clock, systemClock } from '../../kube/clock.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
-import { renderAdminKubeconfig } from './admin-kubeconfig.ts'
-import { createLauncher, type Launcher, type LaunchSpec, type LaunchState } from './launcher.ts'
+import {
+  createLauncher,
+  type Launcher,
+  type LaunchSpec,
+  type LaunchState,
+  memberNodeFlags,
+  renderAdminKubeconfig,
+} from './launcher.ts'
 import { createHealthProbe } from './lifecycle/health-probe.ts'
 import { makePki } from './lifecycle/member-control.ts'
-import { memberNodeFlags } from './node-flags.ts'
 import { openMemberFolder } from './records/member-folder.ts'
 import type { Storage } from './records/member-record.ts'
 

@@ -5,9 +5,11 @@
  * told through `subscribe`. All state is in the members' folders, so a launcher may be killed between any two writes: the
  * next call on that member, by this launcher or another, continues. Calls on one member run one after another.
  */
+
 import { readdir } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import type { Pki } from '../../control-plane/index.ts'
+import { renderKubeconfig } from '../../control-plane/index.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { createKeyedQueue } from '../../kube/controller/keyed-queue.ts'
 import type { Log } from '../../kube/log.ts'
@@ -179,3 +181,12 @@ export async function folderNames(path: string): Promise<string[]> {
     throw error
   }
 }
+
+/** The kubeconfig of a member's administrator, with its certificates inline. */
+export function renderAdminKubeconfig(name: string, { url, pki }: Credentials): string {
+  const { caCert, adminCert, adminKey } = pki
+  return renderKubeconfig({ name, server: url, caCert, clientCert: adminCert, clientKey: adminKey })
+}
+
+/** Flags of the Node processes that members run in. `bench/member.ts` measures what they bring. */
+export const memberNodeFlags: readonly string[] = ['--disable-warning=ExperimentalWarning']

@@ -4,9 +4,9 @@
  */
 
 import { ApiError, badRequest } from '../errors.ts'
-import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import { cloneJson, equalJson, isObject, type JsonObject } from '../schema/json.ts'
 import { type Steps, step } from '../turns.ts'
 import { Comparisons, effectsOf } from './change-owners.ts'

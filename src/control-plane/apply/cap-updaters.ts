@@ -1,6 +1,8 @@
 /** Bounds the list: the oldest writers are remembered together, as `ancient-changes`. */
+
 import { unionOf } from './field-set.ts'
-import { compareTexts, Manager, type ManagerId, type Managers, managerKey, secondsOf } from './managed-fields.ts'
+import { Manager, type ManagerId, type Managers, managerKey, secondsOf } from './managed-fields.ts'
+import { compareTexts } from './path-element.ts'
 
 /** How many entries of updates are kept apart. Appliers are not counted: they must find their entry again. */
 const MAX_UPDATERS = 10

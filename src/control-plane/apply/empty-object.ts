@@ -2,8 +2,9 @@
  * A kind's empty object, against which a create is diffed. A built-in kind always has its nested structures, so
  * creating a Deployment does not confer ownership of `spec`; a custom object has only the fields it contains.
  */
-import { apiVersionOf } from '../registry/api-version.ts'
+
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import { resolveSchema } from '../schema/resolve-schema.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'

@@ -3,8 +3,8 @@
  * fields are then applied server-side by the manager `kubectl`, what the annotation states is no one else's to defend.
  */
 
-import { apiVersionOf } from '../registry/api-version.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { canonicalJson, isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Steps } from '../turns.ts'

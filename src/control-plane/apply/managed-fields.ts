@@ -4,6 +4,7 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import { atOnce, type Steps } from '../turns.ts'
 import type { FieldSet } from './field-set.ts'
 import { type Origin, parseFieldsV1, toFieldsV1 } from './fields-v1.ts'
+import { compareTexts } from './path-element.ts'
 
 export type Operation = 'Apply' | 'Update'
 
@@ -136,11 +137,6 @@ function compareManagers(left: Manager, right: Manager): number {
 
 export function secondsOf(time: string | undefined): number {
   return time === undefined ? 0 : Math.floor(Date.parse(time) / 1000)
-}
-
-export function compareTexts(left: string, right: string): number {
-  if (left === right) return 0
-  return left < right ? -1 : 1
 }
 
 /** `managedFields: []`, or one empty entry: the client gives up all tracking. */

@@ -112,7 +112,7 @@ function compareValues(left: unknown, right: unknown): number {
   return typeof left === 'string' ? compareTexts(left, String(right)) : compareTexts(jsonOf(left), jsonOf(right))
 }
 
-function compareTexts(left: string, right: string): number {
+export function compareTexts(left: string, right: string): number {
   if (left === right) return 0
   return left < right ? -1 : 1
 }

@@ -3,9 +3,9 @@
  * lose their owners. A no-op write leaves ownership unchanged.
  */
 
-import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import { equalJson, type JsonObject } from '../schema/json.ts'
 import type { Steps } from '../turns.ts'
 import { capUpdaters } from './cap-updaters.ts'

@@ -35,7 +35,7 @@ export interface MapType {
 }
 
 /** Free of any schema and owned as a whole. */
-export const UNTYPED: ValueType = freeType(true, () => UNTYPED)
+const UNTYPED: ValueType = freeType(true, () => UNTYPED)
 
 /** Free of any schema: maps have an owner per field, lists as a whole. */
 const DEDUCED: ValueType = freeType(false, () => DEDUCED)

@@ -1,8 +1,8 @@
 /** The other versions of a kind, in which some of an object's managers may have written. */
 
-import { apiVersionOf } from '../registry/api-version.ts'
 import type { Registry } from '../registry/registry.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import type { JsonObject } from '../schema/json.ts'
 import type { FieldSet } from './field-set.ts'
 import { ignoredFields } from './ignored-fields.ts'

@@ -1,6 +1,6 @@
 /** Tells who sent a request: client certificate first, then bearer token. */
 
-import { createHash, timingSafeEqual } from 'node:crypto'
+import { hash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
 import { TLSSocket } from 'node:tls'
 import type { TokenRecord } from '../options.ts'
@@ -76,7 +76,7 @@ function findToken(known: readonly KnownToken[], token: string): UserInfo | unde
 }
 
 function digestOf(token: string): Buffer {
-  return createHash('sha256').update(token).digest()
+  return hash('sha256', token, 'buffer')
 }
 
 const certificateUsers = new WeakMap<TLSSocket, UserInfo | 'invalid'>()

@@ -1,5 +1,5 @@
 /** Which cluster IP and node ports a new Service gets: a place derived from its UID, then the next one that is free. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 
 /** What is in use already. Without knowledge of other Services nothing is: two may then get the same, if rarely. */
 export interface ServiceAddresses {
@@ -31,7 +31,7 @@ export function pickNodePort(seed: string, isTaken: (port: number) => boolean): 
 }
 
 function firstFree<T>(seed: string, size: number, at: (offset: number) => T, isTaken: (candidate: T) => boolean): T {
-  const start = createHash('sha256').update(seed).digest().readUInt32BE() % size
+  const start = hash('sha256', seed, 'buffer').readUInt32BE() % size
   for (let step = 0; step < size; step++) {
     const candidate = at((start + step) % size)
     if (!isTaken(candidate)) return candidate

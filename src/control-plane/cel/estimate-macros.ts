@@ -1,10 +1,9 @@
 /**
  * Worst-case cost of comprehensions and lazy operations: the cost of their expansion, for the maximum element count.
  */
-import type { CallEstimate, EntrySize, Estimate } from './estimate.ts'
+import type { CallEstimate, EntrySize, Estimate, Estimator, Local, Locals } from './estimate.ts'
 import { sizeOf } from './estimate.ts'
 import { uniteEntries } from './estimate-call.ts'
-import type { Estimator, Local, Locals } from './estimator.ts'
 import { INDICES, ITEMS, KEYS, VALUES } from './schema-size.ts'
 import { fixedSize, plus, product } from './size.ts'
 import type { Node } from './syntax.ts'

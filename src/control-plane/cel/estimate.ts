@@ -29,3 +29,17 @@ export interface CallEstimate {
   readonly size?: Size
   readonly entry?: EntrySize | undefined
 }
+
+/** A variable of a loop or of a lazy operation. */
+export interface Local {
+  readonly path: readonly string[]
+  readonly size?: Size | undefined
+  readonly entry?: EntrySize | undefined
+}
+
+export type Locals = ReadonlyMap<string, Local>
+
+export interface Estimator {
+  estimate(node: Node, locals: Locals): Estimate
+  typeOf(node: Node): CelType
+}

@@ -1,11 +1,10 @@
 /** One rule on one value: the finding, if any, as the real server words it. */
-import { duplicateError, forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
+import { childPath, duplicateError, forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
 import type { FieldError, Schema, ValidationRule } from '../schema/schema.ts'
 import { CelCostError, CelError } from './cel-error.ts'
 import { type CelValue, NONE, OptionalValue } from './cel-value.ts'
 import type { Expression } from './compile-expression.ts'
 import type { CostMeter } from './cost.ts'
-import { joinFieldPath } from './field-path.ts'
 import type { CompiledRule } from './schema-rules.ts'
 
 export interface Subject {
@@ -123,4 +122,15 @@ function findingOf({ reason }: ValidationRule, path: string, value: unknown, mes
 
 function isScalar(value: unknown): boolean {
   return typeof value !== 'object'
+}
+
+/** The `fieldPath` of a rule, `.a['b']`, as findings show it: `a.b`. */
+const SEGMENT = /\.([^.[\]]+)|\['((?:[^'\\]|\\.)*)'\]/g
+
+function joinFieldPath(parent: string, fieldPath: string): string {
+  let path = parent
+  for (const [, name, quoted = ''] of fieldPath.matchAll(SEGMENT)) {
+    path = childPath(path, name ?? quoted.replace(/\\(.)/g, '$1'))
+  }
+  return path
 }

@@ -1,13 +1,16 @@
 /** One request on a resource, and the answers to it. */
+
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Authenticator } from '../auth/authenticate.ts'
 import type { UserInfo } from '../auth/user.ts'
-import { badRequest, invalidOptions } from '../errors.ts'
+import { badRequest, damagedObject, invalidOptions, notFound } from '../errors.ts'
 import type { Rbac } from '../rbac/rbac.ts'
 import type { Core } from '../registry/core.ts'
 import { FieldFindings, type FieldValidation } from '../registry/field-findings.ts'
+import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { notSupportedError } from '../schema/field-error.ts'
+import { type Entry, keyOf } from '../store/entry.ts'
 import type { TokenService } from '../tokens/token-service.ts'
 import type { MediaChoice } from './negotiate.ts'
 
@@ -93,4 +96,15 @@ export function wholeNumber(query: URLSearchParams, name: string): number | unde
   if (text === null || text === '') return undefined
   if (!/^\d{1,15}$/.test(text)) throw badRequest(`${name}: Invalid value: "${text}": must be a whole number`)
   return Number(text)
+}
+
+/** @throws ApiError 404; 500 when it is damaged */
+export function currentEntry(request: ApiRequest): Entry {
+  const { core, definition, namespace, name = '' } = request
+  const resource = storageName(definition)
+  const key = keyOf(namespace, name)
+  const entry = core.store.get(resource, key)
+  if (entry !== undefined) return entry
+  const damaged = core.store.damaged.find(resource, key)
+  throw damaged === undefined ? notFound(definition, name) : damagedObject(definition, name, damaged.reason)
 }

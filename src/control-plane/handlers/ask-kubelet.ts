@@ -5,7 +5,7 @@
 import { badRequest, internalError, notFound } from '../errors.ts'
 import { isObject } from '../schema/json.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
-import { currentEntry } from './current-entry.ts'
+import { currentEntry } from './api-request.ts'
 
 /** @throws ApiError 404 (no such pod or node), 400 (on no node, or a simulated one), 500 (nothing answers there) */
 export async function askKubelet(request: ApiRequest): Promise<Answer> {

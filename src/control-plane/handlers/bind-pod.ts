@@ -6,8 +6,7 @@ import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { notSupportedError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
-import { type Answer, type ApiRequest, isDryRun, jsonAnswer } from './api-request.ts'
-import { currentEntry } from './current-entry.ts'
+import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from './api-request.ts'
 import { readObject } from './read-body.ts'
 
 export async function handleBinding(request: ApiRequest): Promise<Answer> {

@@ -1,8 +1,8 @@
 /** Writes objects and lists in the form that was asked for. */
 
 import { ApiError, badRequest } from '../errors.ts'
-import { apiVersionOf } from '../registry/api-version.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
 import type { Entry } from '../store/entry.ts'
 import { convertYaml } from '../yaml/convert-yaml.ts'

@@ -9,8 +9,7 @@ import type { Written } from '../registry/write-request.ts'
 import { forbiddenError } from '../schema/field-error.ts'
 import { isObject } from '../schema/json.ts'
 import { type Steps, step } from '../turns.ts'
-import { type Answer, type ApiRequest, findingsOf, isDryRun } from './api-request.ts'
-import { currentEntry } from './current-entry.ts'
+import { type Answer, type ApiRequest, currentEntry, findingsOf, isDryRun } from './api-request.ts'
 import { ownersOf } from './field-manager.ts'
 import { contentTypeOf, parseJson, readBody, SyntaxProblem } from './read-body.ts'
 import { type RunWrite, writeInTurns } from './write-in-turns.ts'
@@ -113,8 +112,7 @@ async function applierOf(type: string, patch: unknown, definition: ResourceDefin
     const apply = (document: object): unknown => applyMergePatch(document, patch)
     return Object.assign(apply, { shares: true as const })
   }
-  const { applyStrategicMergePatch } = await import('../patch/strategic-merge-patch.ts')
-  const { printMap } = await import('../patch/patch-text.ts')
+  const { applyStrategicMergePatch, printMap } = await import('../patch/strategic-merge-patch.ts')
   const apply = (document: object): unknown =>
     applyStrategicMergePatch(document, patch, definition.schema(), definition.resolve)
   return Object.assign(apply, { print: () => printMap(patch) })

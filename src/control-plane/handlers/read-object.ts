@@ -8,7 +8,7 @@ import { type ContinueToken, decodeContinue, encodeContinue } from '../store/con
 import { keyOf } from '../store/entry.ts'
 import { inTurns } from '../turns.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
-import { currentEntry } from './current-entry.ts'
+import { currentEntry } from './api-request.ts'
 import { answerList, answerObject } from './encode.ts'
 import { requireReached, revisionParameter } from './revision-parameter.ts'
 import { entryFilter, selectionOf } from './selection.ts'

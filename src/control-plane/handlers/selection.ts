@@ -3,8 +3,7 @@
 import { badRequest } from '../errors.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
 import { viewOf } from '../registry/view.ts'
-import { rounded } from '../schema/exact-integer.ts'
-import { type FieldRequirement, parseFieldSelector } from '../selectors/field-selector.ts'
+import { fieldSelectorMatches, fieldValue, parseFieldSelector } from '../selectors/field-selector.ts'
 import { parseLabelSelector } from '../selectors/label-selector.ts'
 import { SelectorError } from '../selectors/selector-error.ts'
 import type { Entry } from '../store/entry.ts'
@@ -19,9 +18,10 @@ export function selectionOf(definition: ResourceDefinition, query: URLSearchPara
   const fields = fieldText === '' ? [] : parsed(() => parseFieldSelector(fieldText))
   for (const { path } of fields) requireSelectable(definition, path)
   if (labels === undefined && fields.length === 0) return undefined
+  const read = (object: StoredObject, path: string): string =>
+    definition.selectableValue?.(path)?.(object) ?? fieldValue(object, path)
   return (object) =>
-    (labels === undefined || labels.matches(object.metadata.labels ?? {})) &&
-    fields.every((requirement) => meets(definition, object, requirement))
+    (labels === undefined || labels.matches(object.metadata.labels ?? {})) && fieldSelectorMatches(fields, object, read)
 }
 
 /** The filter throws for an entry that this version cannot show, so that a list fails before any of it is sent or deleted. */
@@ -32,7 +32,6 @@ export function entryFilter(definition: ResourceDefinition, matches: Matches | u
   }
 }
 
-/** Evaluated anew for each request: an object's name in a field selector narrows a watch like `get -w NAME`. */
 function parsed<T>(parse: () => T): T {
   try {
     return parse()
@@ -49,31 +48,4 @@ function requireSelectable(definition: ResourceDefinition, path: string): void {
   throw badRequest(
     plain ? `"${path}" is not a known field selector: only ${scope}` : `field label not supported: ${path}`,
   )
-}
-
-function meets(
-  { selectableValue }: ResourceDefinition,
-  object: StoredObject,
-  { path, equals, value }: FieldRequirement,
-): boolean {
-  const read = selectableValue?.(path)
-  const found = read === undefined ? fieldText(object, path) : read(object)
-  return (found === value) === equals
-}
-
-/** The field as text; an absent one is empty. */
-function fieldText(object: StoredObject, path: string): string {
-  const value = valueAt(object, path)
-  if (typeof value === 'string') return value
-  if (typeof rounded(value) === 'number' || typeof value === 'boolean') return String(value)
-  return ''
-}
-
-function valueAt(object: StoredObject, path: string): unknown {
-  let value: unknown = object
-  for (const name of path.split('.')) {
-    if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return undefined
-    value = (value as Record<string, unknown>)[name]
-  }
-  return value
 }

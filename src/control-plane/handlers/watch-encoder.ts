@@ -1,6 +1,7 @@
 /** Writes watch events as lines of JSON in the form that was asked for. */
-import { apiVersionOf } from '../registry/api-version.ts'
+
 import type { StoredObject } from '../registry/resource-definition.ts'
+import { apiVersionOf } from '../registry/resource-definition.ts'
 import type { Entry, StoreEventType } from '../store/entry.ts'
 import { Entry as StoreEntry } from '../store/entry.ts'
 import type { ApiRequest } from './api-request.ts'
@@ -11,7 +12,7 @@ export type WatchEventType = StoreEventType | 'BOOKMARK'
 /** One line, with its line feed. */
 export type WatchEncoder = (type: WatchEventType, view: Entry) => Buffer
 
-export const INITIAL_EVENTS_END = 'k8s.io/initial-events-end'
+const INITIAL_EVENTS_END = 'k8s.io/initial-events-end'
 
 export async function watchEncoder(request: ApiRequest): Promise<WatchEncoder> {
   const { media } = request

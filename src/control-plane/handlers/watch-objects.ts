@@ -10,8 +10,7 @@ import { type ApiRequest, isTrue, JSON_TYPE, wholeNumber } from './api-request.t
 import { type RevisionParameter, requireReached, revisionParameter } from './revision-parameter.ts'
 import { selectionOf } from './selection.ts'
 import { bookmarkEntry, errorLine, watchEncoder, withRevision } from './watch-encoder.ts'
-import { openWatchOutput } from './watch-output.ts'
-import { type Line, WatchStream } from './watch-stream.ts'
+import { type Line, openWatchOutput, WatchStream } from './watch-stream.ts'
 
 /** Without a wish a watch ends after 30 to 60 minutes, spread so that clients do not come back all at once. */
 const MIN_TIMEOUT_SECONDS = 1800

@@ -3,12 +3,14 @@
  * too far behind loses its watch, not the server its memory (it comes back with the last revision it saw).
  */
 
+import type { Writable } from 'node:stream'
 import type { Core } from '../registry/core.ts'
 import type { OpenWatch } from '../registry/watch-hub.ts'
+import { acceptWebSocket, isWebSocketRequest } from '../server/websocket.ts'
 import type { Entry } from '../store/entry.ts'
 import { startTurn } from '../turns.ts'
+import { type ApiRequest, JSON_TYPE } from './api-request.ts'
 import type { WatchEncoder, WatchEventType } from './watch-encoder.ts'
-import type { WatchOutput } from './watch-output.ts'
 
 export interface Line {
   readonly type: WatchEventType
@@ -165,4 +167,16 @@ export class WatchStream implements OpenWatch {
     this.#corked = false
     this.#options.response.uncork()
   }
+}
+
+/** Where the events of a watch are written: a chunked response, or a WebSocket with one message for each event. */
+export type WatchOutput = Writable & { readonly socket?: Writable | null }
+
+/** Undefined when the client is gone, or its handshake was refused. */
+export async function openWatchOutput({ http, response }: ApiRequest): Promise<WatchOutput | undefined> {
+  if (http.socket.destroyed) return undefined
+  if (isWebSocketRequest(http)) return await acceptWebSocket(http)
+  response.writeHead(200, { 'Content-Type': JSON_TYPE, 'Cache-Control': 'no-cache, private' })
+  response.flushHeaders()
+  return response
 }

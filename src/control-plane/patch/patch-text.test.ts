@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest'
-import { printMap } from './patch-text.ts'
+import { printMap } from './strategic-merge-patch.ts'
 
 const PATCH = { spec: { replicas: null, b: [1, 'two', { c: true }], a: {} }, metadata: { name: 'x' } }
 

@@ -2,7 +2,8 @@ import { readFileSync } from 'node:fs'
 import fc from 'fast-check'
 import { describe, expect, test } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
-import { decodeProtobuf, ProtobufError } from './decode.ts'
+import { decodeProtobuf } from './decode.ts'
+import { ProtobufError } from './wire.ts'
 
 interface Captured {
   command: string

@@ -13,8 +13,6 @@ import { type Field, messageFields } from './message-table.ts'
 import { specialMessages } from './special-messages.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, WireReader } from './wire.ts'
 
-export { ProtobufError } from './wire.ts'
-
 const MAGIC = Buffer.from('k8s\0')
 /** Real objects nest less than 20 messages, a CRD's schema some more. */
 const MAX_DEPTH = 100

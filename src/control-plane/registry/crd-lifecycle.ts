@@ -12,7 +12,7 @@ import type { Entry, StoreEvent } from '../store/entry.ts'
 import type { Steps } from '../turns.ts'
 import { type Core, formatTime } from './core.ts'
 import { CRD_CLEANUP, CRD_RESOURCE, type CrdCondition, setCrdCondition } from './crd-conditions.ts'
-import { type CrdModules, loadCrdModules } from './crd-modules.ts'
+import { type CrdModules, loadCrdModules } from './crd-strategy.ts'
 import { storageName } from './kind-traits.ts'
 import type { StoredObject } from './resource-definition.ts'
 

@@ -1,7 +1,6 @@
 /** Write-time behaviour of a CustomResourceDefinition beyond its schema. */
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
-import type { CrdModules } from './crd-modules.ts'
 import type { ResourceDefinition, StoredObject, Strategy } from './resource-definition.ts'
 
 /** The built-in definition of CRDs, completed. `modules` are loaded before any CRD is written. */
@@ -56,4 +55,18 @@ function keepStoredVersions(crd: StoredObject): void {
   const status = isObject(crd['status']) ? crd['status'] : {}
   const before = Array.isArray(status['storedVersions']) ? (status['storedVersions'] as string[]) : []
   crd['status'] = { ...status, storedVersions: [...new Set([...before, ...storageVersions(crd)])] }
+}
+
+/** The code that turns CRDs into definitions: loaded with the first CRD, not at every start. */
+export interface CrdModules {
+  readonly validateCrd: (crd: StoredObject, old?: StoredObject) => FieldError[]
+  readonly definitionsOfCrd: (crd: StoredObject) => ResourceDefinition[]
+}
+
+export async function loadCrdModules(): Promise<CrdModules> {
+  const [{ validateCrd }, { definitionsOfCrd }] = await Promise.all([
+    import('../crd/validate-crd.ts'),
+    import('../crd/definitions.ts'),
+  ])
+  return { validateCrd, definitionsOfCrd }
 }

@@ -9,11 +9,11 @@ import { pruneInSteps, RESOURCE_FIELDS } from '../schema/prune.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { validateInSteps } from '../schema/validate.ts'
 import { type Steps, step } from '../turns.ts'
-import { apiVersionOf } from './api-version.ts'
 import { decodeProblem } from './decode-problem.ts'
 import { type FieldFindings, MAX_FINDINGS } from './field-findings.ts'
 import { type DraftMeta, readMeta } from './object-meta.ts'
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
+import { apiVersionOf } from './resource-definition.ts'
 
 export interface Draft {
   readonly meta: DraftMeta

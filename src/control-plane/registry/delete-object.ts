@@ -2,7 +2,9 @@
  * Deletion. An object goes at once when nothing holds it; else it is marked with `deletionTimestamp` and goes with its
  * last finalizer, or, a pod on a node, when its kubelet deletes it with grace 0.
  */
+
 import { conflict, forbidden } from '../errors.ts'
+import { asObject } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
 import { formatTime, type WriteCore } from './core.ts'
 import { CRD_RESOURCE, terminateCrd } from './crd-conditions.ts'
@@ -176,8 +178,4 @@ function hasChanged(meta: StoredMeta, old: StoredMeta): boolean {
     meta.deletionGracePeriodSeconds !== old.deletionGracePeriodSeconds ||
     (meta.finalizers ?? []).join() !== (old.finalizers ?? []).join()
   )
-}
-
-function asObject(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
 }

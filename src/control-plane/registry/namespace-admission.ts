@@ -3,7 +3,7 @@ import { forbidden, notFound } from '../errors.ts'
 import type { WriteCore } from './core.ts'
 import type { ResourceDefinition } from './resource-definition.ts'
 
-export const NAMESPACES = { group: '', plural: 'namespaces' }
+const NAMESPACES = { group: '', plural: 'namespaces' }
 
 /** @throws ApiError 404 or 403 */
 export function admitToNamespace(

@@ -2,11 +2,10 @@
 
 import { ApiError, badRequest, conflict, invalid, MODIFIED, tooLarge } from '../errors.ts'
 import { invalidError } from '../schema/field-error.ts'
-import { canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
+import { asObject, canonicalJson, cloneJson, equalJson } from '../schema/json.ts'
 import type { Entry } from '../store/entry.ts'
 import { prepareText } from '../store/object-text.ts'
 import { type Steps, step } from '../turns.ts'
-import { apiVersionOf } from './api-version.ts'
 import type { WriteCore } from './core.ts'
 import { fillDefaults } from './create-object.ts'
 import { cannotBeHandled, type Draft, decodeObject } from './decode-object.ts'
@@ -14,6 +13,7 @@ import { isReadyToGo } from './delete-object.ts'
 import { keepTimes, sentOwners, setOwners } from './field-owners.ts'
 import { countsGenerations, needsRevisionOnUpdate, statusWriteKeepsMetadata, storageName } from './kind-traits.ts'
 import type { ResourceDefinition, StoredMeta, StoredObject } from './resource-definition.ts'
+import { apiVersionOf } from './resource-definition.ts'
 import { type UpdateTarget, validateChange } from './validate-change.ts'
 import { liveObject, markWritten, requireStorable, toStorageVersion, viewOf } from './view.ts'
 import { orderMeta, placeInNamespace, type WriteRequest, type Written } from './write-request.ts'
@@ -156,10 +156,6 @@ function fieldsFor(request: UpdateRequest, draft: Draft, old: StoredObject): Rec
 function finalizersOf(draft: Draft): unknown {
   const { finalizers } = asObject(draft.fields['spec'])
   return Array.isArray(finalizers) && finalizers.length > 0 ? finalizers : undefined
-}
-
-function asObject(value: unknown): Record<string, unknown> {
-  return typeof value === 'object' && value !== null ? (value as Record<string, unknown>) : {}
 }
 
 function withField(fields: Record<string, unknown>, name: string, value: unknown): Record<string, unknown> {

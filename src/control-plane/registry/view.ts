@@ -6,9 +6,9 @@ import { ApiError } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
 import { pruneUnknown } from '../schema/prune.ts'
 import { Entry } from '../store/entry.ts'
-import { apiVersionOf } from './api-version.ts'
 import { fromCoreEvent, isNewEvent, toCoreEvent } from './event-versions.ts'
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
+import { apiVersionOf } from './resource-definition.ts'
 
 interface View {
   readonly definition: ResourceDefinition

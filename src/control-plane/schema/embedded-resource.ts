@@ -1,58 +1,14 @@
 /** `x-kubernetes-embedded-resource`: the value must say its apiVersion and kind; metadata must be an object. */
-import { childPath, indexPath, invalidError, keyPath, requiredError } from './field-error.ts'
-import { isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
-import { referenceOf, resolveSchema } from './resolve-schema.ts'
-import type { FieldError, ResolveRef, Schema } from './schema.ts'
-import { anywhereIn } from './schema-search.ts'
+import { childPath, invalidError, requiredError } from './field-error.ts'
+import { isObject, type JsonObject, own } from './json.ts'
+import type { FieldError } from './schema.ts'
+import { checkWhere } from './schema-search.ts'
 
-interface Walk {
-  readonly resolve: ResolveRef
-  readonly errors: FieldError[]
-}
-
-interface Here {
-  readonly path: string
-  readonly depth: number
-}
-
-/** Findings about embedded resources anywhere below `value`. Built-in schemas have none and are not searched. */
-export function checkEmbeddedResources(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): FieldError[] {
-  if (resolveSchema(schema, resolve) !== schema) return []
-  const walk: Walk = { resolve, errors: [] }
-  checkAt(schema, value, walk, { path, depth: 0 })
-  return walk.errors
-}
-
-const mayEmbed = anywhereIn(
-  (schema) => schema['x-kubernetes-embedded-resource'] === true || referenceOf(schema) !== undefined,
+/** Returns the errors of the embedded resources anywhere in a value. */
+export const checkEmbeddedResources = checkWhere(
+  (schema) => schema['x-kubernetes-embedded-resource'] === true,
+  (_schema, value, path) => (Array.isArray(value) ? [] : checkResource(value as JsonObject, path)),
 )
-
-function checkAt(schema: Schema, value: unknown, walk: Walk, here: Here): void {
-  if (typeof value !== 'object' || value === null || here.depth > MAX_DEPTH || !mayEmbed(schema)) return
-  const resolved = resolveSchema(schema, walk.resolve)
-  if (Array.isArray(value)) checkItems(resolved.items, value, walk, here)
-  else checkFields(resolved, value as JsonObject, walk, here)
-}
-
-function checkItems(items: Schema | undefined, value: readonly unknown[], walk: Walk, here: Here): void {
-  if (items === undefined) return
-  for (const [index, item] of value.entries()) {
-    checkAt(items, item, walk, { path: indexPath(here.path, index), depth: here.depth + 1 })
-  }
-}
-
-function checkFields(schema: Schema, value: JsonObject, walk: Walk, here: Here): void {
-  if (schema['x-kubernetes-embedded-resource'] === true) walk.errors.push(...checkResource(value, here.path))
-  const rest = typeof schema.additionalProperties === 'object' ? schema.additionalProperties : undefined
-  if (schema.properties === undefined && rest === undefined) return
-  for (const key of Object.keys(value)) {
-    const property = own(schema.properties, key)
-    const field = property ?? rest
-    if (field === undefined) continue
-    const path = property === undefined ? keyPath(here.path, key) : childPath(here.path, key)
-    checkAt(field, value[key], walk, { path, depth: here.depth + 1 })
-  }
-}
 
 function checkResource(value: JsonObject, path: string): FieldError[] {
   const missing = ['apiVersion', 'kind']

@@ -56,7 +56,7 @@ export function keyPath(parent: string, key: string): string {
   return `${parent}[${key}]`
 }
 
-const ESCAPES: Readonly<Record<string, string>> = {
+export const ESCAPES: Readonly<Record<string, string>> = {
   '"': '\\"',
   '\\': '\\\\',
   '\u0007': '\\a',

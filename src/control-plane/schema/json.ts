@@ -13,6 +13,11 @@ export function isObject(value: unknown): value is JsonObject {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof ExactInteger)
 }
 
+/** Returns an empty object in place of any other value. */
+export function asObject(value: unknown): JsonObject {
+  return isObject(value) ? value : {}
+}
+
 /** The field of that name, never one inherited from `Object.prototype`. */
 export function own<T>(object: Readonly<Record<string, T>> | undefined, key: string): T | undefined {
   return object !== undefined && Object.hasOwn(object, key) ? object[key] : undefined

@@ -4,7 +4,7 @@ import { atOnce } from '../turns.ts'
 import { pruneInSteps, pruneUnknown } from './prune.ts'
 import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'
-import { validateValue } from './validate.ts'
+import { validateInSteps } from './validate.ts'
 
 const object = (properties: Record<string, Schema>, more: Schema = {}): Schema => ({
   type: 'object',
@@ -106,7 +106,7 @@ describe('pruneUnknown', () => {
       fc.property(spec, (generated) => {
         const value = JSON.parse(JSON.stringify({ spec: generated }))
         pruneUnknown(open, value, noReferences)
-        const messages = validateValue(closed, value, noReferences).map((error) => error.message)
+        const messages = atOnce(validateInSteps(closed, value, noReferences)).map((error) => error.message)
         expect(messages.filter((message) => message.includes('forbidden property'))).toEqual([])
         expect(pruneUnknown(open, value, noReferences)).toEqual([])
       }),

@@ -1,16 +1,19 @@
 import { describe, expect, it } from 'vitest'
+import { atOnce } from '../turns.ts'
 import { MAX_DEPTH } from './json.ts'
 import { noReferences } from './resolve-schema.ts'
 import type { Schema } from './schema.ts'
-import { validateValue } from './validate.ts'
+import { validateInSteps } from './validate.ts'
 
 /** Findings about `spec.x`, as `field: message`. The texts were compared with those of a real API server. */
 const findings = (schema: Schema, x: unknown): string[] => {
   const root: Schema = { type: 'object', properties: { spec: { type: 'object', properties: { x: schema } } } }
-  return validateValue(root, { spec: { x } }, noReferences).map(({ field, message }) => `${field}: ${message}`)
+  return atOnce(validateInSteps(root, { spec: { x } }, noReferences)).map(
+    ({ field, message }) => `${field}: ${message}`,
+  )
 }
 
-describe('validateValue: types', () => {
+describe('validation of types', () => {
   it.each<[Schema, unknown, string[]]>([
     [{ type: 'string' }, 'a', []],
     [{ type: 'string' }, 1, ['spec.x: Invalid value: "integer": spec.x in body must be of type string: "integer"']],
@@ -45,7 +48,7 @@ describe('validateValue: types', () => {
   })
 })
 
-describe('validateValue: strings and numbers', () => {
+describe('validation of strings and numbers', () => {
   it.each<[Schema, unknown, string[]]>([
     [
       { type: 'string', minLength: 3 },
@@ -108,7 +111,7 @@ describe('validateValue: strings and numbers', () => {
   })
 })
 
-describe('validateValue: objects and lists', () => {
+describe('validation of objects and lists', () => {
   it.each<[Schema, unknown, string[]]>([
     [{ type: 'object', required: ['a', 'b'] }, { a: 1 }, ['spec.x.b: Required value']],
     [
@@ -181,7 +184,7 @@ describe('validateValue: objects and lists', () => {
   })
 })
 
-describe('validateValue: junctors', () => {
+describe('validation of junctors', () => {
   const [a, b]: Schema[] = [{ required: ['a'] }, { required: ['b'] }] as [Schema, Schema]
   it.each<[string, Schema, unknown, string[]]>([
     ['anyOf holds with one branch', { anyOf: [a!, b!] }, { b: 1 }, []],
@@ -232,10 +235,10 @@ describe('validateValue: junctors', () => {
   })
 })
 
-describe('validateValue: references', () => {
+describe('validation of references', () => {
   it('follows them, also to themselves', () => {
     const node: Schema = { type: 'object', properties: { next: { $ref: 'Node' }, n: { type: 'integer' } } }
-    const errors = validateValue({ $ref: 'Node' }, { next: { next: { n: 'x' } } }, () => node)
+    const errors = atOnce(validateInSteps({ $ref: 'Node' }, { next: { next: { n: 'x' } } }, () => node))
     expect(errors.map((error) => error.field)).toEqual(['next.next.n'])
   })
 })

@@ -4,7 +4,7 @@
  * uniqueness of sets and maps. CEL rules are evaluated elsewhere.
  */
 
-import { atOnce, type Steps, step } from '../turns.ts'
+import { type Steps, step } from '../turns.ts'
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from './correlate.ts'
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { rounded } from './exact-integer.ts'
@@ -25,18 +25,16 @@ import { checkNumber, checkString } from './validate-scalar.ts'
 import { checkType } from './validate-type.ts'
 import { ValidationResult } from './validation-result.ts'
 
-/** Every finding about `value`, a whole resource (or a part of one whose path is `path`). Empty: valid. */
-export function validateValue(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): FieldError[] {
-  return atOnce(validateInSteps(schema, value, resolve, path))
-}
-
+/** Returns every error in `value`, a whole resource or the part of one at `path`. */
 export function* validateInSteps(schema: Schema, value: unknown, resolve: ResolveRef, path = ''): Steps<FieldError[]> {
   if (yield* step(isDeeperThan(value, MAX_DEPTH)))
     return [forbiddenError(path, `must not be nested deeper than ${MAX_DEPTH} levels`)]
   const { errors } = yield* step(validateNode(schema, value, { resolve, depth: 0 }, path))
+  // A reference is the schema of a built-in kind, and those have no embedded resources.
+  const mayEmbed = resolveSchema(schema, resolve) === schema
   return [
     ...errors,
-    ...(yield* step(checkEmbeddedResources(schema, value, resolve, path))),
+    ...(mayEmbed ? yield* step(checkEmbeddedResources(schema, value, resolve, path)) : []),
     ...(yield* step(checkListTypes(schema, value, resolve, path))),
   ]
 }

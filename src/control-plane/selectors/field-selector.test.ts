@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { escapeFieldValue, fieldSelectorMatches, fieldValue, parseFieldSelector } from './field-selector.ts'
+import { fieldSelectorMatches, fieldValue, parseFieldSelector } from './field-selector.ts'
 import { SelectorError } from './selector-error.ts'
 
 describe('parseFieldSelector', () => {
@@ -35,7 +35,9 @@ describe('parseFieldSelector', () => {
   it('reads back any escaped value', () => {
     fc.assert(
       fc.property(fc.string(), (value) => {
-        expect(parseFieldSelector(`a=${escapeFieldValue(value)}`)).toEqual([{ path: 'a', equals: true, value }])
+        expect(parseFieldSelector(`a=${value.replace(/[\\,=]/g, '\\$&')}`)).toEqual([
+          { path: 'a', equals: true, value },
+        ])
       }),
       { numRuns: 100, seed: 7 },
     )

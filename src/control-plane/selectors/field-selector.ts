@@ -2,6 +2,7 @@
  * Field selectors: `metadata.name=a,spec.nodeName!=b`. In values `\,`, `\=` and `\\` stand for the character itself.
  * Which paths a kind supports is the caller's business. [doc: Field Selectors]
  */
+import { rounded } from '../schema/exact-integer.ts'
 import { SelectorError } from './selector-error.ts'
 
 export interface FieldRequirement {
@@ -57,11 +58,6 @@ function unescapeValue(text: string): string {
   })
 }
 
-/** A value as it must be written in a field selector. */
-export function escapeFieldValue(value: string): string {
-  return value.replace(/[\\,=]/g, (char) => `\\${char}`)
-}
-
 /** The field at a dotted path, as selectors see it: scalars as text, everything else (also an absent field) as ''. */
 export function fieldValue(object: unknown, path: string): string {
   let value: unknown = object
@@ -69,10 +65,16 @@ export function fieldValue(object: unknown, path: string): string {
     if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name)) return ''
     value = (value as Record<string, unknown>)[name]
   }
-  return typeof value === 'string' || typeof value === 'number' || typeof value === 'boolean' ? String(value) : ''
+  return typeof value === 'string' || typeof rounded(value) === 'number' || typeof value === 'boolean'
+    ? String(value)
+    : ''
 }
 
-/** Whether an object meets every requirement. */
-export function fieldSelectorMatches(requirements: readonly FieldRequirement[], object: unknown): boolean {
-  return requirements.every(({ path, equals, value }) => (fieldValue(object, path) === value) === equals)
+/** Whether an object meets every requirement. `read` returns the text of a field. */
+export function fieldSelectorMatches<T>(
+  requirements: readonly FieldRequirement[],
+  object: T,
+  read: (object: T, path: string) => string = fieldValue,
+): boolean {
+  return requirements.every(({ path, equals, value }) => (read(object, path) === value) === equals)
 }

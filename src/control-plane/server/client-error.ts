@@ -2,7 +2,6 @@
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ApiError } from '../errors.ts'
-import { nodeHttp } from './node-http.ts'
 
 /** What Go's server takes of a URL; headers have as much room again. All of it is held until the request begins. */
 const MAX_URL_BYTES = 1 << 20
@@ -39,3 +38,9 @@ function render(error: ApiError): string {
   ]
   return `${head.join('\r\n')}\r\n\r\n${body}`
 }
+
+/**
+ * Not imported: an `import` reads every export of `node:http`, and its lazy `WebSocket` getter then loads all of undici into
+ * each server process. Import only types from there.
+ */
+export const nodeHttp = process.getBuiltinModule('node:http')

@@ -6,9 +6,8 @@ import { createServer, type Server } from 'node:https'
 import type { AddressInfo, Socket } from 'node:net'
 import { setTimeout } from 'node:timers/promises'
 import { readThroughStream } from '../../base/read-through-stream.ts'
-import { answerClientErrors, MAX_HEAD_BYTES } from './client-error.ts'
+import { answerClientErrors, MAX_HEAD_BYTES, nodeHttp } from './client-error.ts'
 import type { Dispatch } from './dispatch.ts'
-import { nodeHttp } from './node-http.ts'
 import { isWebSocketRequest } from './websocket.ts'
 
 interface HttpsOptions {

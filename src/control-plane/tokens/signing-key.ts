@@ -1,12 +1,5 @@
 /** The ServiceAccount token signing key: supplied at startup, or generated and stored by the server. */
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  generateKeyPairSync,
-  type KeyObject,
-  randomUUID,
-} from 'node:crypto'
+import { createPrivateKey, createPublicKey, generateKeyPairSync, hash, type KeyObject, randomUUID } from 'node:crypto'
 import { formatTime, type WriteCore } from '../registry/core.ts'
 
 export interface SigningKey {
@@ -48,7 +41,7 @@ function readKey(pem: string): SigningKey {
   const privateKey = createPrivateKey(pem)
   const publicKey = createPublicKey(privateKey)
   const der = publicKey.export({ type: 'spki', format: 'der' })
-  const id = createHash('sha256').update(der).digest('base64url')
+  const id = hash('sha256', der, 'base64url')
   return { algorithm: algorithmOf(privateKey), id, privateKey, publicKey }
 }
 

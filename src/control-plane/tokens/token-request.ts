@@ -1,8 +1,7 @@
 /** `POST serviceaccounts/NAME/token` `[k8s registry/core/serviceaccount/storage/token]`. */
 import { randomUUID } from 'node:crypto'
 import { badRequest, conflict, invalid, notFound } from '../errors.ts'
-import { type Answer, type ApiRequest, isDryRun, jsonAnswer } from '../handlers/api-request.ts'
-import { currentEntry } from '../handlers/current-entry.ts'
+import { type Answer, type ApiRequest, currentEntry, isDryRun, jsonAnswer } from '../handlers/api-request.ts'
 import { readObject } from '../handlers/read-body.ts'
 import { formatTime } from '../registry/core.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
-import { renderAdminKubeconfig } from '../../../src/backends/embedded/admin-kubeconfig.ts'
+import { renderAdminKubeconfig } from '../../../src/backends/embedded/launcher.ts'
 import { startTestServer } from '../../integration/control-plane/harness.ts'
 import { createTestKobe, ON_REAL_HOST, type TestKobe } from '../../support/kobe.ts'
 import { needs } from '../../support/needs.ts'

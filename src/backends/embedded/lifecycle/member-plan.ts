@@ -12,6 +12,7 @@
  * 6. not running                 -> started when the backoff is over
  */
 
+import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 
@@ -47,13 +48,11 @@ const lastingCodes: ReadonlySet<FailureCode> = new Set(['StorageCorrupt', 'Stora
 /** Somebody else is in the way, and may go. */
 const passingCodes: ReadonlySet<FailureCode> = new Set(['PortTaken', 'NoSpace', 'StorageLocked'])
 const maxCrashesBeforeReady = 5
-const firstBackoffMs = 500
 const maxBackoffMs = 30_000
 
 /** The first restart is at once: people hold kubeconfigs of this member. */
 export function restartDelayMs(crashes: number): number {
-  if (crashes <= 1) return 0
-  return Math.min(firstBackoffMs * 2 ** (crashes - 2), maxBackoffMs)
+  return backoffMs(crashes - 1, { baseMs: 500, maxMs: maxBackoffMs })
 }
 
 export function planMember(record: MemberRecord, observed: MemberObservation, now: number): MemberStep {

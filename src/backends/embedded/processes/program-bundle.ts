@@ -3,7 +3,7 @@
  * and holds all of its code in memory, so source changes cannot affect a running member. It is used only while its sources
  * are unchanged; otherwise the sources are run directly.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
@@ -28,7 +28,7 @@ export const manifestFile = (program: Program): string => `${program}.json`
 
 /** Where the bundles of the checkout at `root` are. Checkouts that share their packages do not share them. */
 export function bundleFolder(root: string): string {
-  const checkout = createHash('sha256').update(root).digest('hex').slice(0, 16)
+  const checkout = hash('sha256', root, 'hex').slice(0, 16)
   return join(root, 'node_modules', '.cache', `kobe-bundle-${checkout}`)
 }
 

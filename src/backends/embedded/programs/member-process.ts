@@ -4,9 +4,9 @@
  * It outlives the program that started it. It ends by itself when its folder is gone or asks for another launch, and ends
  * cleanly on SIGTERM. Exit codes: 0 told to end, 1 could not start, 2 wrong use.
  */
-import { keepLogBounded } from './bounded-log.ts'
+
 import { SupersededError, startMemberServer } from './member-server.ts'
-import { announceReady, logError, logLine, ownIdentity } from './own-process.ts'
+import { announceReady, keepLogBounded, logError, logLine, ownIdentity } from './own-process.ts'
 
 /** A member whose folder is removed by hand lives at most this much longer. */
 const checkEveryMs = 2000

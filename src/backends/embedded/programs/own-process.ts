@@ -1,6 +1,9 @@
 /** The information a member's process reports about itself. */
-import { closeSync, writeSync } from 'node:fs'
+
+import { closeSync, copyFileSync, ftruncateSync, statSync, writeSync } from 'node:fs'
+import { join } from 'node:path'
 import { identify, type ProcessIdentity } from '../processes/process-identity.ts'
+import { memberFile } from '../records/member-record.ts'
 import { sourceStack } from './source-stack.ts'
 
 /** The parent holds the other end of this descriptor, if it still lives. */
@@ -32,4 +35,17 @@ export function logLine(text: string): void {
 export function logError(error: unknown, context: string): void {
   const stack = error instanceof Error ? error.stack : undefined
   logLine(`${context}: ${stack === undefined ? error : sourceStack(stack, import.meta.filename)}`)
+}
+
+/** A member holds at most twice this, with the previous log. */
+const maxLogBytes = 1024 * 1024
+const stdout = 1
+
+/** The descriptor was opened for appending, so the next line goes to the new end. A line written meanwhile may be lost. */
+export function keepLogBounded(folder: string): void {
+  const path = join(folder, memberFile.log)
+  const size = statSync(path, { throwIfNoEntry: false })?.size ?? 0
+  if (size <= maxLogBytes) return
+  copyFileSync(path, join(folder, memberFile.previousLog))
+  ftruncateSync(stdout)
 }

@@ -9,11 +9,10 @@ import { once } from 'node:events'
 import { readFileSync, rmdirSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { memberFile } from '../records/member-record.ts'
-import { hostFile, parseHostRecord } from '../records/shared-record.ts'
 import { createHostedMembers } from '../shared/hosted-members.ts'
 import { createControlServer } from '../shared/shared-control-server.ts'
-import { keepLogBounded } from './bounded-log.ts'
-import { announceReady, logError, logLine, ownIdentity } from './own-process.ts'
+import { hostFile, parseHostRecord } from '../shared/shared-protocol.ts'
+import { announceReady, keepLogBounded, logError, logLine, ownIdentity } from './own-process.ts'
 
 const checkEveryMs = 2000
 const emptyForMs = 30_000

@@ -37,7 +37,7 @@ const primarySqliteCode = 0xff
 
 export function describeStartFailure(error: unknown, record: MemberRecord, folder: string): StartFailure {
   const code = failureCode(error)
-  return { code, message: messageOf(code, record, folder) ?? textOf(error) }
+  return { code, message: messageOf(code, record, folder) ?? errorMessage(error) }
 }
 
 /** The first cause that says what it is. */
@@ -78,8 +78,4 @@ function messageOf(code: FailureCode, record: MemberRecord, folder: string): str
 function portTaken({ host, port, everReady }: MemberRecord): string {
   const advice = everReady ? 'end that program: kubeconfigs name this port' : 'end that program, or choose another port'
   return `port ${port} of ${host} is taken by another program; ${advice}`
-}
-
-function textOf(error: unknown): string {
-  return errorMessage(error)
 }

@@ -1,5 +1,5 @@
 /** The launcher's hold on the process that hosts shared members: at most one, found again after a restart of ours. */
-import { createHash, randomBytes } from 'node:crypto'
+import { hash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, rm } from 'node:fs/promises'
 import { connect } from 'node:net'
@@ -11,7 +11,7 @@ import { createKeyedQueue } from '../../../kube/controller/keyed-queue.ts'
 import type { DetachedProcesses } from '../processes/detached-process.ts'
 import { findByArgument, isAlive, type ProcessIdentity } from '../processes/process-identity.ts'
 import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
-import { type HostRecord, hostFile, parseHostRecord } from '../records/shared-record.ts'
+import { type HostRecord, hostFile, parseHostRecord } from './shared-protocol.ts'
 
 export interface HostProcess {
   /** The living host; starts one when there is none. */
@@ -107,7 +107,7 @@ async function removeSocket(socket: string, sharedDir: string): Promise<void> {
 async function socketPath(sharedDir: string): Promise<string> {
   const beside = join(sharedDir, 'control.sock')
   if (Buffer.byteLength(beside) <= maxSocketPathBytes) return beside
-  const digest = createHash('sha256').update(sharedDir).digest('hex').slice(0, 16)
+  const digest = hash('sha256', sharedDir, 'hex').slice(0, 16)
   const folder = join(tmpdir(), `kobe-${digest}`)
   await mkdir(folder, { recursive: true, mode: 0o700 })
   return join(folder, 'control.sock')

@@ -115,3 +115,13 @@ function validateRoleRefUpdate(binding: StoredObject, old: StoredObject): FieldE
   const shown = { APIGroup: ref['apiGroup'], Kind: ref['kind'], Name: ref['name'] }
   return [invalidError('roleRef', shown, 'cannot change roleRef')]
 }
+
+/** Certificate signing requests [k8s certificates/v1]. */
+export const signingRequestStrategy: Strategy = {
+  validate(object) {
+    const request = Buffer.from(textAt(object, 'spec.request'), 'base64').toString('latin1')
+    if (request.includes('-----BEGIN CERTIFICATE REQUEST-----')) return []
+    const shown = at(object, 'spec.request') ?? null
+    return [invalidError('spec.request', shown, 'PEM block type must be CERTIFICATE REQUEST')]
+  },
+}

@@ -1,10 +1,12 @@
 /** Checks that several kinds share; each answers findings worded as the real server words them. */
+
 import { forbiddenError, invalidError, notSupportedError, requiredError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
 import type { FieldError } from '../../schema/schema.ts'
 import { labelKeyProblems, labelValueProblems } from '../../selectors/label-syntax.ts'
 import { labelSelectorMatches, type ObjectLabelSelector } from '../../selectors/match-label-selector.ts'
 import { at, fieldsAt, isFields, listAt, textAt } from '../fields.ts'
+import type { Field } from '../validation/field.ts'
 
 export const IMMUTABLE = 'field is immutable'
 
@@ -108,4 +110,15 @@ export function isEmptySelector(selector: unknown): boolean {
 export function selectorMatches(selector: unknown, podLabels: unknown): boolean {
   const wanted = isFields(selector) ? (selector as ObjectLabelSelector) : undefined
   return labelSelectorMatches(wanted, isFields(podLabels) ? (podLabels as Record<string, string>) : undefined)
+}
+
+/** Left out when they are zero. */
+const REPLICA_COUNTS = ['updatedReplicas', 'readyReplicas', 'availableReplicas']
+
+export function validateCounters(object: Field): void {
+  const status = object.get('status')
+  for (const field of status.present(...status.keys())) if (typeof field.value === 'number') field.atLeast(0)
+  const parts = REPLICA_COUNTS.map((name) => status.get(name))
+  for (const part of parts)
+    part.with(part.value ?? 0).atMost(status.get('replicas').number || 0, 'cannot be greater than status.replicas')
 }

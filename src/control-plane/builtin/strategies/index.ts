@@ -2,7 +2,13 @@
 import type { Strategy } from '../../registry/resource-definition.ts'
 import { NO_CLASSES } from '../priority-classes.ts'
 import { NOTHING_TAKEN } from '../service-addresses.ts'
-import { clusterRoleBindingStrategy, clusterRoleStrategy, roleBindingStrategy, roleStrategy } from './access.ts'
+import {
+  clusterRoleBindingStrategy,
+  clusterRoleStrategy,
+  roleBindingStrategy,
+  roleStrategy,
+  signingRequestStrategy,
+} from './access.ts'
 import {
   admissionBindingStrategy,
   admissionPolicyStrategy,
@@ -10,7 +16,6 @@ import {
   validatingWebhookStrategy,
 } from './admission.ts'
 import { autoscalerStrategy } from './autoscaling.ts'
-import { signingRequestStrategy } from './certificates.ts'
 import { configMapStrategy, namespaceStrategy, nodeStrategy, secretStrategy } from './configuration.ts'
 import { flowSchemaStrategy, priorityLevelStrategy } from './flow-control.ts'
 import { cronJobStrategy, jobStrategy } from './jobs.ts'

@@ -9,8 +9,7 @@ import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, se
 import { errorsOf } from '../validation/field.ts'
 import { validateJobPolicies } from '../validation/job-policies.ts'
 import { validatePodTemplate } from '../validation/pod-spec.ts'
-import { validateCounters } from '../validation/status.ts'
-import { IMMUTABLE, labelSelector, notNegative, oneOf, selectorMatches, unchanged } from './checks.ts'
+import { IMMUTABLE, labelSelector, notNegative, oneOf, selectorMatches, unchanged, validateCounters } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 
 /** Labels by which a Job finds its pods; the short ones are what older programs look for. */

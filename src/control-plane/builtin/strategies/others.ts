@@ -16,7 +16,6 @@ import {
 } from '../validation/networking.ts'
 import { validatePodTemplate } from '../validation/pod-spec.ts'
 import { validateLimitRange } from '../validation/resources.ts'
-import { validateCounters } from '../validation/status.ts'
 import {
   validateClaimSpec,
   validateCsiDriver,
@@ -24,7 +23,7 @@ import {
   validateStorageClass,
 } from '../validation/storage.ts'
 import { dnsLabel } from '../validation/syntax.ts'
-import { intOrPercent, labelSelector, notNegative, oneOf, unchanged } from './checks.ts'
+import { intOrPercent, labelSelector, notNegative, oneOf, unchanged, validateCounters } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 
 export const podDisruptionBudgetStrategy: Strategy = {

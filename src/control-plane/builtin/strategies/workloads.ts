@@ -7,7 +7,6 @@ import type { FieldError } from '../../schema/schema.ts'
 import { at, ensureFields, type Fields, fieldsAt, isFields, listAt, numberAt, setDefault, textAt } from '../fields.ts'
 import { errorsOf, type Field } from '../validation/field.ts'
 import { validatePodTemplate } from '../validation/pod-spec.ts'
-import { validateCounters } from '../validation/status.ts'
 import { validateClaimSpec } from '../validation/storage.ts'
 import { dnsLabel } from '../validation/syntax.ts'
 import {
@@ -19,6 +18,7 @@ import {
   oneOf,
   selectorMatches,
   unchanged,
+  validateCounters,
 } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 

@@ -3,6 +3,7 @@ import { CelError } from '../cel-error.ts'
 import {
   type CelValue,
   Duration,
+  formatDouble,
   type ListValue,
   MapValue,
   type ObjectValue,
@@ -15,7 +16,6 @@ import {
   type Uint,
 } from '../cel-value.ts'
 import { formatDuration, formatTimestamp, parseDuration, parseTimestamp } from '../time-text.ts'
-import { formatDouble } from './double-text.ts'
 import type { FunctionTable } from './overload.ts'
 
 const same = (value: CelValue): CelValue => value

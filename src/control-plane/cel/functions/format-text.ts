@@ -1,8 +1,7 @@
 /** `"%s is %d".format([...])`. [cel-go strings.format] */
 import { CelError } from '../cel-error.ts'
-import { type CelValue, Duration, ListValue, MapValue, Timestamp, TypeName, Uint } from '../cel-value.ts'
+import { type CelValue, Duration, formatDouble, ListValue, MapValue, Timestamp, TypeName, Uint } from '../cel-value.ts'
 import { formatDuration, formatTimestamp } from '../time-text.ts'
-import { formatDouble } from './double-text.ts'
 
 const CLAUSE = /%(?:%|(?:\.(\d+))?([a-zA-Z]))?/g
 

@@ -1,4 +1,5 @@
 /** Text. Positions count code points; letters change case within ASCII only. [k8s: CEL strings extension] */
+import { ESCAPES } from '../../schema/field-error.ts'
 import { CelError } from '../cel-error.ts'
 import { ListValue } from '../cel-value.ts'
 import { formatText } from './format-text.ts'
@@ -109,21 +110,9 @@ function join(list: ListValue, by: string): string {
   return list.items.join(by)
 }
 
-const QUOTED: Readonly<Record<string, string>> = {
-  '\u0007': '\\a',
-  '\b': '\\b',
-  '\f': '\\f',
-  '\n': '\\n',
-  '\r': '\\r',
-  '\t': '\\t',
-  '\v': '\\v',
-  '\\': '\\\\',
-  '"': '\\"',
-}
-
 function quote(text: string): string {
   return `"${points(text)
-    .map((char) => QUOTED[char] ?? char)
+    .map((char) => ESCAPES[char] ?? char)
     .join('')}"`
 }
 
