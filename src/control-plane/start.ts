@@ -124,7 +124,7 @@ function createCore(
   }
 }
 
-/** Answers how to stop. */
+/** Returns a function that stops it. */
 function startBackground(core: Core): () => void {
   const parts = [new GarbageCollector(core), new NamespaceCleaner(core), new EventExpiry(core)]
   for (const part of parts) part.start()

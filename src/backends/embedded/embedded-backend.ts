@@ -36,15 +36,15 @@ import { type StopReport, stopAllMembers } from './lifecycle/stop-all.ts'
 import type { Isolation, Storage } from './records/member-record.ts'
 
 interface EmbeddedBackendOptions {
-  /** Members are in `<stateDir>/members/<instance>/`, the process of the shared ones in `<stateDir>/shared/`. */
+  /** Members are stored in `<stateDir>/members/<instance>/`, and the shared process in `<stateDir>/shared/`. */
   readonly stateDir: string
   /** Address that members listen on. Default `127.0.0.1`. */
   readonly host?: string
-  /** Default 500. More are `Unschedulable`. */
+  /** Defaults to 500. Further members are `Unschedulable`. */
   readonly maxMembers?: number
-  /** Part of the spec hash: another build of the members rolls the pools. Default: none. */
+  /** Part of the spec hash, so a new build rolls the pools. */
   readonly buildVersion?: string
-  /** Node program of the members. Default: the one that runs us. */
+  /** The Node.js executable for members. Defaults to the current one. */
   readonly nodePath?: string
   /** Where members keep compiled code. Default `<stateDir>/compile-cache`. */
   readonly compileCacheDir?: string
@@ -57,13 +57,13 @@ interface EmbeddedBackendOptions {
 export interface EmbeddedBackend extends Backend {
   /** All members in the state folder, regardless of creator. One without a ClusterInstance is an orphan. */
   members(): Promise<{ readonly name: string; readonly uid: string }[]>
-  /** Ends every member and keeps its data: the next `ensure` starts it again where it was. */
+  /** Stops every member and keeps its data, so the next `ensure` resumes it. */
   stopAll(): Promise<StopReport>
   /** Removes an orphan: as `destroy`, without a ClusterInstance. */
   destroyMember(member: { readonly name: string; readonly uid: string }): ReturnType<Backend['destroy']>
 }
 
-/** A start is half a second of one core; more at once than cores makes all of them late. */
+/** A start is CPU-bound, so starting more members than there are cores delays all of them. */
 const startsPerCore = 2
 const maxConcurrentSharedCreates = 16
 
@@ -166,7 +166,7 @@ function memberState({ state, code, lastCrash, message }: LaunchState): MemberSt
   return { state, message }
 }
 
-/** Looks at the process first: a dead one is restarted by that, also after an operator restart. */
+/** Inspects the process first, which restarts a dead member even after an operator restart. */
 async function check(launcher: Launcher, probe: HealthProbe, { name, uid }: MemberTarget) {
   const state = await launcher.inspect(name, uid)
   if (state === undefined) return { healthy: false, message: `there is no member ${name}` } as const

@@ -1,11 +1,11 @@
-/** The version that a member reports, out of what a pool asks for. */
+/** Derives the version that a member reports from the one that its pool requests. */
 
 /** The Kubernetes version whose API embedded members serve, whichever version they report. */
 export const EMBEDDED_VERSION = 'v1.36.3'
 
 const pattern = /^v?(\d+)\.(\d+)(?:\.(\d+))?([-+][0-9A-Za-z.+-]+)?$/
 
-/** `1.35` is `v1.35.0`; `v1.31.3+k3s1` stays. Undefined: not a Kubernetes version. */
+/** Turns `1.35` into `v1.35.0` and keeps `v1.31.3+k3s1`. Returns undefined for an invalid version. */
 export function gitVersion(version: string): string | undefined {
   const match = pattern.exec(version.trim())
   if (match === null) return undefined

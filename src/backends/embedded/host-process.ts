@@ -1,4 +1,4 @@
-/** One control plane that a program waits for: the host of `kobe up`. It outlives that program and is found again. */
+/** Starts the host API of `kobe up`. It runs in a detached process, which the next start adopts. */
 import { X509Certificate } from 'node:crypto'
 import { basename, dirname, join, resolve } from 'node:path'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -20,7 +20,7 @@ import { openMemberFolder } from './records/member-folder.ts'
 import type { Storage } from './records/member-record.ts'
 
 export interface StartHostOptions {
-  /** Its own folder: keys, data and log. */
+  /** The host's folder for keys, data and log. */
   readonly stateDir: string
   /** Default 0: the system picks one, and the host keeps it. */
   readonly port?: number
@@ -49,15 +49,15 @@ export interface HostHandle {
   /** PEM. */
   readonly caCert: string
   readonly pid: number
-  /** It ran already and was not restarted. */
+  /** True if the host was already running. */
   readonly adopted: boolean
-  /** Objects that its storage could not give back, in words. They are set aside until they are put back or given up. */
+  /** Describes each damaged object. It stays set aside until it is recreated or deleted. */
   readonly damaged: readonly string[]
-  /** Ends it. Files stay with storage `sqlite`; nothing stays with `memory`. */
+  /** Stops the host. With storage `memory`, also removes its folder. */
   stop(): Promise<void>
-  /** Ends it and removes its folder. */
+  /** Stops the host and removes its folder. */
   destroy(): Promise<void>
-  /** Lets go of it: it runs on, and is no longer restarted when it dies. */
+  /** Leaves the host running, but no longer restarts it if it dies. */
   close(): Promise<void>
 }
 
@@ -71,11 +71,11 @@ export class HostStartError extends Error {
   }
 }
 
-/** There is one; the folder tells it from others. */
+/** A state directory has only one host, so its UID is a constant. */
 const uid = 'host'
 const defaultTimeoutMs = 20_000
 const endTimeoutMs = 15_000
-/** Waiting longer does not help. */
+/** Retrying does not fix these errors. */
 const fatalCodes: ReadonlySet<string> = new Set(['PortTaken', 'NoSpace', 'NoPermission'])
 
 /** Starts the host, or finds the one that runs. While the handle is open, a host that dies is started again. */
@@ -128,7 +128,7 @@ async function waitForHost(host: Host, timeoutMs: number): Promise<HostHandle> {
   refuseOtherStorage(spec, before)
   const renews = before !== undefined && (await certificatesEndSoon(host))
   const adopted = before?.state === 'Running' && !renews && (await answers(host))
-  if (before !== undefined && !adopted) await clearAway(host, before)
+  if (before !== undefined && !adopted) await stopExisting(host, before)
   if (renews) await openMemberFolder(host.folder).create(() => makePki(spec))
   const first = await launcher.ensure(spec)
   const state = first.state === 'Running' ? first : await untilRunning(host, first, timeoutMs)
@@ -141,7 +141,7 @@ async function certificatesEndSoon({ launcher, clock, spec }: Host): Promise<boo
   return caCert !== undefined && isEndingSoon(new X509Certificate(caCert).validToDate.getTime(), clock.now())
 }
 
-/** A process that lives but hangs is no use. */
+/** Probes the host, because a running process may hang. */
 async function answers({ launcher, spec }: Host): Promise<boolean> {
   const credentials = await launcher.credentials(spec.name, uid)
   if (credentials === undefined) return false
@@ -155,13 +155,13 @@ async function answers({ launcher, spec }: Host): Promise<boolean> {
  * An in-memory host loses its state with its process and starts afresh. Any other is stopped deliberately, so it starts
  * with the currently requested port and version, and earlier crashes do not count.
  */
-async function clearAway(host: Host, { code }: LaunchState): Promise<void> {
+async function stopExisting(host: Host, { code }: LaunchState): Promise<void> {
   const { launcher, spec } = host
   const end = code === 'DataLost' ? launcher.destroy : launcher.stop
   await untilGone(host, () => end(spec.name, uid))
 }
 
-/** Neither is data in a file forgotten, nor data in memory taken for kept. */
+/** Changing the storage type would lose stored data, or suggest that data in memory is kept. */
 function refuseOtherStorage(spec: LaunchSpec, before: LaunchState | undefined): void {
   const found = before?.code === 'DataLost' ? undefined : before?.storage
   if (found === undefined || found === spec.storage) return
@@ -191,7 +191,7 @@ async function untilRunning(host: Host, first: LaunchState, timeoutMs: number): 
   return state
 }
 
-/** Resolves at the next event of the host, after `maxMs`, and now and then: an event may have come just before. */
+/** Resolves at the next event of the host, or after at most 200 ms in case an event was missed. */
 async function nextChange({ launcher, clock }: Host, maxMs: number): Promise<void> {
   const changed = new AbortController()
   const unsubscribe = launcher.subscribe(() => changed.abort())

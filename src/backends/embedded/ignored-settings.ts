@@ -1,4 +1,4 @@
-/** Settings of a pool that shape pods and nodes on the host, of which an embedded member has none. */
+/** Pool settings for pods and nodes on the host, which do not apply to embedded members. */
 import type { MemberTarget } from '../backend.ts'
 import { EMBEDDED_VERSION, gitVersion } from './git-version.ts'
 

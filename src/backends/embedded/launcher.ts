@@ -1,9 +1,9 @@
 /**
- * Starts control planes in processes that outlive us, finds them again, restarts those that died, and destroys them.
+ * Starts, adopts, restarts and destroys control planes in detached processes.
  *
- * Every call answers what is observed now; provisioning, restarts and the end of a process go on in the background and are
- * told through `subscribe`. All state is in the members' folders, so a launcher may be killed between any two writes: the
- * next call on that member, by this launcher or another, continues. Calls on one member run one after another.
+ * Every call returns the state that is observed now. Provisioning, restarts and exits continue in the background and are
+ * reported through `subscribe`. All state is in the members' folders, so a launcher may be killed between any two writes, and
+ * the next call on that member resumes the work. Calls on one member are serialized.
  */
 
 import { readdir } from 'node:fs/promises'
@@ -36,11 +36,11 @@ export type { LaunchSpec } from './lifecycle/launch-spec.ts'
 export type { LaunchState, RemovalState } from './lifecycle/launch-state.ts'
 
 export interface LauncherOptions extends DetachedProcessOptions {
-  /** Holds one folder for each member. Made when needed. */
+  /** Holds one folder per member. Created on demand. */
   readonly stateDir: string
   /** Folder of the process that hosts the members with isolation `shared`. Default: `<stateDir>.shared`. */
   readonly sharedDir?: string
-  /** A process of shared members that leaves a request unanswered for so long hangs, milliseconds. Default 10000. */
+  /** A shared process that does not respond within this time counts as hung. Defaults to 10 s. */
   readonly sharedRequestTimeoutMs?: number
   /** Default 500. */
   readonly maxMembers?: number
@@ -54,35 +54,35 @@ export interface Credentials {
 }
 
 export interface Launcher {
-  /** Creates the member when it is not there. What is there is taken as it is: the rest of the spec is not compared. */
+  /** Creates the member if it is missing. An existing member is not compared with the spec. */
   ensure(spec: LaunchSpec): Promise<LaunchState>
-  /** As `ensure`, but creates nothing: undefined when there is no such member. A dead one is started again. */
+  /** Like `ensure`, but returns undefined instead of creating a missing member. */
   inspect(name: string, uid: string): Promise<LaunchState | undefined>
   /** A read-only `inspect`: reports what would happen to a dead member, without restarting it. */
   peek(name: string, uid: string): Promise<LaunchState | undefined>
-  /** Address and keys of a member that answered at least once; undefined for any other. */
+  /** Returns the address and keys of a member, or undefined if it has never been ready. */
   credentials(name: string, uid: string): Promise<Credentials | undefined>
-  /** Ends its process and keeps its files; `ensure` starts it again. `gone` tells of the process. Called until it is true. */
+  /** Stops the process and keeps the files, so `ensure` can restart it. Call it until `gone` is true. */
   stop(name: string, uid: string): Promise<RemovalState>
-  /** SIGTERM, after 5 s SIGKILL; then its files. Called until `gone`. */
+  /** Sends SIGTERM, then SIGKILL after 5 s, then removes the files. Call it until `gone` is true. */
   destroy(name: string, uid: string): Promise<RemovalState>
   /** All members in the state folder, regardless of creator, except partially created ones. */
   list(): Promise<{ readonly name: string; readonly uid: string }[]>
-  /** Calls `listener` with the name of a member that may have changed state. Answers the unsubscribe function. */
+  /** Calls `listener` with the name of a member that may have changed state. Returns the unsubscribe function. */
   subscribe(listener: (name: string) => void): () => void
-  /** Lets go of everything without stopping it. */
+  /** Stops supervising the members and leaves them running. */
   close(): Promise<void>
 }
 
 const safeName = /^[a-zA-Z0-9][-a-zA-Z0-9.]*$/
 
 export function createLauncher(given: LauncherOptions): Launcher {
-  // Processes of ours run in other folders.
+  // Members have other working directories, so paths must be absolute.
   const options = { ...given, stateDir: resolve(given.stateDir) }
   const queue = createKeyedQueue()
   const listeners = new Set<(name: string) => void>()
   let closed = false
-  /** Something happened to a member: continues whatever was wished for it last, and tells the listeners. */
+  /** Resumes the member's pending start, stop or removal, and notifies the listeners. */
   const changed = (name: string) => {
     if (closed) return
     const report = (error: unknown) => options.log.error({ err: error, member: name }, 'cannot look after a member')
@@ -158,11 +158,11 @@ async function readCredentials(path: string, uid: string): Promise<Credentials |
 
 async function listMembers(stateDir: string, log: Log): Promise<{ name: string; uid: string }[]> {
   const names = await folderNames(stateDir)
-  const records = await Promise.all(names.map((name) => readRecordOrSay(join(stateDir, name), log)))
+  const records = await Promise.all(names.map((name) => readRecordOrWarn(join(stateDir, name), log)))
   return records.filter((record) => record !== undefined).map(({ name, uid }) => ({ name, uid }))
 }
 
-async function readRecordOrSay(path: string, log: Log): Promise<MemberRecord | undefined> {
+async function readRecordOrWarn(path: string, log: Log): Promise<MemberRecord | undefined> {
   try {
     return await openMemberFolder(path).readRecord()
   } catch (error) {

@@ -34,11 +34,11 @@ import { type KindVersion, type Versions, versionsOf } from './versions.ts'
 export interface ApplyRequest {
   readonly registry: Pick<Registry, 'find'>
   readonly definition: ResourceDefinition
-  /** As it is stored, in the version of the request; absent when the apply creates it. The result shares parts of it. */
+  /** The stored object in the request's version, unless the apply creates it. The result shares parts of it. */
   readonly live: StoredObject | undefined
   readonly applied: JsonObject
   readonly manager: string
-  /** Take over what others own. */
+  /** Takes over fields that other managers own. */
   readonly force: boolean
   /** Empty for the object itself. */
   readonly subresource: string
@@ -50,7 +50,7 @@ export type ApplyOutcome =
   | { readonly kind: 'applied'; readonly object: JsonObject; readonly managedFields: unknown[] | undefined }
   | { readonly kind: 'conflict'; readonly conflicts: readonly Conflict[] }
 
-/** Who owned what before anybody applied. */
+/** The manager that owns the fields of an untracked object. */
 const BEFORE_FIRST_APPLY = 'before-first-apply'
 
 /** @throws ApiError 400 (another kind, owners in the body), 500 (fields that do not fit the schema); FieldsError */
@@ -85,7 +85,7 @@ function kindText({ apiVersion, kind }: { apiVersion: string; kind: string }): s
   return `${apiVersion.includes('/') ? apiVersion : `/${apiVersion}`}, Kind=${kind}`
 }
 
-/** Is the body of an apply an object of that kind? @throws ApiError 400, 500 */
+/** Checks that the body is an object of this kind. @throws ApiError 400, 500 */
 export function checkApplied(definition: ResourceDefinition, applied: JsonObject): void {
   checkKind(definition, applied)
   checkFit(objectType(definition), applied)

@@ -1,10 +1,10 @@
-/** Bounds the list: the oldest writers are remembered together, as `ancient-changes`. */
+/** Bounds `managedFields` by merging the oldest Update entries into `ancient-changes`. */
 
 import { unionOf } from './field-set.ts'
 import { Manager, type ManagerId, type Managers, managerKey, secondsOf } from './managed-fields.ts'
 import { compareTexts } from './path-element.ts'
 
-/** How many entries of updates are kept apart. Appliers are not counted: they must find their entry again. */
+/** The most Update entries to keep. Apply entries are never merged, because their managers must find them again. */
 const MAX_UPDATERS = 10
 const BUCKET = 'ancient-changes'
 
@@ -13,7 +13,7 @@ export function capUpdaters(managers: Managers): Managers {
   let excess = updaters.length - MAX_UPDATERS
   if (excess <= 0) return managers
   const capped: Managers = new Map(managers)
-  // The first of a version waits for a second one: only two make a bucket.
+  // A bucket is created only once two entries have the same API version.
   const firsts = new Map<string, string>()
   for (const [key, updater] of updaters.sort(byAge)) {
     if (excess <= 0) break

@@ -8,10 +8,10 @@ import type { Versions } from './versions.ts'
 export interface Write {
   readonly before: JsonObject
   readonly after: JsonObject
-  /** Of the request. */
+  /** The API version of the request. */
   readonly apiVersion: string
   readonly versions: Versions
-  /** Key of the manager who writes: it takes nothing from itself. */
+  /** The key of the writing manager, which cannot conflict with itself. */
   readonly self: string
 }
 
@@ -20,7 +20,7 @@ interface Effects {
   readonly comparison: Comparison
   /** By manager: its fields that the write changes. */
   readonly conflicts: ReadonlyMap<string, FieldSet>
-  /** Everybody, after the write has taken what it changes and removes; the writer's own entry is as before. */
+  /** All managers without the fields that the write changes or removes. The writer's own entry is unchanged. */
   readonly remaining: Managers
 }
 

@@ -5,7 +5,7 @@ import { FieldsError, itemElement } from './item-element.ts'
 import { pathText } from './path-element.ts'
 import { type ListType, type MapType, type ScalarKind, shapeOf, type ValueType } from './value-type.ts'
 
-/** What does not fit, in one text; undefined when all does. */
+/** Returns all mismatches as one message, or undefined if there are none. */
 export function misfitsOf(type: ValueType, value: unknown): string | undefined {
   const found: string[] = []
   checkValue(type, value, '', found)

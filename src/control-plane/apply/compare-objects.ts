@@ -45,7 +45,7 @@ class Comparing {
   readonly removed = new FieldSetBuilder()
   readonly #path: PathElement[] = []
 
-  /** Absent is undefined; null is a value. */
+  /** An absent field is undefined, and null is a value. */
   compare(type: ValueType, before: unknown, after: unknown): void {
     if (before === after) return
     if (before === undefined) this.added.add(this.#path, branchOf(type, after))
@@ -104,7 +104,7 @@ class Comparing {
     for (const [element, items] of old) if (!current.has(element)) this.#compareItems(list, element, items, [])
   }
 
-  /** Items that share an element are no fields of their own: they are owned together. */
+  /** Items with the same key are owned together, as one field. */
   #compareItems(list: ListType, element: PathElement, before: readonly unknown[], after: readonly unknown[]): void {
     if (before.length <= 1 && after.length <= 1) {
       this.#step(element, list.items, before[0], after[0])

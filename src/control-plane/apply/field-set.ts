@@ -20,7 +20,7 @@ export function isEmptySet(set: FieldSet): boolean {
   return !set.member && (set.children === undefined || set.children.size === 0)
 }
 
-/** What is in either. Returns `left` itself if `right` adds nothing. */
+/** Returns the union, which is `left` itself if `right` adds nothing. */
 export function unionOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isEmptySet(left)) return right
   const children = uniteChildren(left.children ?? NONE, right.children ?? NONE)
@@ -41,7 +41,7 @@ function uniteChildren(left: Children, right: Children): Children | undefined {
   return children
 }
 
-/** What is in both. */
+/** Returns the intersection. */
 export function intersectionOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isApart(left, right)) return NO_FIELDS
   return node(left.member && right.member, filterChildren(left, right, intersectionWith))
@@ -50,7 +50,7 @@ export function intersectionOf(left: FieldSet, right: FieldSet): FieldSet {
 const intersectionWith = (child: FieldSet, other: FieldSet | undefined): FieldSet =>
   other === undefined ? NO_FIELDS : intersectionOf(child, other)
 
-/** What is in `left` and not in `right`. Taking a field away leaves what is below it. */
+/** Returns the difference. Removing a field keeps the fields below it. */
 export function differenceOf(left: FieldSet, right: FieldSet): FieldSet {
   if (isApart(left, right)) return left
   return node(left.member && !right.member, filterChildren(left, right, differenceWith))
@@ -59,7 +59,7 @@ export function differenceOf(left: FieldSet, right: FieldSet): FieldSet {
 const differenceWith = (child: FieldSet, other: FieldSet | undefined): FieldSet =>
   other === undefined ? child : differenceOf(child, other)
 
-/** What is in `left` and neither in `right` nor below something in `right`. */
+/** Returns `left` without the fields of `right` and everything below them. */
 export function withoutBranches(left: FieldSet, right: FieldSet): FieldSet {
   if (isApart(left, right)) return left
   return node(left.member && !right.member, filterChildren(left, right, branchWithout))
@@ -70,7 +70,7 @@ function branchWithout(child: FieldSet, other: FieldSet | undefined): FieldSet {
   return other.member ? NO_FIELDS : withoutBranches(child, other)
 }
 
-/** Nothing of one can be in the other: the usual case, in which nothing needs to be made. */
+/** A quick test for disjoint sets. That is the usual case, and it needs no new set. */
 function isApart(left: FieldSet, right: FieldSet): boolean {
   if (left.member && right.member) return false
   if (left.children === undefined || right.children === undefined) return true

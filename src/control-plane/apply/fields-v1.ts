@@ -8,10 +8,10 @@ import type { Steps } from '../turns.ts'
 import { type FieldSet, LEAF, NO_FIELDS, sortedChildren } from './field-set.ts'
 import { canonicalElement, type PathElement } from './path-element.ts'
 
-/** How far to trust the text: what this server wrote is canonical already. */
+/** Stored fields are already canonical. Fields that a client sent must be normalized. */
 export type Origin = 'stored' | 'sent'
 
-/** Throws a SyntaxError for fields that are no such set. */
+/** Throws a SyntaxError for invalid FieldsV1. */
 export function parseFieldsV1(fields: unknown, origin: Origin): FieldSet {
   return { ...parseNode(fields, origin, 0), member: false }
 }

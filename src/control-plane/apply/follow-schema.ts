@@ -1,4 +1,4 @@
-/** A part that has become atomic since it was owned piece by piece is owned as a whole from now on. */
+/** When a schema makes a field atomic, the owners of its parts become owners of the whole field. */
 import { type FieldSet, isEmptySet, LEAF } from './field-set.ts'
 import type { Managers } from './managed-fields.ts'
 import { fieldNameOf, type PathElement } from './path-element.ts'

@@ -11,7 +11,7 @@ const MAIN = fieldSetOf([STATUS])
 const STATUS_OF_BUILTIN = fieldSetOf([SPEC])
 const STATUS_AND_METADATA = fieldSetOf([SPEC, METADATA])
 
-/** Their `/status` takes no metadata; that of other built-in kinds takes labels and annotations. */
+/** The status subresource of these kinds ignores metadata. Other built-in kinds accept labels and annotations there. */
 const STATUS_ALONE: ReadonlySet<string> = new Set([
   'servicecidrs.networking.k8s.io',
   'resourceclaims.resource.k8s.io',

@@ -26,7 +26,7 @@ function keyedElement(list: ListType, item: unknown): PathElement {
   )
 }
 
-/** A key that an item leaves out has its default; one without a default tells the item apart by its absence. */
+/** An omitted key takes its default. If it has none, its absence is part of the item's identity. */
 function keyFields(list: ListType, item: JsonObject): Array<readonly [string, unknown]> {
   const fields: Array<readonly [string, unknown]> = []
   for (const key of list.keys) {
@@ -43,7 +43,7 @@ function setElement(item: unknown): PathElement {
   return valueElement(item)
 }
 
-/** The items by their elements; items that share one come together. @throws FieldsError */
+/** Groups the items by path element. @throws FieldsError */
 export function itemsByElement(list: ListType, items: readonly unknown[]): Map<PathElement, unknown[]> {
   const found = new Map<PathElement, unknown[]>()
   for (const item of items) {

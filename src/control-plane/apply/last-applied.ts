@@ -1,6 +1,6 @@
 /**
- * The way from client-side to server-side apply. `kubectl apply` keeps what it applied in an annotation; when the same
- * fields are then applied server-side by the manager `kubectl`, what the annotation states is no one else's to defend.
+ * Migration from client-side to server-side apply. `kubectl apply` stores what it applied in an annotation. When the manager
+ * `kubectl` later applies server-side, the fields in that annotation cause no conflicts.
  */
 
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -39,7 +39,7 @@ function* settleConflicts(request: ApplyRequest, outcome: ConflictOutcome): Step
   return conflicts.length > 0 ? { kind: 'conflict', conflicts } : yield* applyServerSide({ ...request, force: true })
 }
 
-/** What the annotation states and the live object still has so. */
+/** Returns the fields of the annotation that still have the same value in the live object. */
 function fieldsLastApplied({ definition }: ApplyRequest, live: StoredObject): FieldSet | undefined {
   const last = parse(live.metadata.annotations?.[ANNOTATION])
   if (last === undefined || last['apiVersion'] !== apiVersionOf(definition.group, definition.version)) return undefined
@@ -53,7 +53,7 @@ function fieldsLastApplied({ definition }: ApplyRequest, live: StoredObject): Fi
   }
 }
 
-/** Undefined for what is no JSON object: anybody may write annotations. */
+/** Returns undefined unless the text is a JSON object, because any client can write the annotation. */
 function parse(text: string | undefined): JsonObject | undefined {
   if (text === undefined || text === '') return undefined
   try {

@@ -8,7 +8,7 @@ import { compareTexts } from './path-element.ts'
 
 export type Operation = 'Apply' | 'Update'
 
-/** Who wrote, and how: one entry of the list. */
+/** Identifies one entry of the list. */
 export interface ManagerId {
   readonly manager: string
   readonly operation: Operation
@@ -22,7 +22,7 @@ export class Manager implements ManagerId {
   readonly operation: Operation
   readonly apiVersion: string
   readonly subresource: string
-  /** Of the last change, RFC 3339. Absent for an apply that never changed the object. */
+  /** The time of the last change, in RFC 3339. Unset for an apply that never changed the object. */
   readonly time: string | undefined
   readonly #set: FieldSet | undefined
   readonly #json: JsonObject | undefined
@@ -73,7 +73,7 @@ function isFieldSet(fields: FieldSet | JsonObject): fields is FieldSet {
 /** By `managerKey`. */
 export type Managers = Map<string, Manager>
 
-/** What tells managers apart. An applier keeps its identity when it goes on to another version of the kind. */
+/** Returns the identity of a manager. That of an applier does not depend on the API version. */
 export function managerKey({ manager, operation, apiVersion, subresource }: ManagerId): string {
   return JSON.stringify({
     manager: manager || undefined,
@@ -83,7 +83,7 @@ export function managerKey({ manager, operation, apiVersion, subresource }: Mana
   })
 }
 
-/** Undefined when the list is none that this server could have written. */
+/** Returns undefined if the list is malformed. */
 export function readManagedFields(list: unknown, origin: Origin): Managers | undefined {
   const managers: Managers = new Map()
   if (list === undefined || list === null) return managers
@@ -107,7 +107,7 @@ function readEntry(entry: unknown, origin: Origin): Manager | undefined {
   return fields && new Manager(id, typeof time === 'string' ? time : undefined, fields)
 }
 
-/** In canonical form; undefined for what is no set of fields. */
+/** Returns the canonical form, or undefined for invalid FieldsV1. */
 function readSentFields(fieldsV1: JsonObject): JsonObject | undefined {
   try {
     return atOnce(toFieldsV1(parseFieldsV1(fieldsV1, 'sent')))

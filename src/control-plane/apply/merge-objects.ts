@@ -1,10 +1,10 @@
-/** Lays an applied object over the live one: what the applied one states wins, what it leaves out stays. */
+/** Merges an applied object into the live one. Applied fields win, and omitted fields are kept. */
 import { isObject, type JsonObject, own, setOwn } from '../schema/json.ts'
 import { itemElement } from './item-element.ts'
 import type { PathElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, shapeOf, type ValueType } from './value-type.ts'
 
-/** Absent is undefined, on both sides and in the answer. @throws FieldsError */
+/** Undefined stands for an absent value, in the arguments and in the result. @throws FieldsError */
 export function mergeObjects(type: ValueType, live: unknown, applied: unknown): unknown {
   switch (shapeOf(type, applied === undefined ? live : applied)) {
     case 'map':
@@ -52,7 +52,7 @@ class ListMerge {
   readonly #applied: readonly Item[]
   readonly #byElement: ReadonlyMap<PathElement, unknown>
   readonly #stated: ReadonlySet<PathElement>
-  /** What both have, in the order of the applied list: the next one to come. */
+  /** The items that are in both lists and not yet merged, in the order of the applied list. */
   readonly #shared: PathElement[]
   readonly #done = new Set<PathElement>()
   readonly #merged: unknown[] = []
@@ -113,7 +113,7 @@ class ListMerge {
   }
 }
 
-/** Items that share an element are not merged into: the applied one replaces them. */
+/** Items with the same key are owned together, as one field. */
 function indexOf(items: readonly Item[]): Map<PathElement, unknown> {
   const found = new Map<PathElement, unknown>()
   for (const { element, value } of items) found.set(element, found.has(element) ? null : value)

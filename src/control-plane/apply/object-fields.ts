@@ -1,4 +1,4 @@
-/** The fields that a value states: what its author owns. */
+/** Computes the fields that a value sets, which its writer owns. */
 import { isObject } from '../schema/json.ts'
 import { type FieldSet, isEmptySet, LEAF, NO_FIELDS } from './field-set.ts'
 import { itemsByElement } from './item-element.ts'
@@ -50,7 +50,7 @@ function statedList(list: ListType, value: unknown): FieldSet {
   return { member: false, children }
 }
 
-/** A value with everything below it, as it is when it comes or goes as a whole. @throws FieldsError */
+/** Returns all fields of a value that is added or removed as a whole. @throws FieldsError */
 export function branchOf(type: ValueType, value: unknown): FieldSet {
   switch (shapeOf(type, value)) {
     case 'map':

@@ -13,7 +13,7 @@ import type { Versions } from './versions.ts'
 
 interface Applied {
   readonly merged: JsonObject
-  /** All of them after this apply, the applying one with its new fields. */
+  /** All managers after this apply, including the applier with its new fields. */
   readonly managers: Managers
   /** The entry that the applying manager had. */
   readonly last: Manager | undefined
@@ -68,7 +68,7 @@ function namedFieldsOf(type: ValueType, object: JsonObject): FieldSet {
   return withNamed(fieldsOf(type, object), type)
 }
 
-/** Objects that the schema names count as members too, as soon as something below them is one. */
+/** Adds each object that the schema declares to the set if a field below it is a member. */
 function withNamed(set: FieldSet, type: ValueType | undefined): FieldSet {
   if (set.children === undefined) return set
   const children = new Map<PathElement, FieldSet>()

@@ -5,7 +5,7 @@ import { itemElement } from './item-element.ts'
 import { fieldElement } from './path-element.ts'
 import { fieldType, type ListType, type MapType, shapeOf, type ValueType } from './value-type.ts'
 
-/** Answers a changed copy; an object or list that loses everything it had becomes null. @throws FieldsError */
+/** Returns a changed copy; an object or list that loses everything it had becomes null. @throws FieldsError */
 export function removeFields(type: ValueType, value: unknown, gone: FieldSet): unknown {
   switch (shapeOf(type, value)) {
     case 'map':

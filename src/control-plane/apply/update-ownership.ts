@@ -27,7 +27,7 @@ import {
 } from './managed-fields.ts'
 import { versionsOf } from './versions.ts'
 
-/** The subresource of whose managers no times are kept. */
+/** Managers of this subresource have no timestamp. */
 export const TIMELESS = 'scale'
 
 interface Updater {
@@ -48,12 +48,12 @@ interface UpdatedObject {
   readonly sent?: unknown
 }
 
-/** The `managedFields` of `next`; undefined for none. An object of which nothing is tracked stays so until it is applied. */
+/** Returns the `managedFields` of `next`, or undefined if there are none. An untracked object stays untracked until it is applied. */
 export function* updateOwnership(updater: Updater, object: UpdatedObject): Steps<unknown[] | undefined> {
   try {
     return yield* ownersAfter(updater, object)
   } catch (error) {
-    // The object breaks its own schema in a way that an update lets pass: then nobody can be said to own its parts.
+    // Ownership cannot be tracked for an object that violates its schema, which an update may allow.
     if (error instanceof FieldsError) return undefined
     throw error
   }
@@ -90,7 +90,7 @@ function addWritten(managers: Managers, updater: Updater, apiVersion: string, wr
   managers.set(key, new Manager(id, subresource === TIMELESS ? previous?.time : now, set))
 }
 
-/** The list itself is not tracked; a field that is null says nothing. */
+/** Leaves out `managedFields` and null fields, which have no owner. */
 export function comparable(object: StoredObject): JsonObject {
   const { managedFields: _owners, ...metadata } = object.metadata
   const fields: JsonObject = { ...object, metadata }
@@ -100,11 +100,11 @@ export function comparable(object: StoredObject): JsonObject {
 
 interface Start {
   readonly managers: Managers
-  /** The stored list, when `managers` are those of it. */
+  /** The stored list, if `managers` was read from it. */
   readonly stored: unknown[] | undefined
 }
 
-/** A client may change the list with a PUT or patch of the object; what it leaves out or garbles counts as not sent. */
+/** A client may replace the list with a PUT or patch of the object. A missing or malformed list is ignored. */
 function managersBefore({ subresource }: Updater, { live, sent }: UpdatedObject): Start {
   const list = live?.metadata.managedFields
   const stored: Start = { managers: readManagedFields(list, 'stored') ?? new Map(), stored: list }

@@ -19,7 +19,7 @@ export type ScalarKind = 'number' | 'string' | 'boolean' | 'any'
 
 export interface ListType {
   readonly atomic: boolean
-  /** Which fields tell an item from the others; none for a set. */
+  /** The fields that identify an item. A set has none. */
   readonly keys: readonly string[]
   readonly items: ValueType
 }
@@ -34,10 +34,10 @@ export interface MapType {
   readonly rest: ValueType | undefined
 }
 
-/** Free of any schema and owned as a whole. */
+/** A value without a schema that is owned as a whole. */
 const UNTYPED: ValueType = freeType(true, () => UNTYPED)
 
-/** Free of any schema: maps have an owner per field, lists as a whole. */
+/** A value without a schema. Its maps are owned per field, and its lists as a whole. */
 const DEDUCED: ValueType = freeType(false, () => DEDUCED)
 
 function freeType(atomic: boolean, inner: () => ValueType): ValueType {
@@ -63,7 +63,7 @@ function freeType(atomic: boolean, inner: () => ValueType): ValueType {
 
 interface Context {
   readonly resolve: ResolveRef
-  /** Inside of a part that keeps unknown fields, all objects do. */
+  /** Set below `x-kubernetes-preserve-unknown-fields`, where every object keeps unknown fields. */
   readonly preserve: boolean
 }
 
@@ -79,7 +79,7 @@ export function valueTypeOf(schema: Schema, context: Context): ValueType {
   return made
 }
 
-/** Its content is any object; nobody merges into it. */
+/** It may hold any object and is replaced as a whole. */
 const RAW = `${REF_PREFIX}io.k8s.apimachinery.pkg.runtime.RawExtension`
 
 function makeType(schema: Schema, context: Context): ValueType {
@@ -133,7 +133,7 @@ class SchemaList implements ListType {
   }
 }
 
-/** A list without a list type is one of the time before them: its strategic merge key tells. */
+/** For a list without a list type, the strategic merge key decides. */
 function listKind(schema: Schema): { atomic: boolean; keys: readonly string[] } {
   const type = schema['x-kubernetes-list-type']
   if (type === 'map') return { atomic: false, keys: schema['x-kubernetes-list-map-keys'] ?? [] }
@@ -229,7 +229,7 @@ export function objectType(kind: TypedKind): ValueType {
 
 export type Shape = 'map' | 'scalar' | 'list'
 
-/** Which of the shapes of a type a value has; what fits none has the first that there is. */
+/** Returns the shape of the type that the value has, or the type's first shape if none fits. */
 export function shapeOf(type: ValueType, value: unknown): Shape {
   if (Array.isArray(value)) {
     if (type.list !== undefined) return 'list'
@@ -242,7 +242,7 @@ export function shapeOf(type: ValueType, value: unknown): Shape {
   return type.scalar === undefined ? 'list' : 'scalar'
 }
 
-/** The type of a field, named or not. What no schema allows is taken as it comes. */
+/** Returns the type of a field. That of a field outside the schema is deduced from its value. */
 export function fieldType(map: MapType, name: string): ValueType {
   return map.declared(name) ?? map.rest ?? DEDUCED
 }

@@ -14,10 +14,10 @@ export interface KindVersion {
   convert(object: JsonObject): JsonObject
 }
 
-/** Undefined for a version that is not served any more: what was owned through it is forgotten. */
+/** Returns undefined for a version that is no longer served, whose managers are then dropped. */
 export type Versions = (apiVersion: string) => KindVersion | undefined
 
-/** Of most kinds the versions differ in their schema alone; an object is the same in all of them but for its `apiVersion`. */
+/** For most kinds, converting an object between versions changes only its `apiVersion`. */
 export function versionsOf(
   registry: Pick<Registry, 'find'>,
   definition: ResourceDefinition,
@@ -55,7 +55,7 @@ type Find = (apiVersion: string) => ResourceDefinition | undefined
 function convertTo(target: ResourceDefinition, object: JsonObject, find: Find): JsonObject {
   const { apiVersion } = object
   const source = typeof apiVersion === 'string' ? find(apiVersion) : undefined
-  // Of an object of ours: it has all that every object has.
+  // The object comes from the store or was decoded, so it has its type and metadata.
   const whole = object as StoredObject
   const stored = source?.conversion?.toStorage(whole) ?? whole
   const converted = target.conversion?.fromStorage(stored) ?? stored

@@ -48,7 +48,7 @@ export interface Answer {
   readonly warnings?: readonly string[]
 }
 
-/** Answers undefined when it has taken over the response. */
+/** Returns undefined when it has taken over the response. */
 export type Handler = (request: ApiRequest) => Promise<Answer | undefined>
 
 export const JSON_TYPE = 'application/json'

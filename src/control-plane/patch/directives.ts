@@ -28,7 +28,7 @@ export function mergeFailure(message: string): PatchError {
 
 /**
  * A patch value taken over where there is nothing to merge with: nulls of objects and everything that carries a
- * directive are dropped. Answers undefined when the value itself is an instruction.
+ * directive are dropped. Returns undefined when the value itself is an instruction.
  */
 export function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDirectives).filter((item) => item !== undefined)

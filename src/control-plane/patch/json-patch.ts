@@ -10,7 +10,7 @@ import { PatchError } from './patch-error.ts'
 /** Copied values may add up to this many bytes, so that copies of copies cannot grow without bound. */
 const MAX_COPIED_BYTES = 3 * 1024 * 1024
 
-/** Answers the patched copy; `doc` is left alone. Throws `PatchError`. `ops` is the parsed body of the request. */
+/** Returns the patched copy; `doc` is left alone. Throws `PatchError`. `ops` is the parsed body of the request. */
 export function applyJsonPatch(doc: unknown, ops: unknown): unknown {
   const state: State = { root: cloneJson(doc), copiedBytes: 0 }
   for (const operation of decodeOperations(ops)) APPLY[operation.op](state, operation)

@@ -22,7 +22,7 @@ import { mergeList } from './list-merge.ts'
 import { PatchError } from './patch-error.ts'
 import { patchMetadata } from './patch-metadata.ts'
 
-/** Answers the patched copy; `doc` and `patch` are left alone. Throws `PatchError`. */
+/** Returns the patched copy; `doc` and `patch` are left alone. Throws `PatchError`. */
 export function applyStrategicMergePatch(doc: unknown, patch: unknown, schema: Schema, resolve: ResolveRef): unknown {
   if (!isObject(patch)) throw new PatchError('BadRequest', 'a strategic merge patch must be an object')
   if (isDeeperThan(patch, MAX_DEPTH)) {

@@ -118,7 +118,7 @@ export class CrdLifecycle {
   }
 }
 
-/** Sets the conditions and `acceptedNames` in place; answers whether the resource may be served. */
+/** Sets the conditions and `acceptedNames` in place; returns whether the resource may be served. */
 function acceptNames(core: Core, crd: StoredObject): boolean {
   const spec = isObject(crd['spec']) ? crd['spec'] : {}
   const names = isObject(spec['names']) ? spec['names'] : {}

@@ -12,7 +12,7 @@ export type DraftMeta = Partial<StoredMeta>
 
 type Reader = (value: unknown) => unknown
 
-/** Answers undefined for a value of the wrong type. */
+/** Returns undefined for a value of the wrong type. */
 const readString: Reader = (value) => (typeof value === 'string' ? value : undefined)
 const readInteger: Reader = (value) => (Number.isInteger(rounded(value)) ? Number(value) : undefined)
 const readBoolean: Reader = (value) => (typeof value === 'boolean' ? value : undefined)

@@ -28,7 +28,7 @@ interface Here {
   readonly pruned?: unknown
 }
 
-/** Prunes `value`, a whole resource, in place; answers the removed paths, sorted: `spec.foo`, `spec.items[0].bar`. */
+/** Prunes `value`, a whole resource, in place; returns the removed paths, sorted: `spec.foo`, `spec.items[0].bar`. */
 export function pruneUnknown(schema: Schema, value: unknown, resolve: ResolveRef): string[] {
   return atOnce(pruneInSteps(schema, value, resolve))
 }

@@ -77,7 +77,7 @@ function acceptsGzip(http: IncomingMessage): boolean {
   return String(http.headers['accept-encoding'] ?? '').includes('gzip')
 }
 
-/** Every failure as a Status. Answers whether it was one that nobody foresaw. */
+/** Every failure as a Status. Returns whether it was one that nobody foresaw. */
 export function toApiError(error: unknown): { error: ApiError; unforeseen: boolean } {
   if (error instanceof ApiError) return { error, unforeseen: false }
   if (error instanceof StaleEntryError) {

@@ -3,13 +3,13 @@ import type { Steps } from '../turns.ts'
 import type { Entry, StoreEvent } from './entry.ts'
 import { partitionPoint, SortedEntries } from './sorted-entries.ts'
 
-/** The history also ends when its texts pass this many bytes: a thousand large objects must not fill the memory. */
+/** Limits the history by size too, so that a thousand large objects cannot fill the memory. */
 const HISTORY_BYTES = 8 * 1024 * 1024
 const HISTORY_FLOOR = 16
 
 export interface Page {
   readonly entries: Entry[]
-  /** Key to go on after; absent on the last page. */
+  /** The key to continue after. Unset on the last page. */
   readonly lastKey?: string
   /** Entries after this page, whether they match or not. */
   readonly remaining: number

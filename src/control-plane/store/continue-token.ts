@@ -1,7 +1,7 @@
-/** The `continue` parameter of a paged list: where to go on, and in which state of the store. */
+/** The `continue` token of a paged list, which holds the last key and the revision of the list. */
 
 export interface ContinueToken {
-  /** -1: go on in the present state, accepting that it differs from the first page's. */
+  /** -1 continues at the current revision, which may be inconsistent with the earlier pages. */
   readonly revision: number
   readonly lastKey: string
 }
@@ -10,7 +10,7 @@ export function encodeContinue({ revision, lastKey }: ContinueToken): string {
   return Buffer.from(JSON.stringify({ v: 'meta.k8s.io/v1', rv: revision, start: lastKey })).toString('base64url')
 }
 
-/** Answers undefined for a text that is no token. */
+/** Returns undefined for an invalid token. */
 export function decodeContinue(text: string): ContinueToken | undefined {
   let value: unknown
   try {

@@ -22,7 +22,7 @@ export class DamagedObjects {
     return this.#byName.size === 0 ? undefined : this.#byName.get(nameOf(resource, key))
   }
 
-  /** It was created again, or is not missed. False: it is not damaged. @throws StoreError `WriteFailed` */
+  /** Forgets a damaged object that was recreated or deleted. Returns false if it is not damaged. @throws StoreError `WriteFailed` */
   giveUp(resource: string, key: string): boolean {
     const object = this.find(resource, key)
     if (object === undefined) return false
@@ -32,12 +32,12 @@ export class DamagedObjects {
     return true
   }
 
-  /** Those of a namespace that goes. */
+  /** Forgets the damaged objects of a deleted namespace. */
   giveUpAll(prefix: string): void {
     for (const { resource, key } of this.list()) if (key.startsWith(prefix)) this.giveUp(resource, key)
   }
 
-  /** Called when one was given up: what depends on it may be gone now. */
+  /** Called when a damaged object is forgotten, so that its dependents can be collected. */
   onGivenUp(listener: () => void): void {
     this.#listeners.add(listener)
   }

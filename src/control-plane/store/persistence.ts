@@ -1,4 +1,4 @@
-/** Where objects outlive the process. The store writes here first and only then changes what it serves. */
+/** Durable storage. The store writes here before it changes what it serves. */
 
 export interface ObjectName {
   /** `plural.group`. */
@@ -25,13 +25,13 @@ export interface DamagedObject extends ObjectName {
 export interface Persistence {
   /** The highest revision ever acknowledged. */
   readonly revision: number
-  /** Found now or at an earlier start, and not given up since. */
+  /** The damaged objects found at this or an earlier start that have not been recreated or deleted since. */
   readonly damaged: readonly DamagedObject[]
-  /** All whole rows, ordered by resource, then key. */
+  /** Returns all intact rows, ordered by resource and then key. */
   load(): Iterable<PersistedRow>
   put(row: PersistedRow): void
   remove(resource: string, key: string, revision: number): void
-  /** A damaged object was replaced, or is not missed. What was kept of it stays. */
+  /** Forgets a damaged object that was recreated or deleted. Its saved copy is kept. */
   giveUp(name: ObjectName): void
   close(): void
 }

@@ -4,7 +4,7 @@ import type { ObjectName, PersistedRow } from './persistence.ts'
 
 export type Columns = readonly unknown[]
 
-/** Covers its name and revision too: a whole text under another's name is damage as well. */
+/** Includes the name and revision, so that intact text under the wrong name is detected too. */
 export function rowChecksum({ resource, key, revision, text }: PersistedRow): number {
   return crc32(text, crc32(`${resource}\n${key}\n${revision}\n`))
 }
@@ -13,7 +13,7 @@ export function counterChecksum(value: number): number {
   return crc32(String(value))
 }
 
-/** The row of these columns (revision, text, checksum) under this name; undefined when that is not what was written. */
+/** Builds a row from its columns (revision, text, checksum). Returns undefined if it is damaged. */
 export function wholeRow(
   { resource, key }: ObjectName,
   [revision, text, checksum]: Columns,
@@ -21,12 +21,12 @@ export function wholeRow(
 ): PersistedRow | undefined {
   if (typeof revision !== 'number' || typeof text !== 'string') return undefined
   const row = { resource, key, revision, text }
-  const whole = format === 1 ? saysItsName(row) : checksum === rowChecksum(row)
+  const whole = format === 1 ? matchesMetadata(row) : checksum === rowChecksum(row)
   return whole ? row : undefined
 }
 
-/** Format 1 had no checksums; but an object says itself where it belongs. */
-function saysItsName({ key, revision, text }: PersistedRow): boolean {
+/** Format 1 had no checksums, so this compares the row with the object's own metadata. */
+function matchesMetadata({ key, revision, text }: PersistedRow): boolean {
   try {
     const { metadata }: { metadata?: Record<string, unknown> } = JSON.parse(text)
     const namespace = metadata?.['namespace']

@@ -7,7 +7,7 @@ import type { Entry } from './entry.ts'
 const CHUNK_SIZE = 256
 
 export class SortedEntries {
-  /** None is empty. */
+  /** No chunk is empty. */
   readonly #chunks: (readonly Entry[])[]
   readonly #chunkSize: number
 

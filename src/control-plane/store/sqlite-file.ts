@@ -18,11 +18,11 @@ import { counterChecksum, rowChecksum } from './row-check.ts'
 import { StoreError } from './store-error.ts'
 
 export const FORMAT_VERSION = 2
-/** `Kobe` in ASCII: tells our files from other SQLite files. */
+/** `Kobe` in ASCII, which distinguishes storage files from other SQLite files. */
 const APPLICATION_ID = 0x4b6f6265
 const MAGIC = 'SQLite format 3\0'
 
-/** A query of ours makes no sense: the names of the tables are not what they were. */
+/** A valid query fails with this code if the table definitions are damaged. */
 const SQLITE_ERROR = 1
 const SQLITE_BUSY = 5
 const SQLITE_LOCKED = 6
@@ -34,11 +34,11 @@ const PRIMARY = 0xff
 
 export interface OpenFile {
   readonly db: DatabaseSync
-  /** 0: nothing was in it. */
+  /** 0 for an empty file. */
   readonly format: number
 }
 
-/** Opens and locks a file of ours, or begins one. @throws StoreError; the file is left as it was. */
+/** Opens or creates a storage file and locks it. @throws StoreError; the file is left as it was. */
 export function openFile(path: string): OpenFile {
   checkHeader(path)
   let db: DatabaseSync | undefined
@@ -69,7 +69,7 @@ function checkHeader(path: string): void {
   if (length > 0 && head.toString('latin1') !== MAGIC) throw corrupt(path, undefined)
 }
 
-/** 0 also when there is none. */
+/** Returns 0 for a missing file. */
 export function sizeOf(path: string): number {
   return statSync(path, { throwIfNoEntry: false })?.size ?? 0
 }
@@ -114,7 +114,7 @@ export interface FileContent {
 
 export const NO_CONTENT: FileContent = { rows: [], setAside: [], revision: 0 }
 
-/** Makes the tables of an empty file, with this in them. */
+/** Creates the tables in an empty file and fills them. */
 export function fillFile(db: DatabaseSync, { rows, setAside, revision }: FileContent): void {
   db.exec('BEGIN IMMEDIATE')
   db.exec(TABLES)
@@ -126,7 +126,7 @@ export function fillFile(db: DatabaseSync, { rows, setAside, revision }: FileCon
   db.exec('COMMIT')
 }
 
-/** IMPORTANT: in this order, which is that of their places in the file: `sqlite-header.ts` counts on it. */
+/** IMPORTANT: the order determines the tables' page numbers, on which `sqlite-header.ts` relies. */
 const TABLES = `
   CREATE TABLE objects (
     resource TEXT NOT NULL, key TEXT NOT NULL, revision INTEGER NOT NULL, body TEXT NOT NULL,
@@ -146,9 +146,9 @@ export function pragma(db: DatabaseSync, name: string): number {
   return Number(db.prepare(`PRAGMA ${name}`).get()?.[name] ?? 0)
 }
 
-/** What was read cannot be right, or cannot be read: the rest of the file may be whole. */
+/** Whether the error means local damage, so that the rest of the file may still be intact. */
 export function isDamage(error: unknown): boolean {
-  // A number that no JavaScript number can hold was never written by us.
+  // Kobe never writes a number that JavaScript cannot hold, so this is damage.
   if (error instanceof RangeError && 'code' in error) return error.code === 'ERR_OUT_OF_RANGE'
   return [SQLITE_CORRUPT, SQLITE_NOTADB, SQLITE_IOERR].includes(sqliteCode(error))
 }

@@ -14,7 +14,7 @@ const LOG_VERSION = { at: 18, bytes: Buffer.from([2, 2]) }
 /** The page count of the header counts only when this number is that of byte 24; else the size of the file does. */
 const COUNT_VALID_FOR = { at: 92, bytes: Buffer.from([0xff, 0xff, 0xff, 0xff]) }
 
-/** Works on a copy. Undefined: it holds nothing of ours. */
+/** Works on a copy. Returns undefined if the file holds no readable tables. */
 export function scanWithoutHeader(path: string): Scan | undefined {
   if (sizeOf(path) <= PAGE_BYTES) return undefined
   const copy = `${path}.reading`

@@ -17,7 +17,7 @@ interface SqliteOptions {
   readonly path: string
   /** Upper limit of the file in bytes; a write beyond it fails as on a full disk. Default: none. */
   readonly maxBytes?: number
-  /** Objects were stored in it before: a file that is missing or empty is a loss, not a beginning. Default false. */
+  /** Set if the file has held objects, so that a missing or empty file is an error. Defaults to false. */
   readonly mustExist?: boolean
 }
 
@@ -36,7 +36,7 @@ function limitSize(db: DatabaseSync, maxBytes: number): void {
 class SqlitePersistence implements Persistence {
   readonly revision: number
   readonly damaged: readonly DamagedObject[]
-  /** As found at the start; given away once. */
+  /** The rows read at startup. `load` returns them once and releases them. */
   #rows: readonly PersistedRow[]
   readonly #db: DatabaseSync
   readonly #path: string

@@ -25,7 +25,7 @@ import { StoreError } from './store-error.ts'
 const PASSING: ReadonlySet<string> = new Set(['events', 'leases.coordination.k8s.io'])
 
 /**
- * The old file is closed. Answers what is set aside, now and earlier.
+ * The old file is closed. Returns what is set aside, now and earlier.
  * @throws StoreError `WriteFailed`; the old file is then as it was
  */
 export function renewFile(path: string, scan: Scan): readonly DamagedObject[] {
@@ -66,21 +66,21 @@ export function writeFile(path: string, content: FileContent): void {
   }
 }
 
-/** The file as it is, and each lost object as far as it can be read: with one wrong letter a person can mend it. */
+/** Saves the damaged file and the readable part of each lost object, so that an administrator can repair it. */
 function keepDamaged(path: string, folder: string, lost: readonly LostObject[]): void {
   mkdirSync(folder, { recursive: true, mode: 0o700 })
   for (const { resource, key, text } of lost) {
-    // The names may be damaged too: nothing of them may lead out of the folder.
+    // The names may be damaged too, so they must not be able to escape the folder.
     const name = `${resource} ${key}`.replaceAll(/[^-.\w]+/g, '_').slice(0, 200)
     if (text !== undefined) writeFileSync(join(folder, `${name}.json`), text, { mode: 0o600 })
   }
   linkOrCopy(path, join(folder, basename(path)))
-  // Only when SQLite could not take it into the file.
+  // The log exists only if SQLite could not checkpoint it.
   const log = `${path}-wal`
   if (sizeOf(log) > 0) renameSync(log, join(folder, basename(log)))
 }
 
-/** A log that the old file has left would be taken for one of the new file. */
+/** SQLite would apply a log left by the old file to the new one. */
 function requireFolded(path: string): void {
   if (sizeOf(`${path}-wal`) > 0) throw new Error(`the log ${path}-wal could not be taken into it`)
 }
@@ -95,7 +95,7 @@ function linkOrCopy(from: string, to: string): void {
 }
 
 function flushFolder(path: string): void {
-  // Windows opens no folders.
+  // Windows cannot open a directory.
   if (process.platform === 'win32') return
   const folder = openSync(path, 'r')
   try {

@@ -12,25 +12,25 @@ import { readRow, walk } from './sqlite-walk.ts'
 
 export interface LostObject extends ObjectName {
   readonly reason: string
-  /** What can still be read of it. */
+  /** The part of the object that is still readable. */
   readonly text?: string
 }
 
 export interface Scan {
-  /** The whole ones, by resource, then key. */
+  /** The intact rows, ordered by resource and then key. */
   readonly rows: readonly PersistedRow[]
   readonly lost: readonly LostObject[]
   /** Lost at an earlier start. */
   readonly setAside: readonly DamagedObject[]
   /** The highest revision ever acknowledged. */
   readonly revision: number
-  /** Nothing of the file is damaged. */
+  /** True if the file is undamaged. */
   readonly whole: boolean
-  /** There may have been objects that nothing tells of any more. */
+  /** True if objects may have been lost whose names are unknown. */
   readonly incomplete: boolean
 }
 
-/** Revisions of lost rows and counters are passed by a wide margin: none may be given twice. */
+/** After damage, the revision jumps ahead by this much, so that no lost revision is reused. */
 const REVISIONS_SKIPPED = 1_000_000
 
 export function scanFile(db: DatabaseSync, format: number): Scan {
@@ -65,14 +65,14 @@ interface Sorted {
   whole: boolean
 }
 
-/** Stands for a row that is in its place already: an index that is read from both ends may name it twice. */
+/** Marks a row that was already visited, because an index that is read from both ends may name it twice. */
 const PLACED: Columns = []
 
 function readObjects(db: DatabaseSync, format: number): { objects: Sorted; incomplete: boolean } {
   const select = `SELECT rowid, resource, key, revision, body${format === 1 ? '' : ', checksum'} FROM objects NOT INDEXED`
   const table = new Map<unknown, Columns>()
   const tableWhole = walk(db, { select, order: 'rowid', reversed: 'rowid DESC' }, (row) => {
-    // A damaged number may be that of another row: neither may hide the other.
+    // A damaged row ID may equal that of another row, and neither row may hide the other.
     table.set(table.has(row[0]) ? Symbol('double') : row[0], row)
   })
   const objects: Sorted = { rows: [], lost: [], whole: tableWhole }
@@ -110,7 +110,7 @@ function place(objects: Sorted, name: ObjectName, row: Columns | undefined, form
 const UNREADABLE = 'the part of the file that holds it cannot be read'
 const CHANGED = 'its text is not what was written'
 
-/** Not in the index. Where that is whole, it is what became of a missing row, or a remnant of a deleted one. */
+/** Handles rows outside the index. If the index is intact, each is a damaged form of a missing row or the remnant of a deleted one. */
 function placeUnnamed({ rows, lost }: Sorted, row: Columns, format: number, indexWhole: boolean): void {
   const [, resource, key, ...columns] = row
   if (typeof resource !== 'string' || typeof key !== 'string') return
@@ -121,7 +121,7 @@ function placeUnnamed({ rows, lost }: Sorted, row: Columns, format: number, inde
   else lost.push({ ...name, reason: CHANGED, text: String(columns[1]) })
 }
 
-/** What a damaged index names may be there under its right name; the later revision of one object counts. */
+/** An object that a damaged index names may also exist under its correct name. The later revision wins. */
 function withoutDoubles({ rows, lost }: Sorted): Pick<Scan, 'rows' | 'lost'> {
   const byName = new Map<string, PersistedRow>()
   for (const row of rows) {

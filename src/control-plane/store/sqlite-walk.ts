@@ -1,17 +1,17 @@
-/** Reading on in a damaged SQLite file: what cannot be read is passed over, from both sides. */
+/** Reads a damaged SQLite table from both ends, skipping the unreadable part. */
 import type { DatabaseSync } from 'node:sqlite'
 import type { Columns } from './row-check.ts'
 import { isDamage } from './sqlite-file.ts'
 
 interface Query {
-  /** Without its order. */
+  /** The query without its ORDER BY clause. */
   readonly select: string
   readonly order: string
   /** `order`, backwards. */
   readonly reversed: string
 }
 
-/** False: there is damage, and rows between the two ends may be missing. A row may then be visited twice. */
+/** Returns false if there is damage. Rows between the two ends may then be missing, and a row may be visited twice. */
 export function walk(db: DatabaseSync, { select, order, reversed }: Query, visit: (row: Columns) => void): boolean {
   if (visitAll(db, `${select} ORDER BY ${order}`, visit)) return true
   visitAll(db, `${select} ORDER BY ${reversed}`, visit)
@@ -28,7 +28,7 @@ function visitAll(db: DatabaseSync, sql: string, visit: (row: Columns) => void):
   return done ?? false
 }
 
-/** Undefined: not there, or damaged. */
+/** Returns undefined if the row is missing or damaged. */
 export function readRow(db: DatabaseSync, sql: string, ...values: (string | number)[]): Columns | undefined {
   return readable(() => {
     const statement = db.prepare(sql)

@@ -27,13 +27,13 @@ interface StoreOptions {
   readonly onError: (error: unknown, context: string) => void
 }
 
-/** The entry that a write was computed from is no longer the present one. */
+/** The entry that a write was computed from is no longer current. */
 export class StaleEntryError extends Error {
   override readonly name = 'StaleEntryError'
 }
 
 export class Store {
-  /** Objects that can neither be read nor be called gone. */
+  /** Objects that cannot be read, but must not be treated as deleted. */
   readonly damaged: DamagedObjects
   readonly #persistence: Persistence
   readonly #watchHistory: number
@@ -132,13 +132,13 @@ export class Store {
     return entry
   }
 
-  /** Called for every event, before any watcher. Answers how to stop. */
+  /** Called for every event, before any watcher. Returns a function that stops it. */
   onEvent(listener: StoreListener): () => void {
     this.#listeners.add(listener)
     return () => this.#listeners.delete(listener)
   }
 
-  /** Called for events of one resource, in order. Answers how to stop. */
+  /** Called for events of one resource, in order. Returns a function that stops it. */
   watch(resource: string, watcher: StoreListener): () => void {
     let watchers = this.#watchers.get(resource)
     if (watchers === undefined) {
@@ -182,15 +182,15 @@ export class Store {
     this.#delivering = true
     try {
       for (let event = this.#undelivered.shift(); event !== undefined; event = this.#undelivered.shift()) {
-        for (const listener of this.#listeners) this.#tell(listener, event)
-        for (const watcher of this.#watchers.get(event.resource) ?? []) this.#tell(watcher, event)
+        for (const listener of this.#listeners) this.#notify(listener, event)
+        for (const watcher of this.#watchers.get(event.resource) ?? []) this.#notify(watcher, event)
       }
     } finally {
       this.#delivering = false
     }
   }
 
-  #tell(listener: StoreListener, event: StoreEvent): void {
+  #notify(listener: StoreListener, event: StoreEvent): void {
     try {
       listener(event)
     } catch (error) {

@@ -35,7 +35,7 @@ export interface SecretClaims {
 
 export type Claims = BoundClaims | SecretClaims
 
-/** Seconds that a pod's token outlives its stated life: what 3607 seconds are asked for on behalf of old clients. */
+/** The extended token lifetime. A request for exactly 3607 seconds gets it, for clients that never reload their token. */
 export const EXTENDED_SECONDS = 365 * 86_400
 export const EXTENDED_IF_SECONDS = 3607
 

@@ -13,7 +13,7 @@ export interface HealthProbe {
   close(): void
 }
 
-/** Connections are kept: a handshake costs a member more than the check. */
+/** Reuses connections, because a handshake costs a member more than the check. */
 export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
   const agent = new Agent({ keepAlive: true, maxCachedSessions: 0 })
   return {
@@ -32,7 +32,7 @@ export function createHealthProbe(timeoutMs = probeTimeoutMs): HealthProbe {
   }
 }
 
-/** A kept connection may have been closed by the other side in the same moment; that says nothing of its health. */
+/** The server may just have closed a reused connection, which does not make it unhealthy. */
 async function statusOf(url: URL, options: RequestOptions): Promise<number> {
   const first = await send(url, options)
   if (typeof first === 'number') return first

@@ -5,7 +5,7 @@ import type { Isolation, Storage } from '../records/member-record.ts'
 export interface LaunchSpec {
   /** Name of its folder; letters, digits, `-` and `.`. */
   readonly name: string
-  /** A member of this name with another UID is somebody else's and is never touched. */
+  /** A member with the same name and another UID is never touched. */
   readonly uid: string
   /** If its files are gone it fails with code `FilesMissing` instead of being created. */
   readonly mustExist?: boolean

@@ -5,19 +5,19 @@ import type { MemberRecord, Storage } from '../records/member-record.ts'
 
 export interface LaunchState {
   readonly state: 'Provisioning' | 'Running' | 'Unschedulable' | 'Failed'
-  /** What is the case and, when something is wrong, what to do. */
+  /** Describes the state and, if something is wrong, what to do. */
   readonly message: string
-  /** Stable, for programs: why it is `Failed`, or what ended the last start of one that is `Provisioning`. */
+  /** A stable code for why the member is `Failed`, or for why its last start failed while it is `Provisioning`. */
   readonly code?: string
-  /** What the last crash of one that is `Provisioning` said of itself. */
+  /** The error of the last crash while the member is `Provisioning`. */
   readonly lastCrash?: string
-  /** What it was made with; absent when its record could not be read or written. */
+  /** The storage type that the member was created with. Unset if its record could not be read or written. */
   readonly storage?: Storage
-  /** The process that hosts it, while it lives. */
+  /** The process that hosts the member, while it is running. */
   readonly pid?: number
-  /** `https://host:port`, while it answers. */
+  /** `https://host:port`, while the member is running. */
   readonly url?: string
-  /** Objects that its storage could not give back, in words, while it answers. Absent: none. */
+  /** Describes each damaged object. Set only while the member is running and has any. */
   readonly damaged?: readonly string[]
 }
 
@@ -47,7 +47,7 @@ const adviceOf: Readonly<Record<string, Advice>> = {
   ENOMEM: () => 'the system has no memory for another process: lower the size of the pools',
 }
 
-/** The host is full: the member waits, nothing is wrong with it. */
+/** The machine is out of resources. The member waits and has not failed. */
 const fullHost: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT', 'EMFILE', 'ENFILE', 'EAGAIN', 'ENOMEM'])
 
 export function describeLaunchError(error: unknown, path: string, nodePath: string): LaunchState {
@@ -59,7 +59,7 @@ export function describeLaunchError(error: unknown, path: string, nodePath: stri
   }
   if (isSpawnError(error))
     return { state: 'Failed', code, message: `${nodePath} cannot be run: install Node.js, or correct the path` }
-  // Removed by somebody just now: made again by the next call.
+  // The folder was just removed. The next call recreates it.
   return { state: 'Provisioning', code, message: text }
 }
 

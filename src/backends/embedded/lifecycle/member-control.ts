@@ -23,7 +23,7 @@ export interface MemberControl {
   readonly log: Log
   readonly runners: Readonly<Record<Isolation, MemberRunner>>
   readonly wakeups: Wakeups
-  /** Creations wait for each other, so that they cannot pass the limit together. */
+  /** Serializes creations, so that concurrent ones cannot exceed the limit. */
   readonly admission: KeyedQueue
 }
 
@@ -66,7 +66,7 @@ export async function ensureMember(control: MemberControl, spec: LaunchSpec): Pr
   }
 }
 
-/** Undefined: there is no such member. */
+/** Returns undefined if there is no such member. */
 export async function inspectMember(
   control: MemberControl,
   name: string,
@@ -92,7 +92,7 @@ export async function peekMember(control: MemberControl, name: string, uid: stri
   return describeStep(planMember(record, await observe(control, folder, record), control.clock.now()))
 }
 
-/** Faults of the system and of the files become an answer; anything else is a bug and is thrown on. */
+/** Reports system and file errors as a state. Any other error is a bug and is rethrown. */
 function expected(error: unknown): Error {
   if (error instanceof CorruptRecordError) return error
   if (error instanceof Error && 'syscall' in error) return error
@@ -115,7 +115,7 @@ function wishRunning(record: MemberRecord, spec: LaunchSpec): MemberRecord {
   }
 }
 
-/** Takes effect at its next start; that is how a member from before this setting gets it without being replaced. */
+/** Takes effect at the next start, so an older member gets the setting without being replaced. */
 function withWorkloads(record: MemberRecord, { simulatedNodes }: LaunchSpec): MemberRecord {
   return simulatedNodes === undefined || simulatedNodes === record.simulatedNodes
     ? record
@@ -159,7 +159,7 @@ async function createMember(
   return record
 }
 
-/** The folder is the place: the next one that counts sees it. */
+/** Creating the folder reserves the slot, because the next creation counts folders. */
 async function takePlace(control: MemberControl, folder: MemberFolder): Promise<boolean> {
   await mkdir(control.stateDir, { recursive: true, mode: 0o700 })
   if ((await folder.list()) !== undefined) return true
@@ -180,7 +180,7 @@ function sansOf(spec: LaunchSpec): string[] {
   return [...new Set(names)]
 }
 
-/** `written`: what the folder holds, when it is not `record`. */
+/** `written` is the record on disk, if it differs from `record`. */
 async function stepMember(
   control: MemberControl,
   folder: MemberFolder,
@@ -249,6 +249,6 @@ async function startRefused(
   await folder.writeRecord(next)
   control.wakeups.after(record.name, next.nextStartAt - control.clock.now())
   control.log.warn({ member: record.name, err: error }, 'cannot start a control plane')
-  // Somebody may hold its kubeconfig: it is not given up for what may pass.
+  // The member may be in use, so a transient error does not fail it.
   return record.everReady ? { ...state, state: 'Provisioning' } : state
 }

@@ -16,7 +16,7 @@ import { backoffMs } from '../../../base/backoff.ts'
 import { omitUndefined } from '../../../base/omit-undefined.ts'
 import type { FailureCode, FailureRecord, Launch, MemberRecord, ReadyRecord } from '../records/member-record.ts'
 
-/** `Absent`: no process of the present launch is left. */
+/** `Absent` means that no process of the current launch is left. */
 export type Liveness = 'Absent' | 'Starting' | 'Ready'
 
 export interface MemberObservation {
@@ -31,26 +31,26 @@ export interface MemberStep {
   readonly state: 'Provisioning' | 'Running' | 'Failed'
   readonly message: string
   readonly action: 'None' | 'Start' | 'Kill'
-  /** To be written; the same object when nothing changed. */
+  /** The record to write. It is the same object if nothing changed. */
   readonly record: MemberRecord
   /** As in `ReadyRecord`. */
   readonly damaged?: readonly string[]
-  /** When to look again without an event. */
+  /** When to check again if no event arrives. */
   readonly lookAgainAt?: number
 }
 
-/** A process that does not answer for so long is stuck. */
+/** A process that is not ready within this time is stuck. */
 export const startTimeoutMs = 30_000
-/** A launch that lived so long was no crash loop. */
+/** A launch that runs this long resets the crash count. */
 export const lastedAfterMs = 60_000
-/** Another start would end the same way, and must not touch the file. */
+/** A restart would fail the same way, and must not touch the file. */
 const lastingCodes: ReadonlySet<FailureCode> = new Set(['StorageCorrupt', 'StorageTooNew'])
-/** Somebody else is in the way, and may go. */
+/** The cause is external and may go away. */
 const passingCodes: ReadonlySet<FailureCode> = new Set(['PortTaken', 'NoSpace', 'StorageLocked'])
 const maxCrashesBeforeReady = 5
 const maxBackoffMs = 30_000
 
-/** The first restart is at once: people hold kubeconfigs of this member. */
+/** The first restart is immediate, because the member may be in use. */
 export function restartDelayMs(crashes: number): number {
   return backoffMs(crashes - 1, { baseMs: 500, maxMs: maxBackoffMs })
 }
@@ -101,7 +101,7 @@ function ended(record: MemberRecord, observed: MemberObservation, now: number): 
   return planStart(withCrash(record, crashOf(record, observed), now), now)
 }
 
-/** Somebody may have written to it, and would find it empty. */
+/** A restart would silently lose the data that was in memory. */
 function losesData({ everReady, storage }: MemberRecord): boolean {
   return everReady && storage === 'memory'
 }
@@ -116,7 +116,7 @@ function crashOf(record: MemberRecord, observed: MemberObservation): NonNullable
   return { code: 'StartFailed', message: observed.lastLogLine ?? 'its process ended and left no message' }
 }
 
-/** The launch is over: counted once, because it is taken off the record. */
+/** Removes the launch from the record, so that its crash is counted only once. */
 export function withCrash(
   record: MemberRecord,
   lastCrash: NonNullable<MemberRecord['lastCrash']>,
@@ -140,7 +140,7 @@ function planStart(record: MemberRecord, now: number): MemberStep {
   return { state: 'Provisioning', message, action: 'None', record, lookAgainAt: record.nextStartAt }
 }
 
-/** Nobody holds its kubeconfig yet, and the cause does not pass by itself. */
+/** The member has never been used, and the cause is permanent. */
 function isHopeless({ everReady, crashes, lastCrash }: MemberRecord): boolean {
   const passing = lastCrash === undefined || passingCodes.has(lastCrash.code)
   return !everReady && !passing && crashes >= maxCrashesBeforeReady

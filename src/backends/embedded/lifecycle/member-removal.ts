@@ -1,11 +1,11 @@
-/** Ends members: asked first, ended when they do not, and reported gone only when it was observed. */
+/** Stops members gracefully, then by force, and reports them gone only after observing it. */
 
 import type { MemberFolder } from '../records/member-folder.ts'
 import { CorruptRecordError, type MemberRecord } from '../records/member-record.ts'
 import { type RemovalState, removed } from './launch-state.ts'
 import { folderOf, isLaunched, type MemberControl } from './member-control.ts'
 
-/** A member that was asked to end and still lives after this time is ended. */
+/** The grace period before a member is killed. */
 const killAfterMs = 5000
 
 export interface Removals {
@@ -17,7 +17,7 @@ export interface Removals {
 }
 
 export function createRemovals(control: MemberControl): Removals {
-  /** When each was asked to end, monotonic milliseconds. */
+  /** When each member was asked to stop, in monotonic milliseconds. */
   const askedAt = new Map<string, number>()
   const endProcess = async (folder: MemberFolder, record: MemberRecord): Promise<readonly string[]> => {
     if (!isLaunched(record)) return []
@@ -78,7 +78,7 @@ async function destroy(control: MemberControl, { name, uid, endProcess }: Remova
   const record = await readRecordOrProblem(folder)
   if (record === undefined) return removeHalfCreated(folder)
   if (typeof record === 'string') return { gone: false, remaining: [record] }
-  // A member with another UID is somebody else: of the one that was asked for nothing is left.
+  // A different UID means that the requested member is already gone.
   if (uid !== undefined && record.uid !== uid) return removed
   const remaining = await endProcess(folder, await markDestroyed(control, folder, record))
   if (remaining.length > 0) return { gone: false, remaining: [...remaining, folder.path] }
@@ -88,7 +88,7 @@ async function destroy(control: MemberControl, { name, uid, endProcess }: Remova
   return removed
 }
 
-/** Whose it is cannot be told from a damaged record, so it is left to a person. */
+/** A damaged record does not identify its member, so the folder is left for an administrator. */
 async function readRecordOrProblem(folder: MemberFolder): Promise<MemberRecord | string | undefined> {
   try {
     return await folder.readRecord()
@@ -98,13 +98,13 @@ async function readRecordOrProblem(folder: MemberFolder): Promise<MemberRecord |
   }
 }
 
-/** Without a record it never ran and nobody knows of it. */
+/** A folder without a record belongs to a member that never ran. */
 async function removeHalfCreated(folder: MemberFolder): Promise<RemovalState> {
   if ((await folder.list()) === undefined || (await folder.remove())) return removed
   return { gone: false, remaining: [folder.path] }
 }
 
-/** Written down first, so that nobody starts it again after a crash of ours. */
+/** Records the intent first, so that the member is not restarted if the operator crashes. */
 async function markDestroyed(
   control: MemberControl,
   folder: MemberFolder,

@@ -5,7 +5,7 @@ import type { MemberFolder } from '../records/member-folder.ts'
 import type { Launch, MemberRecord } from '../records/member-record.ts'
 import type { MemberObservation } from './member-plan.ts'
 
-/** A record with a present launch. */
+/** A record that has a current launch. */
 export type LaunchedRecord = MemberRecord & { readonly launch: Launch }
 
 export interface MemberRunner {
@@ -13,11 +13,11 @@ export interface MemberRunner {
   start(folder: MemberFolder, record: LaunchedRecord): Promise<ProcessIdentity>
   observe(folder: MemberFolder, record: LaunchedRecord): Promise<MemberObservation>
   /**
-   * Asks it to end, or ends it (`force`). Answers what is left of it, for a person; empty: it was observed that nothing is.
+   * Asks it to end, or ends it (`force`). Returns what is left of it, for a person; empty: it was observed that nothing is.
    * Called again until then.
    */
   stop(folder: MemberFolder, record: LaunchedRecord, force: boolean): Promise<readonly string[]>
-  /** Lets go of what runs without stopping it. */
+  /** Stops supervising the members and leaves them running. */
   close(): Promise<void>
 }
 

@@ -8,7 +8,7 @@ import type { EmbeddedBackend } from '../embedded-backend.ts'
 interface OrphanSweep {
   readonly backend: Pick<EmbeddedBackend, 'members' | 'destroyMember'>
   readonly client: KubeClient
-  /** Where the instances are. */
+  /** The namespace of the instances. */
   readonly namespace: string
   readonly log: Log
 }
@@ -36,7 +36,7 @@ export async function destroyOrphans({ backend, client, namespace, log }: Orphan
   return orphans
 }
 
-/** It is in no list when the storage has damaged it; but then somebody may be using its cluster. */
+/** A damaged instance is missing from lists, but its cluster may still be in use. */
 async function isUnreadable(client: KubeClient, ref: { name: string; namespace: string }): Promise<boolean> {
   try {
     await client.get(CLUSTER_INSTANCES, ref)

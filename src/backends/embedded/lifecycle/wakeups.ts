@@ -1,4 +1,4 @@
-/** One pending "look again" for each name; a later one takes the place of the earlier. */
+/** Keeps one pending recheck per name. A new one replaces the previous one. */
 import type { Clock } from '../../../kube/clock.ts'
 
 export interface Wakeups {

@@ -1,4 +1,4 @@
-/** Starts programs of ours that outlive us, and tells when they answer and when they end. */
+/** Starts detached processes, and reports when they are ready and when they exit. */
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { open } from 'node:fs/promises'
@@ -9,14 +9,14 @@ import { identify, type ProcessIdentity, startTimes } from './process-identity.t
 import { bundleFolder, currentBundle, type Program } from './program-bundle.ts'
 
 export interface DetachedProcessOptions {
-  /** The Node program. Default: the one that runs us. */
+  /** The Node.js executable. Defaults to the current one. */
   readonly nodePath?: string
   /** Where Node keeps compiled code. Default: no cache; a start then takes several times as long. */
   readonly compileCacheDir?: string
   readonly nodeFlags?: readonly string[]
-  /** Where the programs are as one file each. Default: where set-up puts them; they are used while they are current. */
+  /** The folder of the bundles, which are used while they are current. Defaults to where setup writes them. */
   readonly bundleFolder?: string
-  /** How often processes that are not our children are looked at, milliseconds. Default 1000. */
+  /** How often adopted processes are polled, in milliseconds. Defaults to 1000. */
   readonly pollEveryMs?: number
 }
 
@@ -29,7 +29,7 @@ interface SpawnRequest {
 }
 
 export interface DetachedProcesses {
-  /** Resolves when the program runs (not: answers). Rejects with the system's error when it cannot be started. */
+  /** Resolves once the process is spawned, before it is ready. Rejects with the system error if spawning fails. */
   spawn(request: SpawnRequest): Promise<ProcessIdentity>
   /** Calls `onExit` once when a process that we did not start ends. Children, and processes watched already, are left alone. */
   watch(identity: ProcessIdentity, onExit: () => void): void
@@ -64,7 +64,7 @@ export function createDetachedProcesses(options: DetachedProcessOptions = {}): D
     async spawn(request) {
       const child = await startChild(request, options, children)
       const pid = child.pid ?? 0
-      // Ended already: an identity that no living process has.
+      // If the process has already exited, returns an identity that matches no process.
       return (await identify(pid)) ?? { pid, startTime: 'ended' }
     },
     watch({ pid, startTime }, onExit) {
@@ -89,13 +89,13 @@ async function startChild(
     const child = spawn(options.nodePath ?? process.execPath, commandLine(request, options), {
       detached: true,
       cwd: dirname(request.logPath),
-      // Nothing of our environment is passed on: it may hold secrets, and settings that are meant for us.
+      // The environment is not inherited, because it may hold secrets and the operator's settings.
       env: options.compileCacheDir === undefined ? {} : { NODE_COMPILE_CACHE: options.compileCacheDir },
       stdio: ['ignore', log.fd, log.fd, 'pipe'],
     })
     await once(child, 'spawn')
     keepTrack(child, request, children)
-    letGo(child, request.onReady)
+    detach(child, request.onReady)
     return child
   } finally {
     await log.close()
@@ -106,7 +106,7 @@ function commandLine(request: SpawnRequest, options: DetachedProcessOptions): st
   return [...(options.nodeFlags ?? []), programPath(request.program, options), ...request.args]
 }
 
-/** Bundles are made of the sources of a checkout; a published package runs what was compiled of them. */
+/** A checkout runs bundles or sources. The published package runs the compiled files. */
 function programPath(program: Program, options: DetachedProcessOptions): string {
   if (!import.meta.url.endsWith('.ts')) return fileURLToPath(new URL(`../programs/${program}.js`, import.meta.url))
   const bundle = currentBundle(options.bundleFolder ?? bundleFolder(root), program)
@@ -123,8 +123,8 @@ function keepTrack(child: ChildProcess, request: SpawnRequest, children: Map<num
   })
 }
 
-/** Neither the child nor its pipe keeps us running. */
-function letGo(child: ChildProcess, onReady: () => void): void {
+/** Lets this process exit while the child and its pipe remain open. */
+function detach(child: ChildProcess, onReady: () => void): void {
   child.unref()
   const pipe = child.stdio[readyDescriptor]
   if (pipe === undefined || pipe === null || !('unref' in pipe) || typeof pipe.unref !== 'function') return

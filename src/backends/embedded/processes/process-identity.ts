@@ -58,7 +58,7 @@ async function psStartTimes(pids: readonly number[]): Promise<Map<number, string
 }
 
 async function psOutput(args: readonly string[]): Promise<string> {
-  // Members on Linux start without it.
+  // Imported on demand, because members on Linux do not need it.
   const { execFile } = await import('node:child_process')
   try {
     const { stdout } = await promisify(execFile)('ps', args, {
@@ -95,7 +95,7 @@ export async function isAlive(identity: ProcessIdentity): Promise<boolean> {
   return (await startTimes([identity.pid])).get(identity.pid) === identity.startTime
 }
 
-/** Sends the signal only to the very process that is meant. False: it is gone. */
+/** Signals the process only if its start time matches. Returns false if it is gone. */
 export async function signalProcess(identity: ProcessIdentity, signal: NodeJS.Signals): Promise<boolean> {
   if (!(await isAlive(identity))) return false
   try {

@@ -42,7 +42,7 @@ export function createProcessRunner(processes: DetachedProcesses, onChange: OnCh
   }
 }
 
-/** By launch id: what we started ourselves, until it ends. */
+/** The processes that this launcher started, by launch ID, until they exit. */
 type StartingProcesses = Map<string, ProcessIdentity>
 
 /** Also finds a process whose PID was never written down, because its launcher was killed before it answered. */

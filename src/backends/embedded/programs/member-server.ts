@@ -36,13 +36,13 @@ interface MemberServerOptions {
 /** Objects are held in memory with either storage, and a shared process that runs out of it loses all its members. */
 const STORAGE_LIMIT_BYTES = { shared: 128 << 20, process: 1024 << 20 } as const
 
-/** The folder asks for another launch than this one, or for none. */
+/** The member's record names another launch, or none. */
 export class SupersededError extends Error {
   override readonly name = 'SupersededError'
   readonly code = 'Superseded'
 }
 
-/** On failure says why in `failure.json` and throws. */
+/** On failure, writes the reason to `failure.json` and throws. */
 export async function startMemberServer(options: MemberServerOptions): Promise<MemberServer> {
   const { folder, launchId } = options
   const record = readCurrentRecord(folder, launchId)
@@ -104,7 +104,7 @@ const pkiReader = (folder: string) => (name: keyof typeof pkiFile) =>
 function controlPlaneOptions(record: MemberRecord, options: MemberServerOptions): ControlPlaneOptions {
   const pki = pkiReader(options.folder)
   const path = join(options.folder, memberFile.data)
-  // Somebody may hold its kubeconfig: an empty cluster in place of the one that was used would be a loss without a word.
+  // The member may be in use, so starting with an empty store would silently lose its data.
   const sqlite = { type: 'sqlite', path, mustExist: record.everReady } as const
   return omitUndefined({
     host: record.host,
@@ -136,7 +136,7 @@ function writeFailure({ folder, launchId }: MemberServerOptions, record: MemberR
   writeWhole(join(folder, memberFile.failure), failure)
 }
 
-/** No flush: after a power cut no process is left that the file could tell about. */
+/** The file is not synced, because a power cut also ends the process that it describes. */
 function writeWhole(path: string, value: object): void {
   writeFileSync(`${path}.tmp`, JSON.stringify(value), { mode: 0o600 })
   renameSync(`${path}.tmp`, path)

@@ -1,4 +1,4 @@
-/** The information a member's process reports about itself. */
+/** The identity, readiness and log of a member's own process. */
 
 import { closeSync, copyFileSync, ftruncateSync, statSync, writeSync } from 'node:fs'
 import { join } from 'node:path'
@@ -15,7 +15,7 @@ export async function ownIdentity(): Promise<ProcessIdentity> {
   return identity
 }
 
-/** Tells a living parent at once; everybody else looks at `ready.json`. */
+/** Notifies the parent immediately, if it is still running. Other processes read `ready.json`. */
 export function announceReady(): void {
   try {
     writeSync(readyDescriptor, 'ready\n')
@@ -31,7 +31,7 @@ export function logLine(text: string): void {
   process.stderr.write(`${new Date().toISOString()} ${text}\n`)
 }
 
-/** With its stack, as places in the sources. */
+/** Logs the error with its stack trace mapped to the sources. */
 export function logError(error: unknown, context: string): void {
   const stack = error instanceof Error ? error.stack : undefined
   logLine(`${context}: ${stack === undefined ? error : sourceStack(stack, import.meta.filename)}`)

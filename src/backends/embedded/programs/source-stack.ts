@@ -4,7 +4,7 @@ import { SourceMap, type SourceMapPayload } from 'node:module'
 import { dirname, resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 
-/** `stack` with each place in the bundle at `program` as a place in a source. Unchanged where there is no map of it. */
+/** Maps the positions in `stack` from the bundle at `program` to the sources. Without a source map, returns it unchanged. */
 export function sourceStack(stack: string, program: string): string {
   const url = pathToFileURL(program).href
   if (!stack.includes(url)) return stack
@@ -31,7 +31,7 @@ function readMap(path: string): SourceMap | undefined {
   try {
     return new SourceMap(JSON.parse(readFileSync(path, 'utf8')) as SourceMapPayload)
   } catch (error) {
-    // A source that runs as it is has none; one of an old bundle may have been removed.
+    // An unbundled source has no map, and the map of an old bundle may have been removed.
     if (error instanceof SyntaxError || (error instanceof Error && 'code' in error && error.code === 'ENOENT'))
       return undefined
     throw error

@@ -1,4 +1,4 @@
-/** Why a control plane could not start, by error code, in words that say what to do. Loaded by members: nothing heavy. */
+/** Explains why a control plane could not start and what to do. Members load this file, so it imports nothing heavy. */
 import { errorMessage } from '../../../base/error-message.ts'
 import type { FailureCode, MemberRecord } from '../records/member-record.ts'
 import { memberFile } from '../records/member-record.ts'
@@ -40,7 +40,7 @@ export function describeStartFailure(error: unknown, record: MemberRecord, folde
   return { code, message: messageOf(code, record, folder) ?? errorMessage(error) }
 }
 
-/** The first cause that says what it is. */
+/** Returns the code of the first cause that has a known one. */
 function failureCode(error: unknown): FailureCode {
   for (let cause: unknown = error; cause instanceof Error; cause = cause.cause) {
     const known = ownFailureCode(cause)

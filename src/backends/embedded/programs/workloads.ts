@@ -16,7 +16,7 @@ import { type Log, silentLog } from '../../../kube/log.ts'
 import { CLOUD_CONTROLLERS, startSimulatedWorld, WORLD_CONTROLLERS } from '../../../simulated-world/world.ts'
 
 export interface WorkloadsOptions {
-  /** Of the member's administrator. */
+  /** The kubeconfig of the member's administrator. */
   kubeconfig(): string
   readonly simulatedNodes: number
   readonly version: string | undefined

@@ -1,4 +1,4 @@
-/** Small JSON files that are either the old text or the new one, whatever is killed or cut off in between. */
+/** Writes small JSON files atomically, so that a crash leaves either the old or the new content. */
 import { randomBytes } from 'node:crypto'
 import { mkdir, open, readFile, rename, rm } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
@@ -8,10 +8,10 @@ export function systemErrorCode(error: unknown): string | undefined {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined
 }
 
-/** Marks files that a crash may have left; they mean nothing and go with their folder. */
+/** Marks temporary files. Those that a crash leaves are ignored and removed with their folder. */
 const temporarySuffix = '.tmp'
 
-/** Writes beside, flushes, renames, flushes the folder. Mode 0600: some of these files hold keys. */
+/** Writes a temporary file, syncs it, renames it and syncs the folder. The mode is 0600, because some files hold keys. */
 export async function writeFileAtomically(path: string, text: string): Promise<void> {
   const temporary = `${path}.${randomBytes(4).toString('hex')}${temporarySuffix}`
   try {
@@ -43,7 +43,7 @@ async function flushFolder(path: string): Promise<void> {
   }
 }
 
-/** Several files that appear together or not at all: a folder that is filled beside and then renamed. */
+/** Creates several files atomically by filling a temporary folder and renaming it. */
 export async function writeFolderAtomically(path: string, files: Readonly<Record<string, string>>): Promise<void> {
   const temporary = `${path}.${randomBytes(4).toString('hex')}${temporarySuffix}`
   try {

@@ -16,10 +16,10 @@ import {
 
 export interface MemberFolder {
   readonly path: string
-  /** Undefined: never created, half created, or gone. */
+  /** Returns undefined if the member is missing or only partly created. */
   readRecord(): Promise<MemberRecord | undefined>
   writeRecord(record: MemberRecord): Promise<void>
-  /** Makes the folder with its keys; what a crash left of an earlier try is replaced. */
+  /** Creates the folder with its keys, replacing the remains of an interrupted attempt. */
   create(makePki: () => Promise<Pki>): Promise<void>
   readPki(): Promise<Pki>
   /** The readiness that belongs to this launch. */

@@ -19,11 +19,11 @@ export type Isolation = 'process' | 'shared'
 export type Storage = 'sqlite' | 'memory'
 
 export interface Launch {
-  /** Random; the member's process carries it on its command line and ends when it is no longer the present one. */
+  /** A random ID on the process's command line. The process exits when the record names another one. */
   readonly id: string
   /** Epoch milliseconds. */
   readonly at: number
-  /** The process that hosts it; written down when it first answers. */
+  /** The process that hosts the member. Recorded when it first becomes ready. */
   readonly process?: ProcessIdentity
 }
 
@@ -36,21 +36,21 @@ export interface MemberRecord {
   /** What `/version` reports, such as `v1.36.3`. */
   readonly version?: string
   readonly host: string
-  /** 0 until the member answered once; from then on it keeps its port, because kubeconfigs name it. */
+  /** 0 until the member is first ready. The port is then kept, because kubeconfigs contain it. */
   readonly port: number
   readonly tokens: readonly TokenRecord[]
   /** Nodes that simulate its workloads. 0: a workload only gets an Event. Absent: workloads are left alone, as on the host. */
   readonly simulatedNodes?: number
   readonly desired: 'Running' | 'Stopped' | 'Destroyed'
   readonly launch?: Launch
-  /** It answered once, so somebody may hold its kubeconfig and its data. */
+  /** The member has been ready, so it may be in use and hold data. */
   readonly everReady: boolean
-  /** Launches that ended by themselves, since the last one that lasted. */
+  /** The number of crashes since the last stable launch. */
   readonly crashes: number
   /** Not started again before this time, epoch milliseconds. */
   readonly nextStartAt: number
   readonly lastCrash?: { readonly code: FailureCode; readonly message: string }
-  /** It will not be started again. */
+  /** Set once the member has failed permanently. */
   readonly failure?: { readonly code: string; readonly message: string }
 }
 
@@ -58,7 +58,7 @@ export interface ReadyRecord {
   readonly launch: string
   readonly process: ProcessIdentity
   readonly port: number
-  /** Objects that its storage could not give back, in words. Absent: none. */
+  /** Describes each damaged object, if there are any. */
   readonly damaged?: readonly string[]
 }
 
@@ -96,7 +96,7 @@ export const pkiFile = {
   adminKey: 'admin.key.pem',
 } as const
 
-/** A file of a member that is not what its writer writes: somebody else changed it. */
+/** A member's file has unexpected content, so something else has changed it. */
 export class CorruptRecordError extends Error {
   override readonly name = 'CorruptRecordError'
   readonly code = 'CorruptRecord'

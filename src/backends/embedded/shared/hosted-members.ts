@@ -8,9 +8,9 @@ export interface HostedMemberSet {
   start(request: MemberRequest): Promise<void>
   stop(request: MemberRequest): Promise<void>
   list(): HostedMembers
-  /** No member, and none on its way. */
+  /** True if no member is running or starting. */
   isEmpty(): boolean
-  /** Stops those whose folder is gone or asks for another launch. */
+  /** Stops the members whose folder is gone or names another launch. */
   dropSuperseded(): Promise<void>
   close(): Promise<void>
 }

@@ -4,7 +4,7 @@ import { text } from 'node:stream/consumers'
 import type { MemberRequest } from './shared-protocol.ts'
 
 interface SharedControlClient {
-  /** Answers the HTTP status. Rejects when there is no answer. */
+  /** Returns the HTTP status. Rejects when there is no answer. */
   post(socket: string, path: '/start' | '/stop', body: MemberRequest): Promise<number>
   close(): void
 }

@@ -1,4 +1,4 @@
-/** Answers the launcher inside a shared process; see `shared-protocol.ts`. */
+/** Serves the launcher's requests inside a shared process; see `shared-protocol.ts`. */
 
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http'
 import { text } from 'node:stream/consumers'

@@ -1,4 +1,4 @@
-/** The launcher's hold on the process that hosts shared members: at most one, found again after a restart of ours. */
+/** Manages the single process that hosts shared members, and adopts it after an operator restart. */
 import { hash, randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdir, rm } from 'node:fs/promises'
@@ -14,12 +14,12 @@ import { readTextIfThere, writeFileAtomically } from '../records/atomic-file.ts'
 import { type HostRecord, hostFile, parseHostRecord } from './shared-protocol.ts'
 
 export interface HostProcess {
-  /** The living host; starts one when there is none. */
+  /** Returns the running process, and starts one if there is none. */
   ensure(): Promise<ProcessIdentity>
-  /** The living host, if any. */
+  /** Returns the running process, if any. */
   present(): Promise<ProcessIdentity | undefined>
   watch(identity: ProcessIdentity): void
-  /** Where it listens; waits until it does. Rejects when it ended, or does not listen in time. */
+  /** Waits until the process listens and returns its socket. Rejects if it exits or times out. */
   socket(): Promise<string>
 }
 
@@ -103,7 +103,7 @@ async function removeSocket(socket: string, sharedDir: string): Promise<void> {
   await rm(folder === sharedDir ? socket : folder, { recursive: true, force: true })
 }
 
-/** Beside the record when the system can take so long a path, else in the folder for temporary files. */
+/** The socket is beside the record, or in the temporary directory if that path would be too long. */
 async function socketPath(sharedDir: string): Promise<string> {
   const beside = join(sharedDir, 'control.sock')
   if (Buffer.byteLength(beside) <= maxSocketPathBytes) return beside
@@ -119,7 +119,7 @@ async function isListening(path: string): Promise<boolean> {
     await once(socket, 'connect')
     return true
   } catch {
-    // ENOENT, ECONNREFUSED: not yet.
+    // ENOENT and ECONNREFUSED mean that it is not listening yet.
     return false
   } finally {
     socket.destroy()

@@ -24,14 +24,14 @@ interface SharedRunnerOptions {
   readonly sharedRequestTimeoutMs?: number
 }
 
-/** A host that left so many requests without an answer hangs, and its members with it. */
+/** After this many unanswered requests, the process and its members count as hung. */
 const maxUnanswered = 2
 /** A silent host may only be busy, swapped out or paused. Members in memory would die with it, so they get this long. */
 const graceForMemoryMs = 10 * 60_000
 
 export function createSharedRunner(options: SharedRunnerOptions): MemberRunner {
   const client = createSharedControlClient(options.sharedRequestTimeoutMs)
-  /** Members that the host has, or is asked to have: whether each would lose data that is still wanted if it were killed. */
+  /** For each hosted or starting member, whether killing the process would lose data that is still needed. */
   const hosted = new Map<string, boolean>()
   const onHostExit = () => {
     const names = [...hosted.keys()]
@@ -91,7 +91,7 @@ async function livingHost(
 }
 
 interface Requests {
-  /** Asks in the background, once at a time for each launch, and tells that something changed. */
+  /** Sends the request in the background, one at a time per launch, and then reports a change. */
   send(path: '/start' | '/stop', folder: MemberFolder, record: LaunchedRecord): void
   /** The host answered that nothing of this launch is left. */
   wasStopped(record: LaunchedRecord): boolean
@@ -125,7 +125,7 @@ function createRequests({ client, host, onChange, clock, log }: RequestsOptions)
     send(path, folder, record) {
       const key = `${path} ${record.launch.id}`
       if (pending.has(key)) return
-      // IMPORTANT: never side by side. A stop that overtakes its start would be answered while the member comes up.
+      // IMPORTANT: these must not run concurrently. A stop that overtook its start would succeed while the member comes up.
       const before = pending.get(`/start ${record.launch.id}`) ?? Promise.resolve()
       const done = before
         .then(() => ask(path, folder, record))

@@ -67,7 +67,7 @@ function containerCount(pod: StoredObject): number {
 /** An init container that keeps running beside the main ones. */
 const isSidecar = (container: unknown): boolean => textAt(container, 'restartPolicy') === 'Always'
 
-/** Answers whether an init container is still to finish; then the status says which. */
+/** Returns whether an init container is still to finish; then the status says which. */
 function summariseInit(pod: StoredObject, summary: Summary): boolean {
   const specs = listAt(pod, 'spec.initContainers')
   for (const [index, container] of listAt(pod, 'status.initContainerStatuses').entries()) {
