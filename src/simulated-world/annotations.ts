@@ -1,6 +1,6 @@
 /**
- * Annotations by which a person or a test scripts the simulated world: docs/guides/simulated-nodes.md. A value that cannot
- * be read counts as absent.
+ * Annotations that script the simulated world; see docs/guides/simulated-nodes.md. A value that cannot
+ * be parsed counts as absent.
  */
 import type { KubeObject } from '../api/resource.ts'
 
@@ -11,9 +11,9 @@ export const NODE_ANNOTATIONS = {
   kubelet: `${PREFIX}/kubelet`,
   /** `on` (default) or `off`. */
   power: `${PREFIX}/power`,
-  /** From power on to a kubelet that runs. Duration. */
+  /** The duration from power-on until the kubelet runs. */
   bootDelay: `${PREFIX}/boot-delay`,
-  /** From a kubelet that runs to Ready. Duration. */
+  /** The duration from the kubelet's start until the node is Ready. */
   readyDelay: `${PREFIX}/ready-delay`,
   /** `true`: the kubelet runs, and the node never becomes Ready. */
   neverReady: `${PREFIX}/never-ready`,
@@ -21,7 +21,7 @@ export const NODE_ANNOTATIONS = {
   staticPods: `${PREFIX}/static-pods`,
   /** Written by the simulation: `running`, `stopped` or `booting`. */
   machine: `${PREFIX}/machine`,
-  /** Written by the simulation: since when. RFC 3339 with milliseconds. */
+  /** Written by the simulation: when that state began, in RFC 3339 with milliseconds. */
   machineSince: `${PREFIX}/machine-since`,
 } as const
 
@@ -30,24 +30,24 @@ export const POD_ANNOTATIONS = {
   startDelay: `${PREFIX}/start-delay`,
   /** From running to Ready. Duration. */
   readyDelay: `${PREFIX}/ready-delay`,
-  /** From the request to end until the containers have ended. Duration, at most the grace period. */
+  /** The duration from deletion until the containers have stopped, at most the grace period. */
   stopDelay: `${PREFIX}/stop-delay`,
   /** `true`: the containers run and never become ready. */
   neverReady: `${PREFIX}/never-ready`,
   /** `true`: the containers only end when the grace period is over. */
   ignoreTermination: `${PREFIX}/ignore-termination`,
-  /** The containers end after so long, exit code 0. Duration. */
+  /** The containers exit with code 0 after this duration. */
   runFor: `${PREFIX}/run-for`,
-  /** The containers end after so long, exit code 1. Duration. */
+  /** The containers exit with code 1 after this duration. */
   crashAfter: `${PREFIX}/crash-after`,
-  /** Another exit code. */
+  /** Overrides the exit code. */
   exitCode: `${PREFIX}/exit-code`,
 } as const
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, m: 60_000, h: 3_600_000 }
 const DURATION = /^(?:\d+(?:\.\d+)?(?:ms|s|m|h))+$/
 
-/** `500ms`, `2s`, `1m30s`; milliseconds. */
+/** Parses `500ms`, `2s` or `1m30s` into milliseconds. */
 export function durationMs(text: string | undefined): number | undefined {
   if (text === undefined || !DURATION.test(text)) return undefined
   const parts = text.matchAll(/(\d+(?:\.\d+)?)(ms|s|m|h)/g)

@@ -1,6 +1,6 @@
 /**
- * Which controllers an API server lacks: real ones that hold their leader election Lease do their part themselves, and
- * two that do the same would fight.
+ * Finds the controllers that an API server lacks. A real one that holds its leader election Lease is not simulated,
+ * because the two would conflict.
  */
 
 import { LEASES } from '../api/builtin/coordination.ts'
@@ -8,7 +8,7 @@ import type { KubeClient } from '../kube/client/client.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
 import { NODES_ONLY, WORLD_CONTROLLERS, type WorldControllerName } from './world.ts'
 
-/** A leader renews every few seconds; one that has not for so long is gone. */
+/** A leader renews every few seconds, so one that has not renewed for this long is gone. */
 const GONE_AFTER_MS = 60_000
 
 /** @throws KubeError when the Leases cannot be read. */

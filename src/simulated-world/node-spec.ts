@@ -12,7 +12,7 @@ export interface NodeSpec {
   /** Such as the script of the node. */
   readonly annotations?: Readonly<Record<string, string>>
   readonly taints?: readonly Taint[]
-  /** Default `topology.kubernetes.io/zone` is absent. */
+  /** The label `topology.kubernetes.io/zone`. By default the node has none. */
   readonly zone?: string
   readonly providerID?: string
   /** Quantities; default 4 CPUs, 16Gi memory, 110 pods. */
@@ -66,7 +66,7 @@ export function renderNode(spec: NodeSpec): Draft<Node> {
   })
 }
 
-/** The server wants all of them; the kubelet fills in the rest when it starts. */
+/** The API server requires all of these fields. The kubelet fills in the rest when it starts. */
 function nodeInfo(kubeletVersion: string): Record<string, string> {
   return { kubeletVersion }
 }

@@ -9,7 +9,7 @@ export const newPassword = (bytes = 32): string => randomBytes(bytes).toString('
 
 export const newTokens = (): Record<string, string> => ({ token: newPassword(), 'node-password': newPassword(16) })
 
-/** By the file names that k3s looks for. The admin pair is never mounted. */
+/** The keys are the file names that k3s expects. The admin pair is never mounted. */
 export async function newAuthorities(): Promise<Record<string, string>> {
   const server = await createPki({ commonName: 'k3s-server-ca', hosts: [] })
   const client = await createPki({ commonName: 'k3s-client-ca', hosts: [] })

@@ -30,7 +30,7 @@ export async function guestAccess(member: K3sMember): Promise<{ server: string; 
 function serverUrl({ host, target, inCluster }: K3sMember, { spec, status }: Service): string | undefined {
   const type = inCluster ? 'ClusterIP' : spec?.type
   if (type === 'NodePort') {
-    // By name, servers come last.
+    // Servers are sorted last by name.
     return urlOf(host.cached(PODS, target.uid).at(-1)?.status?.hostIP, spec?.ports?.[0]?.nodePort)
   }
   const [ingress] = status?.loadBalancer?.ingress ?? []

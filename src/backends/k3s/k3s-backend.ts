@@ -74,7 +74,7 @@ async function ensure(member: K3sMember): Promise<MemberState> {
     return await observe(member)
   } catch (error) {
     if (error instanceof MemberProblemError) return error.problem
-    // ServerError: a webhook that cannot be reached.
+    // A ServerError is what an unreachable webhook causes.
     if (!isKubeError(error, 'Forbidden', 'Invalid', 'BadRequest', 'NotFound', 'ServerError')) throw error
     const fix = `. Check the quotas of namespace ${host.name}, and that deploy/rbac/members.yaml is applied to it`
     return held(Reason.HostRefused, `the host refuses: ${error.message}${error.code === 'Forbidden' ? fix : ''}`)

@@ -1,4 +1,4 @@
-/** Reads. Each covers all groups of the cluster, so the number of requests does not grow with groups or instances. */
+/** Reads from AWS. Each read covers all groups of the cluster, so the number of requests does not grow with groups or instances. */
 import type { AutoScalingGroup, Instance } from '@aws-sdk/client-auto-scaling'
 import type { Instance as Ec2Instance } from '@aws-sdk/client-ec2'
 import { ProviderError } from '../provider.ts'
@@ -7,10 +7,10 @@ import type { AwsSession } from './session.ts'
 
 export interface Group {
   readonly nodeGroup: string
-  /** Of the Auto Scaling group. */
+  /** The name of the Auto Scaling group. */
   readonly name: string
   readonly size: number
-  /** Without those that have left the group or are in its warm pool. */
+  /** Excludes the instances that have left the group or are in its warm pool. */
   readonly instances: readonly Instance[]
   readonly templateId: string
   /** A number, `$Latest` or `$Default`. */

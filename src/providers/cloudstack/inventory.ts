@@ -98,7 +98,7 @@ async function readVms(cloud: CloudStackClient, ids: readonly string[]): Promise
   })
 }
 
-/** A VM does not reliably tell the type of its groups. Those the account cannot list are kept, like dedication groups. */
+/** A VM does not reliably report the type of its groups. Those the account cannot list are kept, like dedication groups. */
 async function ordinaryGroups(cloud: CloudStackClient, vms: readonly Vm[]): Promise<ReadonlySet<string>> {
   const needed = vms.some(({ affinitygroup }) => affinitygroup.length > 0)
   const groups = needed ? await cloud.list(AFFINITY_GROUPS, cloud.scope) : []

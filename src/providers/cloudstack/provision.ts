@@ -56,7 +56,7 @@ async function deployParams(
 ): Promise<Params> {
   const { templateId, networkIds, keyPair } = requireNewMachines(cloud)
   const peers = members.map(({ machine }) => machine).filter(({ type }) => type === request.type)
-  // What the group leaves open is as on the existing VMs.
+  // Settings that the group leaves open are copied from the existing VMs.
   const peer = peers.find(({ group }) => group === request.group) ?? peers[0]
   const {
     offering,

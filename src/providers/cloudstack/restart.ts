@@ -70,7 +70,7 @@ export async function applySettings(
   requirePossible(instance.machine, wanted)
   for (const { field, command, params } of CHANGES) {
     if (outOfDate(instance.machine, { [field]: wanted[field] }).length === 0) continue
-    // Not an error: repeated errors would make the rollout abandon a slow resize.
+    // This is not an error, because repeated errors would make the rollout abandon a slow resize.
     if (instance.machine.state === 'Stopped' && isBusy(instance)) break
     requireIdle(instance, 'Stopped')
     await jobs.submit(cloud, id, command, params(instance, wanted))

@@ -8,7 +8,7 @@ import type { MachineRecord } from './machine-life.ts'
 /** Holds the ClusterRecord as JSON. */
 export const CLUSTER_RECORD = 'sim.kobe.kunobi.ninja/cluster-record'
 
-/** Writers meet on one object: the cloud and the provider of one operator, seldom more. */
+/** Writers conflict on one object, but there are rarely more than two: the cloud and the provider of one operator. */
 const MOST_ATTEMPTS = 20
 
 export function recordsOf({ data }: ConfigMap): Records {
@@ -28,7 +28,7 @@ export const stateOf = (configMap: ConfigMap): CloudState => ({
 })
 
 /**
- * Writes what `change` makes of the records that are there now; nothing when it changes nothing. Returns the map afterwards.
+ * Applies `change` to the current records and writes the result if it differs. Returns the updated map.
  * @throws KubeError NotFound, Conflict when others keep writing
  */
 export async function updateMachineMap(

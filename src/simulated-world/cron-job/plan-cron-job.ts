@@ -36,7 +36,7 @@ export function planCronJob(observed: ObservedCronJob, now: number): Plan {
   }
 }
 
-/** @param outcome undefined: the Jobs that are still active */
+/** @param outcome if undefined, selects the Jobs that are still active */
 function newestFirst(jobs: readonly Job[], outcome: 'Complete' | 'Failed' | undefined): Job[] {
   const created = ({ metadata }: Job) => parseTimestamp(metadata.creationTimestamp) ?? 0
   return jobs

@@ -14,7 +14,7 @@ const GENERATION_LABEL = 'pod-template-generation'
 
 interface Fit {
   readonly shouldRun: boolean
-  /** A pod that is there may stay: only a NoExecute taint drives it away. */
+  /** Whether an existing pod may stay. Only a NoExecute taint evicts it. */
   readonly shouldContinue: boolean
 }
 

@@ -69,7 +69,7 @@ describe('a DaemonSet', () => {
     expect(summary(plan(daemonSet(), [node('n1'), node('n2')], pods))).toEqual(lines)
   })
 
-  it('counts', () => {
+  it('counts its pods in its status', () => {
     const pods = [daemon('n1'), daemon('n2', 'old', { ready: false })]
     expect(plan(daemonSet(), [node('n1'), node('n2'), node('n3')], pods).status).toMatchObject({
       desiredNumberScheduled: 3,

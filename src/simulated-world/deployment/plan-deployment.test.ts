@@ -104,7 +104,7 @@ describe('a Deployment', () => {
     })
   })
 
-  it('ReplicaSets beyond the history limit go, oldest first, once the rollout is complete', () => {
+  it('deletes ReplicaSets beyond the history limit, oldest first, once the rollout is complete', () => {
     const history = ['1', '2', '3'].map((revision) =>
       replicaSet(`r${revision}`, { image: `app:0${revision}`, revision, replicas: 0 }),
     )
@@ -138,22 +138,22 @@ describe('the status of a Deployment', () => {
     expect(conditionIn(status, 'Progressing')?.reason).toBe('NewReplicaSetAvailable')
   })
 
-  it('is not available below what may be unavailable', () => {
+  it('is not Available with more than maxUnavailable pods missing', () => {
     expect(conditionIn(plan(deployment(), [present(4, 2)]).status, 'Available')).toMatchObject({ status: 'False' })
   })
 
-  it('a rollout that does not move until the deadline is too slow', () => {
+  it('reports a rollout without progress at the progress deadline', () => {
     const subject = deployment({ progressDeadlineSeconds: 60 }, progressing('ReplicaSetUpdated', at(-60_000)))
     const { status } = plan(subject, [present(4, 2)])
     expect(conditionIn(status, 'Progressing')).toMatchObject({ status: 'False', reason: 'ProgressDeadlineExceeded' })
   })
 
-  it('before the deadline it asks to be looked at then', () => {
+  it('requeues for the progress deadline', () => {
     const subject = deployment({ progressDeadlineSeconds: 60 }, progressing('ReplicaSetUpdated', at(-20_000)))
     expect(plan(subject, [present(4, 2)])).toMatchObject({ requeueAfterMs: 40_000 })
   })
 
-  it('a complete rollout that loses pods later is not too slow', () => {
+  it('does not exceed the deadline when a complete rollout loses pods later', () => {
     const subject = deployment({ progressDeadlineSeconds: 60 }, progressing('NewReplicaSetAvailable', at(-600_000)))
     const { status } = plan(subject, [present(4, 2)])
     expect(conditionIn(status, 'Progressing')).toMatchObject({ status: 'True', reason: 'NewReplicaSetAvailable' })

@@ -98,7 +98,7 @@ function createCurrent(
   return { actions: [{ kind: 'Create', type: REPLICA_SETS, object }], notes }
 }
 
-/** As many as the surge leaves room for; with Recreate none while old pods exist. */
+/** Returns as many replicas as the surge allows. With Recreate, it returns none while old pods exist. */
 function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[], oldPods: number): number {
   const desired = desiredOf(deployment)
   const { type, maxSurge } = limitsOf(deployment)
@@ -107,7 +107,7 @@ function firstReplicas(deployment: Deployment, old: readonly ReplicaSet[], oldPo
   return Math.max(0, Math.min(desired, desired + maxSurge - existing))
 }
 
-/** The cause of a change goes with the ReplicaSet: `kubectl rollout history` shows it from there. */
+/** The change cause is copied to the ReplicaSet, where `kubectl rollout history` reads it. */
 function ownAnnotations({ metadata }: Deployment): Record<string, string> {
   const { [REVISION]: _, [LAST_APPLIED]: __, ...others } = metadata.annotations ?? {}
   return others

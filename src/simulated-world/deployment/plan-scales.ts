@@ -19,7 +19,7 @@ interface ScaleInput {
   readonly oldPodsLeft: number
 }
 
-/** ReplicaSet to the number it is to have. */
+/** Maps each ReplicaSet to its desired replicas. */
 type Scales = Map<ReplicaSet, number>
 
 export function planScales(input: ScaleInput): { actions: Action[]; notes: Note[] } {

@@ -10,7 +10,7 @@ import { isFinished, isReady, isTerminating, ownerReferenceTo } from '../objects
 
 export interface ObservedService {
   readonly service: Service
-  /** Those that its selector matches. */
+  /** The pods that the Service's selector matches. */
   readonly pods: readonly Pod[]
   /** The slices that it controls. */
   readonly slices: readonly EndpointSlice[]
@@ -19,7 +19,7 @@ export interface ObservedService {
 const SERVICE_LABEL = 'kubernetes.io/service-name'
 const MANAGED_BY = 'endpointslice.kubernetes.io/managed-by'
 const MANAGER = 'endpointslice-controller.k8s.io'
-/** What one slice may hold [k8s EndpointSlice]. */
+/** The most endpoints that one EndpointSlice may hold. */
 const LARGEST = 1000
 
 export function planEndpointSlices({ service, pods, slices }: ObservedService): Plan {

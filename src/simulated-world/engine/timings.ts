@@ -7,7 +7,7 @@ export interface Timings {
   readonly readyDelayMs: number
   /** From the request to end until the containers have ended; never longer than the pod's grace period. Default 300. */
   readonly stopDelayMs: number
-  /** How long the containers of a pod run that is not restarted for ever, such as a Job's. Default 1 000. */
+  /** How long containers run in a pod that is not always restarted, such as a Job's. Default 1 000. */
   readonly runForMs: number
   /** First wait before a container that ended is started again; doubles up to 30 times that. Default 10 000. */
   readonly restartBackoffMs: number
@@ -17,9 +17,9 @@ export interface Timings {
   readonly nodeReadyDelayMs: number
   /** How often a node's Lease is renewed. Default 10 000. */
   readonly leaseRenewMs: number
-  /** A node whose Lease was not renewed for so long becomes Ready=Unknown. Default 40 000. */
+  /** A node whose Lease was not renewed for this long becomes Ready=Unknown. Default 40 000. */
   readonly nodeGraceMs: number
-  /** Pods whose node does not exist any more are removed after so long. Default 5 000. */
+  /** Pods whose node no longer exists are removed after this long. Default 5 000. */
   readonly orphanGraceMs: number
 }
 
@@ -36,7 +36,7 @@ const DEFAULTS: Timings = {
   orphanGraceMs: 5_000,
 }
 
-/** Fills in the defaults. @throws RangeError for a time that is negative or no number. */
+/** Fills in the defaults. @throws RangeError for a time that is negative or not a number. */
 export function resolveTimings(given: Partial<Timings> = {}): Timings {
   const timings = { ...DEFAULTS, ...given }
   for (const [name, value] of Object.entries(timings)) {

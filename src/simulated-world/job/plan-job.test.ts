@@ -77,14 +77,14 @@ describe('a Job', () => {
     expect(conditionIn(seen.status, 'Failed')).toMatchObject({ status: 'True', reason: 'BackoffLimitExceeded' })
   })
 
-  it('fails at its deadline, and asks to be looked at then', () => {
+  it('fails at its deadline, and requeues for it', () => {
     const started = { startTime: at(-30_000) }
     expect(plan(job({ activeDeadlineSeconds: 60 }, started), [pod('a')]).requeueAfterMs).toBe(30_000)
     const { status } = plan(job({ activeDeadlineSeconds: 20 }, started), [pod('a')])
     expect(conditionIn(status, 'Failed')?.reason).toBe('DeadlineExceeded')
   })
 
-  it('is left alone when it has ended, and deleted after its time', () => {
+  it('is left alone when it has finished, and deleted after its TTL', () => {
     const conditions = [{ type: 'Complete', status: 'True', lastTransitionTime: at(-10_000) }]
     expect(plan(job({}, { conditions }), [])).toEqual({ actions: [], notes: [] })
     expect(plan(job({ ttlSecondsAfterFinished: 30 }, { conditions }), []).requeueAfterMs).toBe(20_000)

@@ -142,7 +142,7 @@ describe('a simulated kubelet', () => {
     expect(outcome(running({ ready: true }), -10_000, -2_000)).toBe('Running running #1')
   })
 
-  it('runs init containers one after the other, and keeps those that are to stay', () => {
+  it('runs init containers in order, and keeps sidecars running', () => {
     const initContainers = [{ name: 'one' }, { name: 'two', restartPolicy: 'Always' }]
     const spec = { initContainers, containers: [{ name: 'main' }] }
     let subject = pod('p', { spec, status: { phase: 'Pending' } })
@@ -178,7 +178,7 @@ describe('a simulated kubelet', () => {
     expect(summary(plan(subject, sinceMs))).toEqual(lines)
   })
 
-  it('a pod that a finalizer holds shows that nothing runs any more, and is let go once', () => {
+  it('marks a pod that a finalizer holds as terminated, and deletes it only once', () => {
     const held = going()
     const subject = { ...held, metadata: { ...held.metadata, finalizers: ['a/b'] } }
     expect(summary(plan(subject, -400))).toEqual(['status Pod p', 'delete Pod p'])

@@ -11,7 +11,7 @@ export interface PodScript {
   readonly stopDelayMs: number
   readonly neverReady: boolean
   readonly ignoreTermination: boolean
-  /** After so long its containers end, with this code; absent: they run for ever. */
+  /** When and with which code the containers exit. If absent, they run forever. */
   readonly end?: { readonly afterMs: number; readonly exitCode: number }
 }
 
@@ -28,7 +28,7 @@ export function scriptOf(pod: Pod, timings: Timings): PodScript {
   })
 }
 
-/** Whatever comes first; a pod that is not restarted for ever is taken for one that has an end. */
+/** The earliest scripted exit applies. A pod that is not always restarted exits even without a script. */
 function endOf(pod: Pod, timings: Timings): PodScript['end'] {
   const code = Number(annotationOf(pod, POD_ANNOTATIONS.exitCode) ?? Number.NaN)
   const exitCode = (otherwise: number) => (Number.isInteger(code) && code >= 0 && code <= 255 ? code : otherwise)

@@ -15,7 +15,7 @@ export function createLoadBalancerController(deps: WorldDeps): WorldController {
   })
 }
 
-/** A class or an address that is already there belongs to somebody's own controller. */
+/** A Service that already has a class or an address belongs to another controller. */
 function planLoadBalancer({ metadata, spec, status }: Service): Plan {
   if (spec?.type !== 'LoadBalancer' || spec.loadBalancerClass || status?.loadBalancer?.ingress?.length) return NOTHING
   const ingress = [{ hostname: `${metadata.name}.${metadata.namespace}.simulated.invalid` }]

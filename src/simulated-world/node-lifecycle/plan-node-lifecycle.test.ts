@@ -40,7 +40,7 @@ describe('a node', () => {
     expect(plan(unreachable(at(-1_000)), [], 50_000).actions).toEqual([])
   })
 
-  it('that renews its Lease is looked at again when the grace period would be over', () => {
+  it('that renews its Lease is requeued for the end of the grace period', () => {
     expect(plan(node('n1'), [], 10_000).requeueAfterMs).toBe(30_000)
   })
 
@@ -71,7 +71,7 @@ describe('a node', () => {
     expect(taintsOf(subject)).toEqual(wanted)
   })
 
-  it('that is not Ready takes the readiness of its pods', () => {
+  it('that is not Ready has its pods marked as not ready', () => {
     const seen = summary(
       plan(
         unreachable(at(-1_000)),

@@ -8,7 +8,7 @@ export const TEMPLATE_HASH_LABEL = 'pod-template-hash'
 const LETTERS = 'bcdfghjklmnpqrstvwxz2456789'
 const LENGTH = 10
 
-/** The same for equal templates, whatever the order of their fields. 10 characters. */
+/** Returns 10 characters that are the same for equal templates, whatever the order of their fields. */
 export function templateHash(template: PodTemplate, collisions = 0): string {
   let hash = 0xcbf29ce484222325n
   for (const character of `${collisions}:${JSON.stringify(sorted(template))}`) {
@@ -28,7 +28,7 @@ function sorted(value: unknown): unknown {
   return Object.fromEntries(entries.map(([key, item]) => [key, sorted(item)]))
 }
 
-/** Whether both make the same pods: the label that tells ReplicaSets apart does not count. */
+/** Whether both templates make the same pods, ignoring the hash label of their ReplicaSets. */
 export function sameTemplate(a: PodTemplate, b: PodTemplate): boolean {
   return isDeepStrictEqual(comparable(a), comparable(b))
 }

@@ -1,5 +1,5 @@
 /**
- * Which pod goes first when there are too many; the first rule that tells two pods apart decides [k8s ActivePodsWithRanks]:
+ * Orders pods for a scale-down, like ActivePodsWithRanks in Kubernetes. The first rule that separates two pods decides:
  * without a node, pending, not ready, lower deletion cost, more siblings on its node, shorter ready, younger.
  */
 import type { Pod } from '../../api/builtin/pod.ts'

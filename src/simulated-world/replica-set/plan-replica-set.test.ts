@@ -12,11 +12,11 @@ const plan = (replicas: number, pods: Pod[], spec: Partial<ReplicaSet['spec']> =
   planReplicaSet({ replicaSet: replicaSet(replicas, spec), pods }, NOW)
 
 describe('a ReplicaSet', () => {
-  it('makes what is missing', () => {
+  it('creates the missing pods', () => {
     expect(summary(plan(3, [pod('a')]))).toEqual(['create Pod web-*', 'create Pod web-*'])
   })
 
-  it('does not count pods that have ended or go', () => {
+  it('does not count finished or terminating pods', () => {
     const pods = [pod('failed', { phase: 'Failed' }), pod('going', { deleting: true })]
     expect(summary(plan(1, pods))).toEqual(['create Pod web-*'])
   })
@@ -42,7 +42,7 @@ describe('a ReplicaSet', () => {
     expect(summary(plan(pods.length - 1, pods))).toEqual([`delete Pod ${name}`])
   })
 
-  it('counts as available what has been ready for minReadySeconds, and looks again for the rest', () => {
+  it('counts pods as available after minReadySeconds, and requeues for the rest', () => {
     const pods = [
       pod('a', { readySince: at(-60_000) }),
       pod('b', { readySince: at(-10_000) }),

@@ -11,7 +11,7 @@ import type { Action } from '../engine/plan.ts'
 import { ownerReferenceTo } from '../objects/pods.ts'
 import { templateHash } from '../objects/template-hash.ts'
 
-/** Label of pods and revisions: which template. A StatefulSet writes the revision's name, a DaemonSet its hash. */
+/** The label that identifies the template of a pod or revision. A StatefulSet writes the revision's name, a DaemonSet its hash. */
 export const REVISION_HASH_LABEL = 'controller-revision-hash'
 
 interface RevisionPlan {
@@ -41,7 +41,7 @@ export function planRevision({ type, object, revisions }: Owner): RevisionPlan {
   return { name, hash, actions: [{ kind: 'Replace', type: CONTROLLER_REVISIONS, object: moved }] }
 }
 
-/** The template as it was, without the directive of the patch that it is kept as. */
+/** Returns the template of a revision, without the patch directive that it is stored with. */
 export function templateOf(revision: ControllerRevision | undefined): PodTemplate | undefined {
   const kept = revision?.data?.spec?.template
   if (kept === undefined) return undefined
@@ -70,7 +70,7 @@ interface Rendered {
 function renderRevision({ type, object, name, hash, revision }: Rendered): Draft<ControllerRevision> {
   const { template } = object.spec
   const { namespace } = object.metadata
-  // Kept as the strategic merge patch that brings the template back: that is what `kubectl rollout undo` sends.
+  // The template is stored as a strategic merge patch, because `kubectl rollout undo` sends it as one.
   const patch = { ...template, $patch: 'replace' }
   return {
     metadata: omitUndefined({

@@ -169,7 +169,7 @@ describe('the scheduler', () => {
     expect(messageOf(waiting())).toBe('no nodes available to schedule pods')
   })
 
-  it('says the same thing once', () => {
+  it('does not report an unchanged reason again', () => {
     const first = plan(waiting(requests('5')), on('n1'))
     const [action] = first.actions
     const status = action?.kind === 'PatchStatus' ? action.status : undefined

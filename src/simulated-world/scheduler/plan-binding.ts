@@ -1,7 +1,7 @@
 /**
- * Where a pod that waits goes [k8s scheduler]. Filters say which nodes it may run on; of those the one wins that no
- * PreferNoSchedule taint marks, with the fewest pods of the same controller, the most room, and the lowest name.
- * No node: the pod says why, counted over all nodes.
+ * Chooses a node for a pending pod. Among the nodes that pass the filters, it prefers in this order: no
+ * PreferNoSchedule taint, the fewest pods of the same controller, the most room, and the lowest name.
+ * If no node fits, the pod's condition gives the reasons, counted over all nodes.
  */
 
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
@@ -17,7 +17,7 @@ export interface ObservedPending extends SnapshotFacts {
   readonly pod: Pod
 }
 
-/** Waits for this scheduler. */
+/** Whether the pod is waiting for this scheduler. */
 export function isPending({ spec, metadata, status }: Pod): boolean {
   const mine = (spec.schedulerName ?? DEFAULT_SCHEDULER) === DEFAULT_SCHEDULER
   const open = spec.nodeName === undefined || spec.nodeName === ''
@@ -42,7 +42,7 @@ export function planBinding(observed: ObservedPending, now: number): Plan {
 function unschedulable(pod: Pod, message: string, now: number): Plan {
   const condition = { type: 'PodScheduled', status: 'False', reason: 'Unschedulable', message }
   const old = conditionOf(pod.status?.conditions, 'PodScheduled')
-  // Said once: the same answer again is no news.
+  // An unchanged reason is not reported again.
   if (old?.status === 'False' && old.message === message) return { actions: [], notes: [] }
   const conditions = withCondition(pod.status?.conditions, condition, now)
   const action: Action = { kind: 'PatchStatus', type: PODS, object: pod, status: { ...pod.status, conditions } }

@@ -88,7 +88,7 @@ describe('a StatefulSet', () => {
     expect(back.actions[0]).toMatchObject({ kind: 'Replace', object: { metadata: { name: 'db-old' }, revision: 3 } })
   })
 
-  it('when all pods are updated and ready, the update is what is current', () => {
+  it('makes the update revision current when all pods are updated and ready', () => {
     expect(plan(statefulSet(), [member(0), member(1), member(2)]).status).toMatchObject({
       currentRevision: 'db-new',
       updateRevision: 'db-new',

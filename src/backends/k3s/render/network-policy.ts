@@ -17,7 +17,7 @@ const PUBLIC = [
 ]
 const DNS = ['UDP', 'TCP'].map((protocol) => ({ protocol, port: 53 }))
 const DEFAULT_PORTS: Readonly<Record<string, number>> = { 'http:': 80, 'https:': 443, 'postgres:': 5432 }
-/** Of metadata services, API servers and kubelets: never opened to every address. */
+/** The ports of metadata services, API servers and kubelets are never opened to every address. */
 const SENSITIVE_PORTS = new Set([80, 443, API_PORT, 8443, 10_250])
 
 export function networkPolicy(input: K3sInput): Manifest | undefined {
@@ -49,7 +49,7 @@ function ruleFor(text: string): EgressRule | undefined {
   if (!url || !port) return undefined
   const host = url.hostname.replace(/^\[|\]$/g, '')
   if (isIP(host) !== 0) return { cidr: `${host}/${isIP(host) === 4 ? 32 : 128}`, ports: [port] }
-  // A policy sees the target port of a Service, which the URL does not tell.
+  // A policy matches the target port of a Service, which the URL does not contain.
   const namespace = /\.([^.]+)\.svc(\.|$)/.exec(host)?.[1]
   if (namespace !== undefined) return { namespace }
   return SENSITIVE_PORTS.has(port) ? undefined : { ports: [port] }
