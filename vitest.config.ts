@@ -22,6 +22,9 @@ export default defineConfig({
           name,
           include: patternsOf(name),
           isolate: !sharesProcess,
+          // Node runs the sources as it does in production, which is also faster than Vite's transform.
+          experimental: { viteModuleRunner: false, nodeLoader: false },
+          setupFiles: ['scripts/tests/setup.ts'],
           maxWorkers: workers,
           sequence: { groupOrder: QUICK_TIERS.includes(name) ? 1 : 1 + index },
           testTimeout: timeoutMs,
