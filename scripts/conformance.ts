@@ -77,12 +77,22 @@ async function surveyManifests(recordFirst: boolean): Promise<number> {
   return result.surprises.length > 0 ? 1 : 0
 }
 
+async function recordAll(names: readonly string[], leased: boolean): Promise<void> {
+  if (chosen(names).length > 0) await record(chosen(names), say)
+  if (leased) await recordLeased()
+}
+
 async function main(): Promise<number> {
   const { values, positionals } = parseArgs({ options: { record: { type: 'boolean' } }, allowPositionals: true })
+  const known = [...chosen([]).map(({ name }) => name), LEASED, 'manifests']
+  const unknown = positionals.find((name) => !known.includes(name))
+  if (unknown !== undefined) {
+    console.error(`There is no scenario "${unknown}". Use ${known.join(', ')}.`)
+    return 2
+  }
   const isChosen = (name: string) => positionals.length === 0 || positionals.includes(name)
   const leased = isChosen(LEASED) && hasTools()
-  if (values.record && chosen(positionals).length > 0) await record(chosen(positionals), say)
-  if (values.record && leased) await recordLeased()
+  if (values.record) await recordAll(positionals, leased)
   const verdicts = [...(await compareAll(positionals)), ...(leased ? await compareLeased() : [])]
   const code = print(verdicts, await readExpectedDifferences())
   return Math.max(code, isChosen('manifests') ? await surveyManifests(values.record === true) : 0)

@@ -1,6 +1,6 @@
 /**
  * Writes every file that follows from the schemas: `node scripts/generate/index.ts`.
- * With `--check` nothing is written; exit code 1 and the names of the files that differ.
+ * With `--check` nothing is written; exit code 1 and the names of the files that differ, and of citations that no longer hold.
  */
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -49,7 +49,7 @@ if (findings.length > 0) {
   process.exitCode = 1
 } else {
   const changes = (await Promise.all(GENERATORS.map(changesOf))).flat()
-  if (process.argv.includes('--check')) report(changes)
+  if (process.argv.includes('--check')) await check(changes)
   else await apply(changes)
 }
 
@@ -91,7 +91,12 @@ function isMissing(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'ENOENT'
 }
 
-function report(changes: readonly Change[]): void {
+async function check(changes: readonly Change[]): Promise<void> {
+  const { brokenCitations } = await import('./citations.ts')
+  for (const finding of brokenCitations()) {
+    console.error(finding)
+    process.exitCode = 1
+  }
   for (const { path, detail } of changes) console.error(`${path}: ${detail}`)
   if (changes.length === 0) return
   console.error('generated files are out of date; run: node scripts/generate/index.ts')

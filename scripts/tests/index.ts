@@ -9,7 +9,7 @@ import { provideTool, type ToolName } from '../assets/tools.ts'
 import type { Result } from './reporter.ts'
 import { acceptedSkips, explainSkip, type ToolReasons, toolsOf } from './skips.ts'
 import { DECLARATIONS_CHECK, failure, runStaticChecks, runVitest } from './steps.ts'
-import { filesOf, isInSuite, QUICK_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
+import { filesOf, isInSuite, QUICK_TIERS, SUITE_TIERS, TIER_NAMES, type TierName } from './tiers.ts'
 
 interface Command {
   /** Each stage is one run of vitest. */
@@ -31,7 +31,7 @@ const COMMANDS: Readonly<Record<string, Command>> = {
     failsOnSkips: true,
   },
   release: { stages: [['release']], failsOnSkips: true },
-  suites: { stages: [['smoke'], ['e2e'], ['serial'], ['cluster'], ['release']], matches: isInSuite },
+  suites: { stages: SUITE_TIERS.map((tier) => [tier]), matches: isInSuite },
 }
 
 const OPTIONS = {

@@ -6,13 +6,13 @@ import type { Result } from './reporter.ts'
 import { ROOT, type TierName } from './tiers.ts'
 
 const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
-  'generated files and cited tests': ['node', 'scripts/generate/index.ts', '--check'],
+  'generated files and citations': ['node', 'scripts/generate/index.ts', '--check'],
   'format and lint': ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'],
   types: ['tsc', '-p', '.'],
   layers: ['depcruise', '--no-progress', 'src'],
 }
 
-/** Only the smoke test, which builds the package, checks this too. */
+/** `npm test` leaves this out, because its smoke test builds the package. */
 export const DECLARATIONS_CHECK = { 'declarations of the package': ['tsc', '-p', 'tsconfig.build.json', '--noEmit'] }
 
 export const failure = (name: string, why: string): Result => ({

@@ -36,6 +36,9 @@ export const TIER_NAMES = Object.keys(TIERS) as readonly TierName[]
 /** The tiers of `npm test`. They run together; every other tier runs alone. */
 export const QUICK_TIERS: readonly TierName[] = ['unit', 'integration', 'smoke']
 
+/** The tiers in which `npm run e2e -- NAME` looks. */
+export const SUITE_TIERS: readonly TierName[] = ['smoke', 'e2e', 'serial', 'cluster', 'release']
+
 /** These files start first, so that no worker is left with a long file when the others have finished. */
 export const LONGEST_FIRST: readonly string[] = [
   'nodes',

@@ -4,8 +4,9 @@ import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { compareScenario, readExpectedDifferences, surprises, type Verdict } from '../conformance/compare.ts'
-import { compareSurvey, KNOWN_DIFFERENCES } from '../conformance/manifests/survey.ts'
+import { KNOWN_DIFFERENCES } from '../conformance/manifests/survey.ts'
 import { identify } from '../conformance/record.ts'
+import type { Scenario } from '../conformance/scenario.ts'
 import { SCENARIOS } from '../conformance/scenarios/index.ts'
 import { type ServerUnderTest, startOurs } from '../conformance/servers.ts'
 import { ROOT } from '../support/run.ts'
@@ -21,16 +22,24 @@ afterAll(async () => {
 })
 
 describe('answers as a real kube-apiserver gives them', () => {
-  const verdicts: Verdict[] = []
+  const played = new Map<Scenario, Promise<Verdict[]>>()
+  /** Each scenario is played once, by the first test that asks for it. */
+  function verdictsOf(scenario: Scenario): Promise<Verdict[]> {
+    if (!played.has(scenario)) played.set(scenario, compareScenario(ours.endpoint, scenario))
+    return played.get(scenario)!
+  }
+  async function allVerdicts(): Promise<Verdict[]> {
+    const verdicts: Verdict[] = []
+    for (const scenario of SCENARIOS) verdicts.push(...(await verdictsOf(scenario)))
+    return verdicts
+  }
 
   it.each(SCENARIOS.map((scenario) => [scenario.name, scenario] as const))('%s', async (_name, scenario) => {
-    const found = await compareScenario(ours.endpoint, scenario)
-    verdicts.push(...found)
-    expect(surprises(found, await readExpectedDifferences())).toEqual([])
+    expect(surprises(await verdictsOf(scenario), await readExpectedDifferences())).toEqual([])
   })
 
   it('still differs where a difference is expected', async () => {
-    const agreeing = verdicts.filter(({ differences }) => differences.length === 0)
+    const agreeing = (await allVerdicts()).filter(({ differences }) => differences.length === 0)
     const known = new Set(agreeing.map(({ scenario, request }) => `${scenario} ${request}`))
     const stale = (await readExpectedDifferences()).filter(({ scenario, request }) =>
       known.has(`${scenario} ${request}`),
@@ -38,7 +47,8 @@ describe('answers as a real kube-apiserver gives them', () => {
     expect(stale).toEqual([])
   })
 
-  it('agrees in at least 98 of 100 transcripts', () => {
+  it('agrees in at least 98 of 100 transcripts', async () => {
+    const verdicts = await allVerdicts()
     const agree = verdicts.filter(({ differences }) => differences.length === 0).length
     expect(agree / verdicts.length).toBeGreaterThanOrEqual(0.98)
   })
@@ -55,10 +65,4 @@ describe('the expected differences', () => {
 
 it('never records its own answers', async () => {
   await expect(identify(ours.endpoint)).rejects.toThrow('is no kube-apiserver')
-})
-
-it('accepts and refuses mutated manifests as a real server does', { timeout: 120_000 }, async () => {
-  const { total, sameFields, surprises: unexpected } = await compareSurvey(ours.endpoint, 3)
-  expect(unexpected).toEqual([])
-  expect(sameFields / total).toBeGreaterThan(0.96)
 })

@@ -4,13 +4,15 @@ import { dirname, join } from 'node:path'
 import { Agent, request } from 'undici'
 import { afterAll, beforeAll, describe, expect, test } from 'vitest'
 import { parse } from 'yaml'
+import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { createTestKobe } from '../support/kobe.ts'
 import { needs } from '../support/needs.ts'
-import { eventually, kubectl, NODE, ok, ROOT, start } from '../support/run.ts'
+import { kubectl, NODE, ok, ROOT, type Running } from '../support/run.ts'
+
+const PATIENTLY = { timeout: 150_000, interval: 1_000 }
 
 const project = createTestKobe()
 const installed = join(project.dir, 'node_modules', 'kobe')
-const inProject = { cwd: project.dir, env: project.env }
 
 beforeAll(async () => {
   const { files, dependencies } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
@@ -34,7 +36,7 @@ describe('the built package', () => {
 
   test('reaches AWS and reads exec and OIDC kubeconfigs with the packages that it bundles', async () => {
     const program = join(import.meta.dirname, 'use-vendored.fixture.mjs')
-    const result = JSON.parse(await ok(NODE, [program, join(installed, 'dist')], inProject))
+    const result = JSON.parse(await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }))
     expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
     const read = (file: string) => readFileSync(join(installed, 'dist', file), 'utf8')
     expect(read('vendor/LICENSES.txt')).toMatch(/^@aws-sdk\/client-ec2 .*Apache License/ms)
@@ -43,17 +45,27 @@ describe('the built package', () => {
       [],
     )
   })
+})
 
-  test.runIf(needs('kubectl'))('leases a cluster that accepts and returns 60 KiB of YAML', async () => {
-    const bin = join(installed, 'bin', 'kobe.js')
-    const up = start(NODE, [bin, 'up', '--http-port', '0', '--https-port', '0'], inProject)
-    await eventually('kobe up is ready', 90_000, async () => up.child.exitCode !== null || /is ready/.test(up.output()))
-    expect(up.output()).toContain('Kobe is ready')
-    const kubeconfig = join(project.dir, 'kubeconfig')
-    await ok(NODE, [bin, 'lease', 'ci-small', '--kubeconfig', kubeconfig], inProject)
+/** These tests share one `kobe up`, and run in order. */
+describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
+  const kobe = createTestKobe({ root: installed })
+  const kubeconfig = join(kobe.dir, 'kubeconfig')
+  const up = () => kobe.up(['--demo', 'nodes'])
+  const host = (...args: string[]) => kubectl(kobe.hostKubeconfig, ['-n', 'kobe-system', ...args], { env: kobe.env })
+  const storedValue = () => kubectl(kubeconfig, ['get', 'configmap/big', '-o=jsonpath={.data.big}'], { env: kobe.env })
+  const value = 'x'.repeat(60 * 1024)
+  let running: Running
+
+  beforeAll(async () => {
+    running = await up()
+  })
+  afterAll(() => kobe.dispose())
+
+  test('leases a cluster that accepts and returns 60 KiB of YAML', async () => {
+    await kobe.cliOk('lease', 'ci-small', '--kubeconfig', kubeconfig)
 
     // kubectl converts YAML to JSON before it sends it, so the test makes the request itself.
-    const value = 'x'.repeat(60 * 1024)
     const { clusters, users } = parse(readFileSync(kubeconfig, 'utf8'))
     const { server, 'certificate-authority-data': ca } = clusters[0].cluster
     const applied = await request(`${server}/api/v1/namespaces/default/configmaps/big?fieldManager=test`, {
@@ -68,6 +80,45 @@ describe('the built package', () => {
     })
     expect(applied.headers['content-type']).toBe('application/yaml')
     expect(parse(await applied.body.text())).toMatchObject({ data: { big: value } })
-    expect(await kubectl(kubeconfig, ['get', 'configmap', 'big', '-o', 'jsonpath={.data.big}'])).toBe(value)
+    expect(await storedValue()).toBe(value)
+  })
+
+  test('rolls a pool to a new version, and leaves the leased cluster alone', async () => {
+    await host('patch', 'clusterpool/ci-small', '--type=merge', '-p={"spec":{"cluster":{"version":"v1.34.1"}}}')
+    const versions = '-o=jsonpath={.items[?(@.status.phase=="Ready")].status.createdWith.cluster.version}'
+    await expect.poll(() => host('get', 'clusterinstances', versions), PATIENTLY).toBe('v1.34.1 v1.34.1')
+    expect(await storedValue()).toBe(value)
+  })
+
+  test('keeps the lease and its data after kill -9', async () => {
+    running.child.kill('SIGKILL')
+    await running.exited
+    running = await up()
+    expect(await storedValue()).toBe(value)
+  })
+
+  test('rolls the demo workers to a new offering', async () => {
+    const quick = [CLOUD_ANNOTATIONS.stopTime, CLOUD_ANNOTATIONS.startTime].map((key) => `${key}=50ms`)
+    await host('annotate', 'configmap/machines', ...quick)
+    await expect
+      .poll(() => host('get', 'managedcluster/demo', '-o=jsonpath={.status.state}'), PATIENTLY)
+      .toBe('Running')
+    await kobe.cliOk(
+      'node',
+      'rollout',
+      'demo',
+      '--group=workers',
+      '--offering=large',
+      '--max-unavailable=2',
+      '--no-wait',
+    )
+    const status = async () => JSON.parse(await host('get', 'nodeoperations', '-o=json')).items[0]?.status
+    await expect.poll(status, PATIENTLY).toMatchObject({ phase: 'Succeeded' })
+  })
+
+  test('kobe down stops it', async () => {
+    await kobe.cliOk('down')
+    expect(await running.exited).toBe(0)
+    await expect(host('get', 'clusterpools')).rejects.toThrow(/refused|no such file/)
   })
 })

@@ -5,8 +5,6 @@ import { join } from 'node:path'
 import { type RealPair, startRealPair } from './real-pair.ts'
 import { eventually, NODE, ok, type Result, ROOT, type Running, run, start } from './run.ts'
 
-const BIN = join(ROOT, 'bin', 'kobe.js')
-
 export interface TestKobe {
   readonly dir: string
   readonly stateDir: string
@@ -30,14 +28,17 @@ export const ON_REAL_HOST = process.env['KOBE_TEST_HOST'] === 'real'
 export interface TestKobeOptions {
   /** Of a cluster that the test started to be the host. Default: the host of all e2e tests. */
   readonly hostKubeconfig?: string
+  /** The folder of the Kobe to run, such as an installed package. Default: this clone. */
+  readonly root?: string
 }
 
-export function createTestKobe({ hostKubeconfig }: TestKobeOptions = {}): TestKobe {
+export function createTestKobe({ hostKubeconfig, root = ROOT }: TestKobeOptions = {}): TestKobe {
+  const bin = join(root, 'bin', 'kobe.js')
   let pair: RealPair | undefined
   const dir = mkdtempSync(join(tmpdir(), 'kobe-e2e-'))
   const stateDir = join(dir, '.kobe')
   const env = { HOME: dir, XDG_CONFIG_HOME: join(dir, '.config'), KOBE_ENDPOINT: '', KOBE_TOKEN: '', NO_COLOR: '1' }
-  const cliOk = (...args: string[]) => ok(NODE, [BIN, ...args], { cwd: dir, env })
+  const cliOk = (...args: string[]) => ok(NODE, [bin, ...args], { cwd: dir, env })
   return {
     dir,
     stateDir,
@@ -47,7 +48,7 @@ export function createTestKobe({ hostKubeconfig }: TestKobeOptions = {}): TestKo
       if (ON_REAL_HOST && hostKubeconfig === undefined) pair ??= await startRealPair()
       const given = hostKubeconfig ?? pair?.kubeconfigPath
       const host = given === undefined ? [] : ['--host-kubeconfig', given]
-      const running = start(NODE, [BIN, 'up', '--http-port', '0', '--https-port', '0', ...host, ...args], {
+      const running = start(NODE, [bin, 'up', '--http-port', '0', '--https-port', '0', ...host, ...args], {
         cwd: dir,
         env,
       })
@@ -63,12 +64,12 @@ export function createTestKobe({ hostKubeconfig }: TestKobeOptions = {}): TestKo
       if (running.child.exitCode !== null) throw new Error(`kobe up ended:\n${running.output()}`)
       return running
     },
-    cli: (...args) => run(NODE, [BIN, ...args], { cwd: dir, env }),
+    cli: (...args) => run(NODE, [bin, ...args], { cwd: dir, env }),
     cliOk,
     json: async (...args) => JSON.parse(await cliOk(...args, '-o', 'json')),
     log: () => readFileSync(join(stateDir, 'operator.log'), 'utf8'),
     async dispose() {
-      await run(NODE, [BIN, 'down', '--purge'], { cwd: dir, env })
+      await run(NODE, [bin, 'down', '--purge'], { cwd: dir, env })
       await pair?.stop()
       rmSync(dir, { recursive: true, force: true })
     },

@@ -1,4 +1,4 @@
-/** What the k3s backend writes and deletes, on a host without nodes. Members that run are in test/e2e/cluster. */
+/** What the k3s backend writes and deletes, on a host without nodes. Members that run are in test/cluster. */
 import { afterAll, describe, expect, it } from 'vitest'
 import { STATEFUL_SETS } from '../../../src/api/builtin/apps.ts'
 import { SERVICES } from '../../../src/api/builtin/core.ts'

@@ -1,4 +1,4 @@
-/** Provider reboot with played kubelets. Its pods run for real in test/e2e/real-nodes.test.ts. */
+/** Provider reboot with played kubelets. Its pods run for real in test/release/real-nodes.test.ts. */
 import { describe, expect, test } from 'vitest'
 import { JOBS } from '../../../src/api/builtin/batch.ts'
 import type { ContainerState, ContainerStatus } from '../../../src/api/builtin/pod.ts'

@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
 import { explore } from '../../explore/engine/explore.ts'
 import { NODE_DEFECTS } from '../../explore/mutants/node-defects.ts'
@@ -47,11 +46,6 @@ describe('defects planted in the planners of nodes', () => {
     const [violation] = answers.at(-1)!.exploration.violations
     expect(violation?.message).toMatch(/^N6: /)
     expect(violation!.trace.length).toBeGreaterThan(0)
-  })
-
-  test('each still matches its source file exactly once', () => {
-    const stale = NODE_DEFECTS.filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)
-    expect(stale.map(({ name }) => name)).toEqual([])
   })
 
   test('each is named once, and no invariant of the nodes is without one', () => {

@@ -1,7 +1,5 @@
-import { readFileSync } from 'node:fs'
 import { expect, test } from 'vitest'
 import { explore } from '../../explore/engine/explore.ts'
-import { ROTATION_DEFECTS } from '../../explore/mutants/rotation-defects.ts'
 import { rotationModel } from '../../explore/rotation/rotation-model.ts'
 import { ROTATION_WORLDS } from '../../explore/rotation/worlds.ts'
 
@@ -17,8 +15,4 @@ test.for([
 ])('%s', async ([, world]) => {
   const config = ROTATION_WORLDS.find(({ name }) => name === `rotation-${world}`)!
   expect(await explore(rotationModel(config), { maxStates: 10_000 })).toMatchObject({ violations: [], esr: true })
-})
-
-test('each planted defect still matches its source file exactly once', () => {
-  expect(ROTATION_DEFECTS.filter(({ file, find }) => readFileSync(file, 'utf8').split(find).length !== 2)).toEqual([])
 })

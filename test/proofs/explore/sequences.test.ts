@@ -1,16 +1,7 @@
 import { describe, expect, test } from 'vitest'
-import { goldenOf } from '../../explore/sequences/golden.ts'
 import { tell } from '../../explore/sequences/scenario.ts'
-import { everyUpgrade, SCENARIOS } from '../../explore/sequences/scenarios.ts'
+import { everyUpgrade } from '../../explore/sequences/scenarios.ts'
 import { inBucket, status } from '../../support/objects/a-world.ts'
-
-describe('golden logs', () => {
-  test.for(SCENARIOS)('$name goes as it is written', (scenario) => {
-    const { log, world } = tell(scenario)
-    expect(world.invariants.violations).toEqual([])
-    expect(log).toBe(goldenOf(scenario))
-  })
-})
 
 describe('sizes 1 to 8, surge 0 to 2, every floor', () => {
   const upgrades = everyUpgrade()

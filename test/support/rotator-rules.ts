@@ -1,13 +1,11 @@
 /** The rules of a node rotator (L) and its roadmap (R), each with the file whose test names begin with its number. */
-import { readFileSync } from 'node:fs'
-import { expect, test } from 'vitest'
 
 const REPLACE = 'src/core/nodes/replace/replace.test.ts'
 const TRIGGERS = 'src/core/nodes/rotation/plan-rotation.test.ts'
 const POLICY = 'src/core/nodes/rotation/plan-policy.test.ts'
 const EXPLORED = 'test/proofs/explore/rotation.test.ts'
 
-test.for([
+export const ROTATOR_RULES = [
   ['L1', 'images are immutable; the group launches the new machines', REPLACE],
   ['L2', 'it runs unattended, and a person can always override it', POLICY],
   ['L3', 'there are two states, Freeze and Rotate', TRIGGERS],
@@ -31,6 +29,4 @@ test.for([
   ['R5', 'disruption budgets always hold', 'test/e2e/rotation/triggers.test.ts'],
   ['R6', 'health checks are plug-ins', 'src/controllers/cluster/health/plug-ins.test.ts'],
   ['R7', 'the order follows service tiers', REPLACE],
-] as const)('%s %s: tested in %s', ([rule, , file]) => {
-  expect(readFileSync(file, 'utf8')).toMatch(new RegExp(`['"\`]([LR]\\d+, )*${rule}[:,] `))
-})
+] as const

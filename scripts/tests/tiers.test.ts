@@ -1,0 +1,60 @@
+import { globSync } from 'node:fs'
+import { describe, expect, test } from 'vitest'
+import { NODE, run } from '../../test/support/run.ts'
+import { explainSkip, toolsOf } from './skips.ts'
+import { filesOf, isInSuite, LONGEST_FIRST, QUICK_TIERS, ROOT, TIER_NAMES } from './tiers.ts'
+
+describe('tiers', () => {
+  test('every test file is in exactly one', () => {
+    const exclude = ['node_modules', 'dist']
+    const all = globSync('**/*.{test,spec}.{ts,mts,js,mjs}', { cwd: ROOT, exclude })
+    expect(TIER_NAMES.flatMap(filesOf).sort()).toEqual(all.sort())
+  })
+
+  test('npm test needs no tool but kubectl', () => {
+    expect(new Set(QUICK_TIERS.flatMap(filesOf).flatMap(toolsOf))).toEqual(new Set(['kubectl']))
+  })
+
+  test('the files that start first exist', () => {
+    expect(TIER_NAMES.flatMap(filesOf)).toEqual(expect.arrayContaining([...LONGEST_FIRST]))
+  })
+
+  test.for([
+    ['test/e2e/rotation/freezes.test.ts', 'rotation', true],
+    ['test/cluster/rotation/real-workers.test.ts', 'rotation', true],
+    ['test/cluster/k3s-lease.test.ts', 'cluster/k3s-lease', true],
+    ['test/e2e/aws/rotation.test.ts', 'rotation', false],
+  ] as const)('%s is in the suite %s: %s', ([file, name, expected]) => {
+    expect(isInSuite(file, name)).toBe(expected)
+  })
+})
+
+describe('a skip', () => {
+  const accepted = { cluster: 'this machine has cgroup v2' }
+
+  test('is accepted if the machine cannot have the tool', () => {
+    expect(explainSkip(['kubectl', 'cluster'], { cluster: 'missing' }, accepted)).toEqual({
+      why: 'needs cluster: this machine has cgroup v2',
+      isAccepted: true,
+    })
+  })
+
+  test.for([
+    ['no tool is missing', {}],
+    ['a download failed', { kubectl: 'timeout' }],
+    ['a download failed beside an accepted reason', { kubectl: 'timeout', cluster: 'missing' }],
+  ] as const)('is refused if %s', ([, missing]) => {
+    expect(explainSkip(['kubectl', 'cluster'], missing, accepted).isAccepted).toBe(false)
+  })
+})
+
+test.for([
+  'scripts/tests/index.ts test no-such-name',
+  'scripts/tests/index.ts suites docs no-such-name',
+  'scripts/conformance.ts no-such-name',
+  'scripts/assets/index.ts no-such-name',
+  'bench/run.ts no-such-name',
+])('a name that matches nothing fails: %s', async (command) => {
+  const { code, stderr } = await run(NODE, command.split(' '), { cwd: ROOT })
+  expect({ code, stderr }).toEqual({ code: 2, stderr: expect.stringMatching(/no-such-name|usage/) })
+})

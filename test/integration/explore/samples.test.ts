@@ -1,0 +1,22 @@
+/** A quick sample of the proofs. `npm run test:proofs` and `npm run explore` run more. */
+import { describe, expect, test } from 'vitest'
+import { exploreNamed } from '../../explore/models.ts'
+import { goldenOf } from '../../explore/sequences/golden.ts'
+import { tell } from '../../explore/sequences/scenario.ts'
+import { SCENARIOS } from '../../explore/sequences/scenarios.ts'
+
+describe('golden logs', () => {
+  test.for(SCENARIOS)('$name goes as it is written', (scenario) => {
+    const { log, world } = tell(scenario)
+    expect(world.invariants.violations).toEqual([])
+    expect(log).toBe(goldenOf(scenario))
+  })
+})
+
+const WORLDS = ['small-fill', 'lease-one', 'nodes-roll', 'rotation-ctl-full', 'scale-down']
+
+test.for(WORLDS)('%s: no invariant breaks, and every state leads to the desired one', async (world) => {
+  const { violations, complete, esr, states } = await exploreNamed(world, { maxStates: 10_000 })
+  expect({ violations, complete, esr }).toEqual({ violations: [], complete: true, esr: true })
+  expect(states).toBeGreaterThan(10)
+})
