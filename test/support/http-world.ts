@@ -1,4 +1,5 @@
 /** The HTTP app over objects in memory, with real informers; the controllers are played by the test. */
+import { reuseSerializers } from './reuse-serializers.ts'
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { FastifyInstance } from 'fastify'
 import { Registry } from 'prom-client'
@@ -128,6 +129,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       ...options.deps,
     })
     checkAnswers(made, misfits)
+    await reuseSerializers(made)
     return made
   }
   const app = await appOver(kube, registry)
