@@ -36,7 +36,9 @@ describe('the built package', () => {
 
   test('reaches AWS and reads exec and OIDC kubeconfigs with the packages that it bundles', async () => {
     const program = join(import.meta.dirname, 'use-vendored.fixture.mjs')
-    const result = JSON.parse(await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }))
+    const result = JSON.parse(
+      await ok(NODE, [program, join(installed, 'dist')], { cwd: project.dir, env: project.env }),
+    )
     expect(result).toEqual({ signedFor: ['autoscaling', 'ec2', 's3'], exec: 'Bearer from-plugin', oidc: true })
     const read = (file: string) => readFileSync(join(installed, 'dist', file), 'utf8')
     expect(read('vendor/LICENSES.txt')).toMatch(/^@aws-sdk\/client-ec2 .*Apache License/ms)
@@ -114,6 +116,7 @@ describe.runIf(needs('kubectl'))('kobe up of the built package', () => {
     )
     const status = async () => JSON.parse(await host('get', 'nodeoperations', '-o=json')).items[0]?.status
     await expect.poll(status, PATIENTLY).toMatchObject({ phase: 'Succeeded' })
+    expect((await status()).counts.done).toBeGreaterThan(1)
   })
 
   test('kobe down stops it', async () => {

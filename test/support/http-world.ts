@@ -1,5 +1,5 @@
 /** The HTTP app over objects in memory, with real informers; the controllers are played by the test. */
-import { reuseSerializers } from './reuse-serializers.ts'
+
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { FastifyInstance } from 'fastify'
 import { Registry } from 'prom-client'
@@ -30,6 +30,7 @@ import { systemClock } from '../../src/kube/clock.ts'
 import { type Log, silentLog } from '../../src/kube/log.ts'
 import { checkAnswer } from './answer-check.ts'
 import { createMemoryKube, type MemoryKube } from './memory-kube.ts'
+import { reuseSerializers } from './reuse-serializers.ts'
 
 export const NAMESPACE = 'kobe-system'
 export const TOKEN = 'token-of-ci'
