@@ -29,6 +29,7 @@ import { rotationRoutes } from './rotation/routes.ts'
 import { auditRefusals, requestIdOf } from './server/audit-call.ts'
 import { answer, installErrorHandler } from './server/error-handler.ts'
 import { healthRoutes } from './server/health-routes.ts'
+import { lazyCompilers } from './server/lazy-schemas.ts'
 import { createHttpMetrics } from './server/metrics.ts'
 import { installOpenApi } from './server/openapi.ts'
 import { createRateLimit } from './server/rate-limit.ts'
@@ -65,6 +66,7 @@ export function createApp(deps: HttpDeps): FastifyInstance {
     routerOptions: { maxParamLength: 500, ignoreTrailingSlash: true },
     frameworkErrors: (error, request, reply) => answer(error, request, reply, deps.log),
     ajv: { customOptions: { coerceTypes: false, removeAdditional: false, useDefaults: false } },
+    schemaController: { compilersFactory: lazyCompilers },
     forceCloseConnections: true,
   })
   installHooks(app, route)
