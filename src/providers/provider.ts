@@ -7,11 +7,16 @@
  * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
  */
 
+import type { EtcdMemberFacts } from '../core/nodes/model.ts'
+import type { Capabilities, ListedMachine, MachineState, NewMachine as MachineRequest, ProviderProblem as SettingsProblem, ScalingGroupFacts, Settings as MachineSettings } from '../core/nodes/provider-facts.ts'
 import type { CoreCondition } from '../api/builtin/common.ts'
 import type { Node } from '../api/builtin/node.ts'
 import type { ContainerStatus } from '../api/builtin/pod.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
+
+export { MACHINE_STATES } from '../core/nodes/provider-facts.ts'
+export type { MachineRequest, MachineSettings, MachineState, SettingsProblem }
 
 export const MACHINE_TYPES = { control: 'control', worker: 'worker', etcd: 'etcd' } as const
 export type MachineType = keyof typeof MACHINE_TYPES
@@ -49,84 +54,21 @@ export interface ClusterPod extends KubeObject {
   }
 }
 
-/** What a machine has, or should have. A field that is absent is not known, or not asked for. */
-export interface MachineSettings {
-  readonly offering?: string
-  readonly rootDiskSizeGB?: number
-  /** Without dedication groups, in any order. */
-  readonly affinityGroups?: readonly string[]
-  readonly image?: string
-}
-
 export const SETTING_NAMES = ['offering', 'rootDiskSizeGB', 'affinityGroups', 'image'] as const
 
-export const MACHINE_STATES = {
-  Creating: 'Creating',
-  Running: 'Running',
-  Stopping: 'Stopping',
-  Stopped: 'Stopped',
-  Starting: 'Starting',
-  Terminating: 'Terminating',
-  /** The provider gave up on it; only `terminate` helps. */
-  Error: 'Error',
-} as const
-export type MachineState = keyof typeof MACHINE_STATES
+interface Failure {
+  readonly code: ProviderErrorCode
+  readonly message: string
+}
 
-export interface Machine {
-  /** The provider's own; the same over stop, change and start. */
-  readonly id: string
-  readonly name: string
-  readonly type: MachineType
-  /** Name of the node group; absent when the provider does not know groups. */
-  readonly group?: string
-  /** Name of its Node; absent for machines without one, such as those of an external etcd. */
-  readonly nodeName?: string
-  /** As in `Node.spec.providerID`. */
-  readonly providerID?: string
-  readonly zone?: string
-  readonly state: MachineState
-  /** Epoch milliseconds; a restart does not change it. Absent: use the age of its Node. */
-  readonly createdAt?: number
-  /** What a machine that is starting or stopping waits for. */
-  readonly activity?: string
-  /** What it has now, not what was asked for. */
-  readonly settings: MachineSettings
-  /** Groups that dedicate hosts to an account: kept on every change, never compared [C]. */
+export interface Machine extends ListedMachine {
   readonly dedicationGroups: readonly string[]
-  readonly cpu?: number
-  readonly memoryMiB?: number
-  readonly kubernetesVersion?: string
-  /** Why the machine asks for a restart, such as "/var/run/reboot-required exists". Absent: it does not. */
-  readonly restartRequired?: string
-  /** Why the provider cannot tell yet whether it asks for one. Not to be taken for "no". */
-  readonly restartUnknown?: string
-  /** Why the last thing that was asked of it failed; gone with the next that is asked, new settings included. */
-  readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
+  /** Why the last request for it failed. The next request, or new settings, clear it. */
+  readonly failure?: Failure
 }
 
-export interface MachineRequest {
-  /** The caller's: asking twice for the same name makes one machine. */
-  readonly name: string
-  readonly type: MachineType
-  readonly group: string
-  readonly settings: MachineSettings
-  readonly zone?: string
-  /** Absent: the provider's choice, normally the version of the control plane. */
-  readonly kubernetesVersion?: string
-}
-
-/** A group that keeps its own size, such as an Auto Scaling group: it launches, names and places its machines. */
-export interface ScalingGroup {
-  /** Name of the node group, as in `Machine.group`. */
-  readonly name: string
-  /** The desired number of machines, not counting those that are Terminating. */
-  readonly size: number
-  readonly minSize?: number
-  readonly maxSize?: number
-  /** What the next machine is launched with. */
-  readonly settings: MachineSettings
-  /** Why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
-  readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
+export interface ScalingGroup extends ScalingGroupFacts {
+  readonly failure?: Failure
 }
 
 /** Absent fields stay as they are. */
@@ -140,13 +82,7 @@ export interface TerminateOptions {
   readonly shrinkTo?: number
 }
 
-export interface EtcdMember {
-  readonly name: string
-  /** Its machine; absent for a member that belongs to none of the cluster's machines. */
-  readonly machineId?: string
-  readonly healthy: boolean
-  /** Learners do not count for quorum. */
-  readonly voter: boolean
+export interface EtcdMember extends EtcdMemberFacts {
   readonly message: string
 }
 
@@ -155,40 +91,8 @@ export interface EtcdHealth {
   readonly members: readonly EtcdMember[]
 }
 
-export interface SettingsProblem {
-  /** `offering`, `rootDiskSizeGB`, `affinityGroups` or `image`. */
-  readonly field: keyof MachineSettings
-  /** What is wrong and what would be right, for a person. */
-  readonly message: string
-  /** True: only wrong for machines that exist, fine for new ones (a disk that would shrink, a disk of fixed size) [C]. */
-  readonly onlyForExisting: boolean
-}
-
-export interface ProviderCapabilities {
-  /** Machines can be stopped, changed and started: strategy Restart. */
-  readonly restart: boolean
-  /** Machines can be restarted in place with `reboot`, also where `restart` is false. */
-  readonly reboot?: boolean
-  /** Machines can be made and terminated: strategy Replace, scaling. */
-  readonly replace: boolean
-  /**
-   * With `replace`. True: machines come from scaling groups (`listGroups`, `updateGroup`) and `createMachines` is refused.
-   * Otherwise only `createMachines` adds a machine, and nothing replaces a terminated one.
-   */
-  readonly scalingGroups?: boolean
-  /**
-   * `removeEtcdMember` works, and a new machine that hosts etcd joins by itself: as a learner, then as a voter. Without it,
-   * machines that host etcd must not be replaced or scaled.
-   */
-  readonly etcdMembership?: boolean
-  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent: they can be rolled. */
-  readonly controlPlaneSkipped?: string
-  /** Settings that `applySettings` can change on a stopped machine. */
-  readonly changes: ReadonlySet<keyof MachineSettings>
-  /** `upgradeMachine` and `clusterUpgradeStep` work. */
+export interface ProviderCapabilities extends Capabilities {
   readonly upgrade: boolean
-  /** How long a stop, a change and a start of a machine usually take, its boot included. Milliseconds; absent: not known. */
-  readonly restartMs?: number
 }
 
 export interface Footprint {

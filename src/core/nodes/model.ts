@@ -10,13 +10,7 @@ import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluste
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { BlockCause } from '../drain/model.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
-import type {
-  Capabilities,
-  MachineFacts,
-  MachineFailure,
-  ProviderProblems,
-  ScalingGroupFacts,
-} from './provider-facts.ts'
+import type { Capabilities, MachineFacts, MachineFailure, ProviderProblems, ScalingGroupFacts } from './provider-facts.ts'
 import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
@@ -103,10 +97,12 @@ export interface Member {
 }
 
 export interface EtcdMemberFacts {
-  readonly name: string
-  readonly machineId?: string
-  readonly healthy: boolean
-  readonly voter: boolean
+ readonly name: string
+ /** Absent for a member that belongs to none of the cluster's machines. */
+ readonly machineId?: string
+ readonly healthy: boolean
+ /** Learners do not count for quorum. */
+ readonly voter: boolean
   /** The provider's explanation. */
   readonly message?: string
 }

@@ -1,7 +1,7 @@
-/** What the node planners know from a provider: its machines, its groups and its abilities. */
-import type { NodeType } from '../../api/v1alpha1/managed-cluster.ts'
+/** What a provider reports: its machines, its groups and its capabilities. `providers/provider.ts` builds on these types. */
+import type { NodeType } from '../../api/v1alpha1/node-group.ts'
 
-/** What a machine has. A field that is absent is not known. Fits `MachineSettings` of the provider interface. */
+/** What a machine has, or should have. A field that is absent is not known, or not asked for. */
 export interface Settings {
   readonly offering?: string
   readonly rootDiskSizeGB?: number
@@ -10,42 +10,63 @@ export interface Settings {
   readonly image?: string
 }
 
-export type MachineState =
-  | 'Creating'
-  | 'Running'
-  | 'Stopping'
-  | 'Stopped'
-  | 'Starting'
-  | 'Terminating'
-  /** The provider gave up on it. */
-  | 'Error'
+export const MACHINE_STATES = {
+  Creating: 'Creating',
+  Running: 'Running',
+  Stopping: 'Stopping',
+  Stopped: 'Stopped',
+  Starting: 'Starting',
+  Terminating: 'Terminating',
+  /** The provider gave up on it; only `terminate` helps. */
+  Error: 'Error',
+} as const
+export type MachineState = keyof typeof MACHINE_STATES
 
-/** A machine as its provider shows it now. Fits `Machine` of the provider interface. */
-export interface MachineFacts {
+export interface ListedMachine {
+  /** The provider's own; the same over stop, change and start. */
   readonly id: string
   readonly name: string
   readonly type: NodeType
+  /** Name of the node group; absent when the provider does not know groups. */
   readonly group?: string
+  /** Name of its Node; absent for machines without one, such as those of an external etcd. */
   readonly nodeName?: string
+  /** As in `Node.spec.providerID`. */
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
-  /** Epoch milliseconds. */
+  /** Epoch milliseconds; a restart does not change it. Absent: use the age of its Node. */
   readonly createdAt?: number
+  /** What a machine that is starting or stopping waits for. */
+  readonly activity?: string
+  /** What it has now, not what was asked for. */
   readonly settings: Settings
   /** Groups that dedicate hosts to an account: kept on every change, never compared. */
   readonly dedicationGroups?: readonly string[]
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly kubernetesVersion?: string
-  /** The provider answered that the cluster-wide upgrade step on this machine has finished. */
-  readonly clusterStepDone?: boolean
-  /** Why the machine requests a restart. */
+  /** Why the machine asks for a restart, such as "/var/run/reboot-required exists". Absent: it does not. */
   readonly restartRequired?: string
-  /** Why the provider cannot tell whether it requests one. */
+  /** Why the provider cannot tell yet whether it asks for one. Not to be taken for "no". */
   readonly restartUnknown?: string
-  /** What the provider is doing with it. */
-  readonly activity?: string
+}
+
+export interface NewMachine {
+  /** The caller's: asking twice for the same name makes one machine. */
+  readonly name: string
+  readonly type: NodeType
+  readonly group: string
+  readonly settings: Settings
+  readonly zone?: string
+  /** Absent: the provider's choice, normally the version of the control plane. */
+  readonly kubernetesVersion?: string
+}
+
+/** A machine, with what the operator knows of its own requests for it. */
+export interface MachineFacts extends ListedMachine {
+  /** The provider reported that the cluster-wide upgrade step on this machine has finished. */
+  readonly clusterStepDone?: boolean
   /** Only for requests that this process made in this operation: an older failure is worth another try. */
   readonly failure?: MachineFailure
   /** A request has not been answered yet. */
@@ -81,42 +102,53 @@ export interface MachineFailure {
   readonly afterAccepting?: boolean
 }
 
-/** A group that launches its own machines. Fits `ScalingGroup` of the provider interface. */
+/** A group that keeps its own size, such as an Auto Scaling group: it launches, names and places its machines. */
 export interface ScalingGroupFacts {
+  /** Name of the node group, as in `ListedMachine.group`. */
   readonly name: string
+  /** The desired number of machines, not counting those that are Terminating. */
   readonly size: number
   readonly minSize?: number
   readonly maxSize?: number
   /** What the next machine is launched with. */
   readonly settings: Settings
-  /** Why it is below its size. */
+  /** Why the group is below its size. A failed launch leaves no machine behind, and the group keeps retrying. */
   readonly failure?: MachineFailure
 }
 
 export interface Capabilities {
-  /** Machines can be stopped and started. */
+  /** Machines can be stopped, changed and started: strategy Restart. */
   readonly restart: boolean
-  /** Machines can be restarted in place. */
+  /** Machines can be restarted in place with `reboot`, also where `restart` is false. */
   readonly reboot?: boolean
+  /** Machines can be made and terminated: strategy Replace, scaling. */
   readonly replace: boolean
-  /** Machines come from groups that keep their own size. */
+  /**
+   * With `replace`. True: machines come from scaling groups (`listGroups`, `updateGroup`) and `createMachines` is refused.
+   * Otherwise only `createMachines` adds a machine, and nothing replaces a terminated one.
+   */
   readonly scalingGroups?: boolean
-  /** Members can be removed from etcd, and new machines join it. */
+  /**
+   * `removeEtcdMember` works, and a new machine that hosts etcd joins by itself: as a learner, then as a voter. Without it,
+   * machines that host etcd must not be replaced or scaled.
+   */
   readonly etcdMembership?: boolean
-  /** Machines can be upgraded in place. */
-  readonly upgrade?: boolean
-  readonly changes: ReadonlySet<keyof Settings>
-  /** Why etcd and control nodes must be left alone. */
+  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent: they can be rolled. */
   readonly controlPlaneSkipped?: string
-  /** How long a stop, a change and a start usually take, the boot included. Milliseconds; absent: not known. */
+  /** Settings that `applySettings` can change on a stopped machine. */
+  readonly changes: ReadonlySet<keyof Settings>
+  /** `upgradeMachine` and `clusterUpgradeStep` work. */
+  readonly upgrade?: boolean
+  /** How long a stop, a change and a start of a machine usually take, its boot included. Milliseconds; absent: not known. */
   readonly restartMs?: number
 }
 
-/** What a provider says is wrong with settings. Fits `SettingsProblem` of the provider interface. */
 export interface ProviderProblem {
+  /** `offering`, `rootDiskSizeGB`, `affinityGroups` or `image`. */
   readonly field: keyof Settings
+  /** What is wrong and what would be right, for a person. */
   readonly message: string
-  /** Only wrong for machines that exist, and fine for new ones. */
+  /** True: only wrong for machines that exist, fine for new ones (a disk that would shrink, a disk of fixed size). */
   readonly onlyForExisting: boolean
 }
 

@@ -7,12 +7,11 @@
  * that is not right now.
  */
 
+import type { NewMachine, MachineFailure, Settings } from '../provider-facts.ts'
 import type { Taint } from '../../../api/builtin/node.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
-import type { NodeType } from '../../../api/v1alpha1/node-group.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
-import type { MachineFailure, Settings } from '../provider-facts.ts'
 
 interface OfNode {
   readonly node: string
@@ -34,15 +33,7 @@ export interface GuardChange {
   readonly remove?: readonly Guard[]
 }
 
-/** Fits `MachineRequest` of the provider interface. */
-export interface NewMachine {
-  readonly name: string
-  readonly type: NodeType
-  readonly group: string
-  readonly settings: Settings
-  readonly zone?: string
-  readonly kubernetesVersion?: string
-}
+
 
 export type NodeAction =
   /** Puts our finalizer on the operation. Always alone, and before the cluster is taken. */

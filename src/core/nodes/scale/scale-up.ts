@@ -11,14 +11,8 @@ import { missingData, named, type Problem } from '../limits/problem.ts'
 import { nodeTimeoutOf } from '../limits/timeouts.ts'
 import type { Member } from '../model.ts'
 import { isAlive, scalingGroupOf } from '../replace/ledger.ts'
-import {
-  isProviderAction,
-  lastFailure,
-  type NewMachine,
-  type NodeAction,
-  nodeFence,
-  type ProviderAction,
-} from '../run/action.ts'
+import { isProviderAction, lastFailure, type NodeAction, nodeFence, type ProviderAction } from '../run/action.ts'
+import type { NewMachine } from '../provider-facts.ts'
 import { cancellation, isCancelled } from '../run/cancellation.ts'
 import { askProvider } from '../run/machine-step.ts'
 import { end, succeed } from '../run/outcome.ts'
