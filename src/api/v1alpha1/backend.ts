@@ -114,4 +114,3 @@ export const BackendSchema = withRules(
 
 /** The backend block, defaults filled. */
 export type Backend = Static<typeof BackendSchema>
-export type EmbeddedBackend = Static<typeof EmbeddedSchema>

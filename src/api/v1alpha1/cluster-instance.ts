@@ -10,6 +10,7 @@ import {
   longCount,
   name,
   object,
+  objectRef,
   optional,
   text,
   timestamp,
@@ -23,7 +24,6 @@ import { LeaseBindingSchema } from './lease-binding.ts'
 import { INSTANCE_PHASES } from './phases.ts'
 import { HealthCheckSchema, ReadinessGatesSchema, SnapshotSchema } from './pool-policy.ts'
 import { SPEC_HASH, SpecHashSourcesSchema } from './pool-status.ts'
-import { objectRef } from './references.ts'
 
 const TEARDOWN_SUBJECTS = [
   'agentDeployment',
@@ -165,7 +165,7 @@ export const ClusterInstanceSchema = kindSchema(
 export type InstanceStatus = Static<typeof InstanceStatusSchema>
 export type CreatedWith = Static<typeof CreatedWithSchema>
 export type ManifestEntry = Static<typeof ManifestEntrySchema>
-export type { InstancePhase } from './phases.ts'
+
 export interface ClusterInstance extends ObjectWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema> {}
 
 export type ClusterInstanceInput = InputWithStatus<typeof InstanceSpecSchema, typeof InstanceStatusSchema>

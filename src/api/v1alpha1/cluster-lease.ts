@@ -24,7 +24,7 @@ import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema, TeardownReceiptSchema } from './lease-binding.ts'
 import { LEASE_PHASES } from './phases.ts'
 
-export type { BackendProvenance, LeaseBinding, TeardownCheck, TeardownReceipt } from './lease-binding.ts'
+export type { LeaseBinding } from './lease-binding.ts'
 
 export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
@@ -145,7 +145,6 @@ export const ClusterLeaseSchema = kindSchema(
 export type LeaseStatus = Static<typeof LeaseStatusSchema>
 export type RequesterClaim = Static<typeof RequesterClaimSchema>
 export type Requester = Static<typeof RequesterSchema>
-export type Idempotency = Static<typeof IdempotencySchema>
 export type { LeasePhase } from './phases.ts'
 export interface ClusterLease extends ObjectWithStatus<typeof LeaseSpecSchema, typeof LeaseStatusSchema> {}
 

@@ -15,19 +15,10 @@ import {
 } from './pool-policy.ts'
 import { PoolStatusSchema } from './pool-status.ts'
 
-export type { Backend, BackendType, EmbeddedBackend } from './backend.ts'
-export type { Addon, BootstrapRef, ClusterTemplate, Resources } from './cluster-template.ts'
-export type { Condition } from './conditions.ts'
-export type {
-  Diagnostics,
-  FailureBackoff,
-  GateType,
-  HealthCheck,
-  ReadinessGate,
-  Scaling,
-  Snapshot,
-  UpgradePolicy,
-} from './pool-policy.ts'
+export type { Backend } from './backend.ts'
+export type { ClusterTemplate, Resources } from './cluster-template.ts'
+
+export type { FailureBackoff, ReadinessGate, Scaling } from './pool-policy.ts'
 export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
 const PoolSpecSchema = object('Desired state of the pool.', {

@@ -148,4 +148,3 @@ export const BootstrapsSchema = keyedList('Run in each new member, in this order
 export type ClusterTemplate = Static<typeof ClusterTemplateSchema>
 export type Resources = Static<typeof ResourcesSchema>
 export type Addon = Static<typeof AddonSchema>
-export type BootstrapRef = Static<typeof BootstrapRefSchema>

@@ -4,36 +4,30 @@
  */
 import { applyDefaults } from '../defaults.ts'
 import type { Draft, KubeObject } from '../resource.ts'
-import type { AccessPolicy, AccessPolicyInput } from './access-policy.ts'
-import type { BootstrapConfig, BootstrapConfigInput } from './bootstrap-config.ts'
-import type { ClusterInstance, ClusterInstanceInput } from './cluster-instance.ts'
-import type { ClusterLease, ClusterLeaseInput } from './cluster-lease.ts'
-import type { ClusterPool, ClusterPoolInput } from './cluster-pool.ts'
+import type { AccessPolicyInput } from './access-policy.ts'
+import type { BootstrapConfigInput } from './bootstrap-config.ts'
+import type { ClusterInstanceInput } from './cluster-instance.ts'
+import type { ClusterLeaseInput } from './cluster-lease.ts'
+import type { ClusterPoolInput } from './cluster-pool.ts'
 import { KINDS, type KindName, type KindTypes } from './kinds.ts'
-import type { ManagedCluster, ManagedClusterInput } from './managed-cluster.ts'
-import type { NodeOperation, NodeOperationInput } from './node-operation.ts'
+import type { ManagedClusterInput } from './managed-cluster.ts'
+import type { NodeOperationInput } from './node-operation.ts'
 import { API_VERSION } from './resources.ts'
 
-export const withClusterPoolDefaults = <I extends ClusterPoolInput>(pool: I): Defaulted<I, ClusterPool> =>
-  fill('ClusterPool', pool)
-export const withClusterInstanceDefaults = <I extends ClusterInstanceInput>(
-  instance: I,
-): Defaulted<I, ClusterInstance> => fill('ClusterInstance', instance)
-export const withClusterLeaseDefaults = <I extends ClusterLeaseInput>(lease: I): Defaulted<I, ClusterLease> =>
-  fill('ClusterLease', lease)
-export const withBootstrapConfigDefaults = <I extends BootstrapConfigInput>(config: I): Defaulted<I, BootstrapConfig> =>
-  fill('BootstrapConfig', config)
-export const withAccessPolicyDefaults = <I extends AccessPolicyInput>(policy: I): Defaulted<I, AccessPolicy> =>
-  fill('AccessPolicy', policy)
-export const withManagedClusterDefaults = <I extends ManagedClusterInput>(cluster: I): Defaulted<I, ManagedCluster> =>
-  fill('ManagedCluster', cluster)
-export const withNodeOperationDefaults = <I extends NodeOperationInput>(operation: I): Defaulted<I, NodeOperation> =>
-  fill('NodeOperation', operation)
-
-/** Defaults give no name or UID: a draft stays a draft. */
+/** Defaults give no name or UID, so a draft stays a draft. */
 type Defaulted<I, T extends KubeObject> = I extends KubeObject ? T : Draft<T>
 
-function fill<K extends KindName, I>(kind: K, object: I): Defaulted<I, KindTypes[K]> {
-  const filled: unknown = applyDefaults(KINDS[kind].schema, { apiVersion: API_VERSION, kind, ...object })
-  return filled as Defaulted<I, KindTypes[K]>
-}
+/** Returns the function that fills in the defaults of one kind. */
+export const defaultsFor =
+  <Input, K extends KindName>(kind: K) =>
+  <I extends Input>(object: I) =>
+    applyDefaults(KINDS[kind].schema, { apiVersion: API_VERSION, kind, ...object }) as Defaulted<I, KindTypes[K]>
+
+export const withClusterPoolDefaults = defaultsFor<ClusterPoolInput, 'ClusterPool'>('ClusterPool')
+export const withClusterInstanceDefaults = defaultsFor<ClusterInstanceInput, 'ClusterInstance'>('ClusterInstance')
+export const withManagedClusterDefaults = defaultsFor<ManagedClusterInput, 'ManagedCluster'>('ManagedCluster')
+export const withNodeOperationDefaults = defaultsFor<NodeOperationInput, 'NodeOperation'>('NodeOperation')
+
+export const withClusterLeaseDefaults = defaultsFor<ClusterLeaseInput, 'ClusterLease'>('ClusterLease')
+export const withBootstrapConfigDefaults = defaultsFor<BootstrapConfigInput, 'BootstrapConfig'>('BootstrapConfig')
+export const withAccessPolicyDefaults = defaultsFor<AccessPolicyInput, 'AccessPolicy'>('AccessPolicy')

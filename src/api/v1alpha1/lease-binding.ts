@@ -1,8 +1,19 @@
 /** What ties a lease to an instance, written on both sides, and what a verified cleanup leaves behind as proof. */
 import type { Static } from '@sinclair/typebox'
-import { choice, count, defaulted, list, longCount, name, object, optional, text, timestamp } from '../field.ts'
+import {
+  choice,
+  count,
+  defaulted,
+  exactRef,
+  list,
+  longCount,
+  name,
+  object,
+  optional,
+  text,
+  timestamp,
+} from '../field.ts'
 import { BACKEND_TYPES } from './backend.ts'
-import { exactRef } from './references.ts'
 
 const SHA256 = { pattern: '^[0-9a-f]{64}$' }
 const SPEC_DIGEST = { pattern: '^([0-9a-f]{16}|[0-9a-f]{64})$' }
@@ -71,7 +82,6 @@ export const TeardownReceiptSchema = object('Proof of a verified cleanup, or of 
   ),
 })
 
-export type BackendProvenance = Static<typeof ProvenanceSchema>
 export type LeaseBinding = Static<typeof LeaseBindingSchema>
 export type TeardownCheck = Static<typeof TeardownCheckSchema>
 export type TeardownReceipt = Static<typeof TeardownReceiptSchema>

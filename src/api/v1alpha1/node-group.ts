@@ -1,10 +1,12 @@
 /** The node groups of a ManagedCluster and their desired settings. */
+
 import { type Static, Type } from '@sinclair/typebox'
 import {
   choice,
   count,
   DNS_LABEL,
   defaulted,
+  duration,
   keyedList,
   list,
   name,
@@ -95,3 +97,19 @@ export const NodeGroupsSchema = keyedList(
 export type NodeSelector = Static<typeof NodeSelectorSchema>
 export type NodeSettings = Static<typeof NodeSettingsSchema>
 export type NodeGroup = Static<typeof NodeGroupSchema>
+
+export const DEFAULT_DEAD_AFTER = '10m'
+
+export const RepairSchema = object('How operations treat nodes that are not Ready.', {
+  deadAfter: optional(
+    duration(
+      `A node that has not been Ready for this long is dead: it is replaced or removed without waiting for healthy neighbours. Default: ${DEFAULT_DEAD_AFTER}.`,
+    ),
+  ),
+  unreadyWorkers: optional(
+    choice(
+      ['BlockAll', 'CountInGroup'] as const,
+      '`BlockAll` (default): a worker that is not Ready keeps every healthy node from going down. `CountInGroup`: it only counts against `maxUnavailable` of its own group.',
+    ),
+  ),
+})

@@ -26,7 +26,6 @@ import { OverridesSchema } from './overrides.ts'
 import { REPLACE_FIELDS } from './replace-fields.ts'
 
 export const STRATEGIES = ['Restart', 'Replace'] as const
-export type Strategy = (typeof STRATEGIES)[number]
 
 const onlyFor = (field: string, types: readonly string[]): Rule => ({
   rule: `!has(self.${field}) || ${types.map((type) => `self.type == '${type}'`).join(' || ')}`,

@@ -155,9 +155,5 @@ export const SnapshotSchema = object('Restores new members from a Velero backup 
 })
 
 export type ReadinessGate = Static<typeof ReadinessGateSchema>
-export type HealthCheck = Static<typeof HealthCheckSchema>
 export type FailureBackoff = Static<typeof FailureBackoffSchema>
 export type Scaling = Static<typeof ScalingSchema>
-export type UpgradePolicy = Static<typeof UpgradePolicySchema>
-export type Diagnostics = Static<typeof DiagnosticsSchema>
-export type Snapshot = Static<typeof SnapshotSchema>

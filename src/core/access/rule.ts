@@ -1,7 +1,6 @@
 /** Selects a caller's AccessPolicy rule and evaluates its grants. Access is denied by default. */
 import { parseDuration } from '../../api/duration.ts'
 import type { AccessPolicy, AccessRule, ClusterVerb } from '../../api/v1alpha1/access-policy.ts'
-import { fitsPattern } from './pattern.ts'
 
 export type Match = NonNullable<AccessRule['match']>
 
@@ -25,3 +24,7 @@ export const mayOnCluster = ({ clusters = [] }: AccessRule, verb: ClusterVerb, c
 /** Whoever may register and roll every cluster is trusted with the operator's own access. */
 export const isAdministrator = (rule: AccessRule): boolean =>
   mayOnCluster(rule, 'create', '*') && mayOnCluster(rule, 'rollout', '*')
+
+/** Patterns of names in rules are `*`, `prefix*` or a name. */
+const fitsPattern = (pattern: string, name: string): boolean =>
+  pattern.endsWith('*') ? name.startsWith(pattern.slice(0, -1)) : name === pattern

@@ -1,7 +1,10 @@
 /** What one stage of an instance plan returns. */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
+import { Reason } from '../../api/v1alpha1/reasons.ts'
 import type { Note } from '../plan.ts'
 import type { InstanceAction } from './action.ts'
 import { type Cause, recyclingStatus, statusOf } from './instance-status.ts'
@@ -67,3 +70,16 @@ export const poll = (action: InstanceAction, due: number, intervalMs: number, no
 /** The spec of the member's pool as it is now, or its own if it has no pool. */
 export const currentSpec = ({ instance, pool }: Pick<InstanceObserved, 'instance' | 'pool'>) =>
   pool.state === 'found' ? pool.pool.spec : instance.spec
+
+const DESTROYED: Cause = { reason: Reason.Destroyed, message: 'the cluster is destroyed' }
+
+/** The last step of a teardown: deletes the ClusterInstance, then removes its finalizer. */
+export function removeObject({ instance }: InstanceObserved, cause = DESTROYED): Step {
+  const { uid, resourceVersion, deletionTimestamp, finalizers } = instance.metadata
+  const notes = [note(cause, cause.reason === Reason.Destroyed ? 'Info' : 'Warning')]
+  if (deletionTimestamp === undefined) {
+    const remove: InstanceAction = { kind: 'DeleteInstance', uid, resourceVersion: resourceVersion ?? '' }
+    return { actions: [remove], notes }
+  }
+  return finalizers?.includes(Finalizer.instanceCleanup) ? { actions: [{ kind: 'RemoveFinalizer' }] } : {}
+}

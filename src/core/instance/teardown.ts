@@ -10,8 +10,7 @@ import { heldBy } from './holder.ts'
 import { withNotice } from './instance-status.ts'
 import { leaseHolds } from './lease-holds.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
-import { removeObject } from './remove-object.ts'
-import { note, poll, type Step } from './step.ts'
+import { note, poll, removeObject, type Step } from './step.ts'
 import { bindingToProve, planVerifiedTeardown } from './verified-teardown.ts'
 
 /** Polling interval for a destroy in progress; the backend usually notifies sooner. */

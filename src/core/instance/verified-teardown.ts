@@ -22,8 +22,7 @@ import type { InstanceAction } from './action.ts'
 import { takenBy } from './holder.ts'
 import { settle, statusOf, withNotice } from './instance-status.ts'
 import type { DestroyEvidence, InstanceObserved } from './observed.ts'
-import { removeObject } from './remove-object.ts'
-import { note, type Step } from './step.ts'
+import { note, removeObject, type Step } from './step.ts'
 
 const DEFAULT_CLEANUP_TIMEOUT_MS = 300_000
 const POLL_MS = 1_000

@@ -5,11 +5,10 @@
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
-import { type Filter, type NodeCheck, rejectUnless } from './filter.ts'
 import { nodeMatches } from './node-affinity.ts'
 import { existingAntiAffinity, podAffinity, podAntiAffinity } from './pod-affinity.ts'
 import { hostPortsOf, portsCollide, requestsOf } from './requests.ts'
-import { freeOn, type Snapshot, tally } from './snapshot.ts'
+import { type Filter, freeOn, type NodeCheck, rejectUnless, type Snapshot, tally } from './snapshot.ts'
 import { CORDON_TAINT, isTolerated, NO_SCHEDULE, NOT_READY_TAINT, untolerated } from './taints.ts'
 import { topologySpread } from './topology-spread.ts'
 import { volumeAffinity, volumeLimits, volumeZone } from './volume-filters.ts'

@@ -3,12 +3,11 @@
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../api/node-facts.ts'
 import { ephemeralClaimsOf, lastingClaimsOf } from '../drain/pod.ts'
-import type { NodeCheck } from './filter.ts'
 import { checkFor, DEFAULT_SCHEDULER, describeRejections, NOT_READY, shortageOf } from './filters.ts'
 import { INLINE_DISKS, type Judgement } from './model.ts'
 import { dependsOnNamespaces } from './pod-affinity.ts'
 import type { Shortlist } from './shortlist.ts'
-import type { Host, Snapshot } from './snapshot.ts'
+import type { Host, NodeCheck, Snapshot } from './snapshot.ts'
 import { volumesOf } from './volume-filters.ts'
 
 export interface Search {

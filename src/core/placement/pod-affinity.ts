@@ -2,9 +2,8 @@
 
 import type { PodAffinityTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
-import { type Filter, rejectUnless } from './filter.ts'
 import { antiAffinityOf } from './pod-index.ts'
-import type { Host, Resident, Snapshot } from './snapshot.ts'
+import { type Filter, type Host, type Resident, rejectUnless, type Snapshot } from './snapshot.ts'
 
 export const affinityOf = ({ spec }: TrimmedPod): readonly PodAffinityTerm[] =>
   spec?.affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? []

@@ -191,3 +191,14 @@ export function tally(counts: Map<string, number>, key: string | undefined, chan
 
 /** Built once for each observation, however many questions a planner asks. */
 export const snapshotOf = memoize((facts: SnapshotFacts) => new Snapshot(facts))
+
+/** Why the pod cannot run on the node, in the scheduler's words; undefined if it can. */
+export type NodeCheck = (host: Host) => readonly string[] | undefined
+
+/** Returns undefined if the filter does not concern the pod. */
+export type Filter = (pod: TrimmedPod, snapshot: Snapshot) => NodeCheck | undefined
+
+export function rejectUnless(passes: (host: Host) => boolean, reason: string): NodeCheck {
+  const reasons = [reason]
+  return (host) => (passes(host) ? undefined : reasons)
+}

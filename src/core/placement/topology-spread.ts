@@ -3,10 +3,9 @@
 import type { SpreadConstraint, TrimmedPod } from '../../api/builtin/pod.ts'
 import { type LabelSelector, selectorMatches } from '../../api/label-selector.ts'
 import { isTerminating } from '../drain/pod.ts'
-import type { Filter, NodeCheck } from './filter.ts'
 import type { PlacementNode } from './model.ts'
 import { nodeMatches } from './node-affinity.ts'
-import { type Snapshot, tally } from './snapshot.ts'
+import { type Filter, type NodeCheck, type Snapshot, tally } from './snapshot.ts'
 import { untolerated } from './taints.ts'
 
 const SKEWED = ["node(s) didn't match pod topology spread constraints"]

@@ -3,10 +3,9 @@
 import type { NodeSelectorTerm, TrimmedPod } from '../../api/builtin/pod.ts'
 import type { PersistentVolume } from '../../api/builtin/storage.ts'
 import { claimsOf, lastingClaimsOf } from '../drain/pod.ts'
-import { type Filter, rejectUnless } from './filter.ts'
 import type { PlacementNode } from './model.ts'
 import { termMatches } from './node-affinity.ts'
-import type { Host, Snapshot } from './snapshot.ts'
+import { type Filter, type Host, rejectUnless, type Snapshot } from './snapshot.ts'
 
 export const volumesOf = (pod: TrimmedPod, { volumes }: Snapshot): PersistentVolume[] =>
   lastingClaimsOf(pod).flatMap((claim) => volumes?.get(claim) ?? [])

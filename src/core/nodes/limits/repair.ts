@@ -4,8 +4,8 @@
  */
 import { parseDuration } from '../../../api/duration.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
+import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/node-group.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
-import { DEFAULT_DEAD_AFTER } from '../../../api/v1alpha1/repair.ts'
 import type { BlockCause } from '../../drain/model.ts'
 import type { DrainFacts, Member } from '../model.ts'
 import { isInLedger, notInService } from '../replace/ledger.ts'
