@@ -4,7 +4,7 @@ import { parseObject } from './parse.ts'
 const pool = (spec: object) => ({ metadata: { name: 'ci' }, spec: { cluster: { version: 'v1' }, ...spec } })
 
 describe('parseObject', () => {
-  it('answers the object with its defaults', () => {
+  it('returns the object with its defaults', () => {
     const parsed = parseObject('ClusterPool', pool({ scaling: { minReady: 0 } }))
     expect(parsed).toMatchObject({
       ok: true,

@@ -2,7 +2,7 @@
 
 const PERCENT = /^(\d+)%$/
 
-/** A percentage of `total` is rounded as told. What is neither a number nor a percentage counts as 0. */
+/** A percentage of `total` is rounded in the given direction. What is neither a number nor a percentage counts as 0. */
 export function resolveIntOrPercent(value: number | string, total: number, round: 'up' | 'down'): number {
   if (typeof value === 'number') return value
   const percent = PERCENT.exec(value)?.[1]

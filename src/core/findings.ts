@@ -1,4 +1,4 @@
-/** Conditions from what a planner found of an object. */
+/** Turns the findings of a planner into the conditions of an object. */
 import { type Condition, type ConditionStatus, removeCondition, setCondition } from '../api/v1alpha1/conditions.ts'
 
 /** What a condition says, without its type and times. */

@@ -1,7 +1,7 @@
-/** Tools take a status of an older generation for unfinished: a spec that needs nothing done is acknowledged all the same. */
+/** Updates `observedGeneration`. Tools wait for it, even if the new spec needs no work. */
 import type { KubeObject } from '../api/resource.ts'
 
-/** A status nobody has written yet stays unwritten, and one of an object that is going away is of no interest any more. */
+/** Leaves the status alone if it has never been written, or if the object is being deleted. */
 export function acknowledged<S extends { observedGeneration?: number }>({ metadata }: KubeObject, status: S): S {
   const { generation, deletionTimestamp } = metadata
   if (status.observedGeneration === undefined || generation === undefined || deletionTimestamp !== undefined)

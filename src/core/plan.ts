@@ -20,6 +20,6 @@ export interface Plan<Action, Status> {
   readonly notes: readonly Note[]
   /** The status the object should have; written only when it differs from what is observed. */
   readonly status: Status
-  /** When to look again without an event; absent when only an event can change anything. Milliseconds. */
+  /** Milliseconds until the next reconcile. Absent if only an event can change anything. */
   readonly requeueAfterMs?: number
 }

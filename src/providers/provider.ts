@@ -7,12 +7,20 @@
  * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
  */
 
-import type { EtcdMemberFacts } from '../core/nodes/model.ts'
-import type { Capabilities, ListedMachine, MachineState, NewMachine as MachineRequest, ProviderProblem as SettingsProblem, ScalingGroupFacts, Settings as MachineSettings } from '../core/nodes/provider-facts.ts'
 import type { CoreCondition } from '../api/builtin/common.ts'
 import type { Node } from '../api/builtin/node.ts'
 import type { ContainerStatus } from '../api/builtin/pod.ts'
 import type { KubeObject } from '../api/resource.ts'
+import type { EtcdMemberFacts } from '../core/nodes/model.ts'
+import type {
+  Capabilities,
+  ListedMachine,
+  NewMachine as MachineRequest,
+  Settings as MachineSettings,
+  MachineState,
+  ScalingGroupFacts,
+  ProviderProblem as SettingsProblem,
+} from '../core/nodes/provider-facts.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 
 export { MACHINE_STATES } from '../core/nodes/provider-facts.ts'

@@ -28,6 +28,9 @@ export const withClusterInstanceDefaults = defaultsFor<ClusterInstanceInput, 'Cl
 export const withManagedClusterDefaults = defaultsFor<ManagedClusterInput, 'ManagedCluster'>('ManagedCluster')
 export const withNodeOperationDefaults = defaultsFor<NodeOperationInput, 'NodeOperation'>('NodeOperation')
 
+/** @internal Only tests build this kind without an API server. */
 export const withClusterLeaseDefaults = defaultsFor<ClusterLeaseInput, 'ClusterLease'>('ClusterLease')
+/** @internal Only tests build this kind without an API server. */
 export const withBootstrapConfigDefaults = defaultsFor<BootstrapConfigInput, 'BootstrapConfig'>('BootstrapConfig')
+/** @internal Only tests build this kind without an API server. */
 export const withAccessPolicyDefaults = defaultsFor<AccessPolicyInput, 'AccessPolicy'>('AccessPolicy')

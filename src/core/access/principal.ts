@@ -20,10 +20,10 @@ export interface Principal extends Readonly<Requester> {
   readonly rule: AccessRule
 }
 
-/** Many people come through one policy with these: without the claims of the template they could not be told apart. */
+/** With these methods many people share one policy, and only the claims in the identity template distinguish them. */
 const MANY_HOLDERS: ReadonlySet<AuthMethod> = new Set(['oidc', 'ssh'])
 
-/** Undefined: the policy grants it nothing. */
+/** Returns undefined if the policy grants the credential nothing. */
 export function principalOf({ policy, method, claims }: Proof): Principal | undefined {
   const rule = firstRule(policy, ({ claim, value }) => valuesOf(claims, claim).includes(value))
   const template = policy.spec.identity

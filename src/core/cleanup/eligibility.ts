@@ -12,7 +12,7 @@ export interface ProofRequest {
   readonly diagnostics: boolean | undefined
 }
 
-/** Undefined: eligible. */
+/** Returns undefined if the lease is eligible. */
 export function whyIneligible({ backend, supportsVerifiedDestroy, diagnostics }: ProofRequest): string | undefined {
   if (!supportsVerifiedDestroy) return `backend ${backend.type} cannot prove that a cluster is gone`
   if (backend.datastore !== undefined)

@@ -23,7 +23,7 @@ describe('the drain grid', () => {
     }
   })
 
-  test('nobody but the right UID is ever asked to go', () => {
+  test('only the pod with the observed UID is evicted', () => {
     for (const cell of cells) {
       const { requests, wronged } = play(cell)
       expect(wronged, titleOf(cell)).toBe(false)
@@ -43,7 +43,7 @@ describe('the drain grid', () => {
     }
   })
 
-  test('no eviction is sent at or after the deadline, and a failure is not told later than it', () => {
+  test('no eviction is sent at or after the deadline, and a failure is reported by then', () => {
     for (const cell of cells) {
       const { end, endedAt, requests } = play(cell)
       for (const { at, action } of requests) {

@@ -84,7 +84,7 @@ function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerd
   if (owner?.kind !== 'DaemonSet' || isFinished(pod) || labelled(pod, 'skip')) return undefined
   // DaemonSets of other API groups, such as OpenKruise's, are not in `daemonSets`. The garbage collector removes their orphans.
   if (!owner.apiVersion.startsWith('apps/')) return { kind: 'skip', why: 'DaemonSet' }
-  // Taken for missing, a running daemon would be evicted again and again.
+  // If its DaemonSet were assumed to be gone, a running daemon would be evicted again and again.
   if (daemonSets === undefined) return { kind: 'block', cause: 'DaemonSetUnknown' }
   if (daemonSets.has(`${pod.metadata.namespace ?? ''}/${owner.name}`)) return { kind: 'skip', why: 'DaemonSet' }
   return policy.force || isTerminating(pod) ? undefined : { kind: 'block', cause: 'Unmanaged' }
@@ -92,7 +92,7 @@ function daemon(pod: TrimmedPod, { daemonSets, policy }: FilterContext): PodVerd
 
 function terminating(pod: TrimmedPod, { node, now }: FilterContext): PodVerdict | undefined {
   if (!isTerminating(pod)) return undefined
-  // Its kubelet will not tell us any more: the pod object stays until the machine is back or gone.
+  // An unreachable kubelet cannot confirm the end of the pod, so its object stays until the machine is back or gone.
   if (!node.reachable && !node.machineOff && isOverdue(pod, now)) return { kind: 'skip', why: 'Unreachable' }
   return { kind: 'wait', cause: 'Terminating' }
 }

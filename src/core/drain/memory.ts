@@ -9,7 +9,7 @@ import type { Answer, DrainMemory, DrainPolicy, EvictionAnswer, PodMemory } from
 
 /** A conflict usually clears at once. */
 const CONFLICT_WAIT_MS = 1_000
-/** Most that failures of the server make the wait grow to. A `Retry-After` may be longer. */
+/** The longest backoff after server errors. A `Retry-After` may be longer. */
 const LONGEST_WAIT_MS = 30_000
 /** Random share of the delay, so that drains do not retry in lockstep. */
 const JITTER = 0.2

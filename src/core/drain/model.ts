@@ -86,7 +86,7 @@ export interface EvictionHistory {
   readonly nextGeneration: ReadonlyMap<string, number>
 }
 
-/** One request for one pod's end, and what came back. */
+/** The responses to a request to evict or delete one pod. */
 export const ANSWERS = {
   /** 200 or 201: it will end. */
   Accepted: 'Accepted',
@@ -104,7 +104,7 @@ export const ANSWERS = {
   NamespaceTerminating: 'NamespaceTerminating',
   /** 403 of a missing permission. */
   Forbidden: 'Forbidden',
-  /** An admission webhook said no: it may move the pod by itself. */
+  /** An admission webhook denied it. The webhook's owner may move the pod itself. */
   Denied: 'Denied',
   /** No answer in time; the request may have been carried out. */
   NoAnswer: 'NoAnswer',
@@ -122,7 +122,7 @@ export interface EvictionAnswer {
 }
 
 export interface PodMemory {
-  /** Requests sent for this pod: the one counter there is. */
+  /** The number of requests for this pod, whatever their responses were. */
   readonly attempts: number
   readonly last: EvictionAnswer
   /** No request before. Epoch milliseconds. */

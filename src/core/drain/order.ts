@@ -1,11 +1,11 @@
 /**
- * Which pods are asked to go now.
+ * Decides which pods are evicted now.
  *
  *   pods without volumes     all at once
  *   pods with volumes        one after the other: the next only when the volumes of the one before are detached
  *   critical pods            only when nothing else is left to go
  *
- * A pod that may not be asked yet holds up nobody but the critical ones.
+ * A pod that waits for its next attempt delays only the critical pods.
  */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -23,7 +23,7 @@ export interface Pending {
 export function dueNow(observed: DrainObserved, pending: Pending, now: number): readonly TrimmedPod[] {
   const { evict, wait } = pending
   const due = evict.filter((pod) => mayAsk(observed, pod, now)).toSorted((a, b) => (podName(a) < podName(b) ? -1 : 1))
-  // Nothing runs there any more: order protects nobody.
+  // Nothing runs on a machine that is off, so the order does not matter.
   if (observed.node.machineOff) return due
   const othersLeft = [...evict, ...wait].some((pod) => !isCritical(pod))
   const free = due.filter((pod) => !(othersLeft && isCritical(pod)))

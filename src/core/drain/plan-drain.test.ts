@@ -66,7 +66,7 @@ describe('the rules of the drain helper', () => {
     expect(planDrain(observed, end)).toMatchObject({ outcome: 'Failed', actions: [], deadline: end })
   })
 
-  test('D4: no look is later than the deadline', () => {
+  test('D4: the next pass is never later than the deadline', () => {
     const memory = answered(['a', 'Budget'])
     const plan = planDrain(observe({ pods: [pod('a')], memory, operationDeadline: 4_000 }), 1_000)
     expect(plan.requeueAfterMs).toBe(3_000)

@@ -1,11 +1,11 @@
 /**
- * One look at a node that is drained, in this order:
+ * Plans one pass of a drain. The first match applies:
  *
  *   1. nothing left, volumes detached         -> Drained
  *   2. a pod that must not go                 -> Failed or Skipped before anything is evicted
  *   3. the deadline has passed                -> Failed or Skipped; with Force the rest is deleted, and awaited until the
  *                                                operation's own deadline
- *   4. whoever may be asked is asked
+ *   4. pods that are due are evicted
  *   5. only pods left that will never go      -> Failed or Skipped without waiting for the deadline
  *   6. InProgress
  *
@@ -64,7 +64,7 @@ function evictions({ observed, judged, now }: DrainState): readonly DrainAction[
   return due.map((pod) => request(observed, pod))
 }
 
-/** On a machine that is off a budget can only be in the way: what it protects is down already. */
+/** Pods on a machine that is off are already down, so they are deleted without regard to their budgets. */
 function request({ node, policy }: DrainObserved, pod: TrimmedPod): DrainAction {
   if (node.machineOff) return { kind: 'Delete', pod: refOfPod(pod), gracePeriodSeconds: 0 }
   const { gracePeriodSeconds } = policy

@@ -1,4 +1,4 @@
-/** What a drain asks about a pod. */
+/** Properties of a pod that drains and placement depend on. */
 
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { OwnerReference } from '../../api/resource.ts'

@@ -62,7 +62,7 @@ test('a budget that allows it is no finding, nor one that was not looked at yet'
   expect(preview({ pods, budgets: [budget('b', { observedGeneration: 0 })] })[0]?.findings).toEqual([])
 })
 
-test('emptyDir data is told, and blocks only when it must be kept; with Force nothing blocks', () => {
+test('emptyDir data is reported, and blocks only when it must be kept; with Force nothing blocks', () => {
   const pods = [podOf('emptyDir', 'a', 'a'), podOf('unmanaged', 'b', 'b')]
   const of = (policy: object) =>
     preview({ pods, policy: { ...DEFAULT_DRAIN_POLICY, ...policy } })[0]?.findings.map(

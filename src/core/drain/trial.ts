@@ -9,7 +9,7 @@ import { podName, refOfPod } from './pod.ts'
 import type { Finding, FindingKind, NodePreview } from './preview.ts'
 import { workloadOf } from './returning-pods.ts'
 
-/** Most questions for one preview. */
+/** The maximum number of dry-run evictions in one preview. */
 const MOST_TRIALS = 50
 
 /** By UID of the pod. */
@@ -33,7 +33,7 @@ const KINDS: Partial<Readonly<Record<Answer, FindingKind>>> = {
   ServerError: 'ServerError',
 }
 
-/** Known by the objects already: the answer adds nothing. */
+/** Findings from the objects that make the same finding from a dry run redundant. */
 const SAME: Partial<Readonly<Record<FindingKind, readonly FindingKind[]>>> = {
   ClosedBudget: ['ClosedBudget', 'ZeroBudget'],
   ServerError: ['SeveralBudgets'],

@@ -1,6 +1,6 @@
 /**
  * What an instance pass may do, in this order, before the status is written (fenced by resourceVersion, only when it differs).
- * Each is idempotent; what it answers becomes evidence for the next pass.
+ * Each is idempotent; its result becomes evidence for the next pass.
  */
 
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'

@@ -1,7 +1,7 @@
 /**
  * Creating, one stage after the other; each pass does the first that is not done:
  * stamped by the pool, made by the backend, its objects recorded, kubeconfig published, addons + gates + bootstraps passed, Ready.
- * Each stage waits by asking again; how long all of it may take is the pool's business (rule 5).
+ * Each stage polls. The pool limits the total time (rule 5).
  */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
@@ -18,7 +18,7 @@ const GATE_POLL_MS = 2_000
 
 export function planCreating(observed: InstanceObserved, now: number): Step {
   const step = nextStage(observed, now)
-  // Without the first stamp there is nothing to tell yet.
+  // There is no Event until the pool has written the first status.
   const arrivalNotes = arrival(observed, { reason: Reason.Provisioning, message: 'provisioning the cluster' }, now)
   return { ...step, notes: [...arrivalNotes, ...(step.notes ?? [])] }
 }

@@ -93,7 +93,7 @@ describe('a used member never becomes Ready again (I2)', () => {
     expect(findCondition(status.conditions, 'Ready')?.reason).toBe('StatusChanged')
   })
 
-  test('not even when nothing but its ended lease tells', () => {
+  test('not even if only its ended lease shows the use', () => {
     const ended = aLease({ ...boundTo(leased).status, phase: 'Released' })
     expect(planInstance(observe(aReady({ n: 1 }), ended), T0).status.phase).toBe('Recycling')
     const cancelled = aLease({ phase: 'Released', binding: aBinding(leased) })

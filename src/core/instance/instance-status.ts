@@ -1,4 +1,4 @@
-/** Changes of an instance status: each gives the whole new status, so that one write makes one step. */
+/** Transitions of an instance. Each returns the whole new status, so that one write makes one step. */
 
 import { formatTimestamp } from '../../api/timestamp.ts'
 import type { ClusterInstance, CreatedWith, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'

@@ -246,7 +246,7 @@ describe('Leased', () => {
     expect(deeds(observed)).toEqual([])
   })
 
-  test('is told of when it comes to be, and not anew by a restart later', () => {
+  test('is reported when it happens, and not again after a restart', () => {
     const observed = bound()
     const since = Date.parse(observed.instance.status!.stateSince!)
     const said = (now: number) => planInstance(observed, now).notes.map(({ reason, message }) => `${reason} ${message}`)

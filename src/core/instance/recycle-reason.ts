@@ -30,5 +30,5 @@ const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReas
   [Reason.PoolNotFound, 'pool_deleted'],
 ])
 
-/** Undefined for a member that somebody deleted by hand: that is no recycle of ours. */
+/** Undefined for a member that somebody deleted by hand: that does not count as a recycle. */
 export const recycleReasonOf = (cause: string): RecycleReason | undefined => BY_CAUSE.get(cause)

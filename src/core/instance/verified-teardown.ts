@@ -68,7 +68,7 @@ export function planVerifiedTeardown(observed: InstanceObserved, binding: LeaseB
   )
 }
 
-/** Silence proves nothing: each entry needs an answer, and the backend has to agree with the inspection. */
+/** Every entry of the manifest must have been looked up, and the backend has to agree with the inspection. */
 function withGaps(
   subjects: Inspection,
   manifest: readonly ManifestEntry[] | undefined,

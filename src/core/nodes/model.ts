@@ -10,7 +10,13 @@ import type { ManagedCluster, NodeType } from '../../api/v1alpha1/managed-cluste
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import type { BlockCause } from '../drain/model.ts'
 import type { SchedulingFacts } from '../placement/model.ts'
-import type { Capabilities, MachineFacts, MachineFailure, ProviderProblems, ScalingGroupFacts } from './provider-facts.ts'
+import type {
+  Capabilities,
+  MachineFacts,
+  MachineFailure,
+  ProviderProblems,
+  ScalingGroupFacts,
+} from './provider-facts.ts'
 import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
 /** A cordon is ours when the node says so in the annotation that is written together with it. */
@@ -97,12 +103,12 @@ export interface Member {
 }
 
 export interface EtcdMemberFacts {
- readonly name: string
- /** Absent for a member that belongs to none of the cluster's machines. */
- readonly machineId?: string
- readonly healthy: boolean
- /** Learners do not count for quorum. */
- readonly voter: boolean
+  readonly name: string
+  /** Absent for a member that belongs to none of the cluster's machines. */
+  readonly machineId?: string
+  readonly healthy: boolean
+  /** Learners do not count for quorum. */
+  readonly voter: boolean
   /** The provider's explanation. */
   readonly message?: string
 }
@@ -133,7 +139,7 @@ export interface FleetPeer {
   readonly freezes: readonly Freeze[]
 }
 
-/** The cluster as it is, without what anybody wants of it. */
+/** The observed state of a cluster, without its spec or operation. */
 export interface ClusterFacts {
   readonly members: readonly Member[]
   /** Read together with the machines; empty for a provider without them. */
@@ -167,7 +173,7 @@ export interface ClusterFacts {
     readonly operation: string
     readonly until: string
   }
-  /** Undefined: nothing can be said, which counts as unhealthy. */
+  /** Undefined if the health of etcd is unknown, which counts as unhealthy. */
   readonly etcd: EtcdFacts | undefined
   /** Why `etcd` is undefined. */
   readonly etcdError?: string | undefined

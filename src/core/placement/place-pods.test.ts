@@ -63,7 +63,7 @@ describe('the pods of a batch', () => {
     expect(placed(facts, { leaving: ['n1', 'n2'] })).toEqual(['a Fits n3', 'b DoesNotFit'])
   })
 
-  test('count no node that is out of service or not Ready, and a cordoned one only if told so', () => {
+  test('count no node that is out of service or not Ready, and a cordoned one only on request', () => {
     const pods = [pod('a', 'n1')]
     expect(placed({ pods }, { notInService: new Set(['n2']) })).toEqual(['a DoesNotFit'])
     const tolerant = [pod('a', 'n1', { tolerations: [{ operator: 'Exists' }] })]

@@ -1,5 +1,5 @@
 /**
- * How many members may be taken away now, shared by every kind of rolling change.
+ * How many outdated members of a pool may be recycled now.
  * Budgets are counted against what is observed in each pass, never against what an earlier pass meant to do.
  */
 

@@ -1,4 +1,4 @@
-/** Whether a member of a fleet was made from another template than the present one. */
+/** Whether a member of a pool was made from another template than the present one. */
 
 export interface Stamp {
   readonly hash?: string

@@ -33,7 +33,7 @@ describe('why a member is outdated', () => {
     ])
   })
 
-  it('is not told of a member without digests, and nothing is known while the pool was not observed', () => {
+  it('is unknown for a member without digests, and until the pool has been observed', () => {
     expect(explainMembers(pool, [aReady({})])[0]).toMatchObject({ state: 'drifted', sources: [] })
     expect(explainMembers(aPool(), [aReady({})])[0]).toMatchObject({ state: 'unknown', sources: [], changes: [] })
   })

@@ -1,4 +1,4 @@
-/** Why members of a pool are outdated: read off the objects alone, so every replica and every tool finds the same. */
+/** Explains why members of a pool are outdated. It uses only the objects, so every replica and tool agrees. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'

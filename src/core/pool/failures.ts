@@ -45,7 +45,7 @@ export function accountFailures(input: FailureInput): FailureAccount {
   const records = keepRecords([...before, ...fresh], members, consecutive)
   if (consecutive === 0) return { consecutive, records, fresh }
   const recorded = status?.nextAttemptAt === undefined ? undefined : parseTimestamp(status.nextAttemptAt)
-  // Rounded up: times on the wire have whole seconds, a pause must not end early, and every pass tells the same moment.
+  // Stored times have whole seconds. Rounding up keeps the pause from ending early, and gives every pass the same time.
   const pausedUntil = Math.ceil((now + backoffMs(consecutive, options.backoff)) / 1000) * 1000
   const nextAttemptAt = fresh.length > 0 ? pausedUntil : (recorded ?? now)
   const lastReason = reasonText(fresh.at(-1)) ?? status?.lastFailureReason

@@ -6,13 +6,13 @@ import type { ClusterPool, SpecHashSources } from '../../api/v1alpha1/cluster-po
 import type { BackendSet } from '../instance/unmanaged.ts'
 import type { InputChange } from './spec-hash.ts'
 
-/** The hash of the present template, or why it cannot be told right now (which holds drift decisions and changes nothing). */
+/** The hash of the current template, or why it cannot be computed. Drift decisions wait until it can. */
 export type SpecHashState =
   | {
       readonly state: 'known'
       readonly hash: string
       readonly version: number
-      /** A digest of each source. Default: which source changed is not told. */
+      /** A digest of each source. Without them, the source that changed is not reported. */
       readonly sources?: SpecHashSources
       /** What differs from the template of `status.currentSpecHash`, when this process has seen that one. */
       readonly changes?: readonly InputChange[]

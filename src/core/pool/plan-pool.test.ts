@@ -135,7 +135,7 @@ describe('rule 3: drifted Creating', () => {
     expect(messages({ pool, instances })[0]).toBe('Drifted Creating: recycling without waiting for timeout')
   })
 
-  test('a template that cannot be told right now holds every decision about drift', () => {
+  test('an unreadable template postpones every decision about drift', () => {
     const specHash = {
       state: 'unreadable',
       reason: 'BootstrapUnreadable',

@@ -16,7 +16,7 @@ describe('which source changed', () => {
     expect(changedSources(sourcesOf(), sourcesOf({ [source]: 'another' }))).toEqual([source])
   })
 
-  it('is not told when nothing changed, nothing is known, or another algorithm made the digests', () => {
+  it('is not reported when nothing changed, nothing is known, or another algorithm made the digests', () => {
     expect(changedSources(sourcesOf(), sourcesOf())).toEqual([])
     expect(changedSources(undefined, sourcesOf())).toEqual([])
     expect(changedSources({ ...sourcesOf(), version: 99 }, sourcesOf({ spec: 'another' }))).toEqual([])
@@ -59,7 +59,7 @@ describe('the note about a changed template', () => {
     expect(specChangedNotes(observedPool({ specHash: known }))).toEqual([])
   })
 
-  it('tells no value that may be a secret', () => {
+  it('shows no value that may be a secret', () => {
     const change = { path: 'addons[0].manifest', before: 'password: a', after: 'password: b' }
     expect(describeChange({ source: 'spec', ...change })).toBe('addons[0].manifest')
     expect(describeChange({ source: 'bootstraps', ...change, path: '[0].spec.files' })).toBe(

@@ -24,7 +24,7 @@ export function changedSources(before: SpecHashSources | undefined, after: SpecH
   return SPEC_SOURCES.filter((source) => before[source] !== after[source])
 }
 
-/** The status holds the digests of the template before, so it is said once, over restarts too. */
+/** The status holds the digests of the previous template, so each change is reported once, even across restarts. */
 export function specChangedNotes({ pool, specHash }: PoolObserved): Note[] {
   if (specHash.state !== 'known') return []
   const sources = changedSources(pool.status?.specHashSources, specHash.sources)

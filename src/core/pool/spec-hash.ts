@@ -63,7 +63,7 @@ export const specHashText = (inputs: SpecHashInputs): string => canonicalJson(in
 export const specHash = (inputs: SpecHashInputs, sha256Hex: (text: string) => string): string =>
   sha256Hex(specHashText(inputs)).slice(0, 16)
 
-/** A digest of each source by itself: which of them changed can be told without the inputs. */
+/** Returns a digest of each source, which shows later which one changed without storing the inputs. */
 export function specHashSources(inputs: SpecHashInputs, sha256Hex: (text: string) => string): SpecHashSources {
   const digest = (source: unknown) => sha256Hex(canonicalJson(source)).slice(0, 16)
   return {

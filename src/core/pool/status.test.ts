@@ -133,7 +133,7 @@ describe('failures', () => {
     expect(again.status).toMatchObject({ consecutiveFailures: 1, nextAttemptAt: at(T0 + 5 * SECOND) })
   })
 
-  test('end their pause at a whole second, which every pass tells alike', () => {
+  test('end their pause at a whole second, which is the same in every pass', () => {
     const first = planPool(observedPool({ instances: [failed] }), T0 + 300)
     const pool = aPool({}, { status: first.status })
     const later = planPool(observedPool({ pool, instances: [failed] }), T0 + 900)

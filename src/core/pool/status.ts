@@ -43,7 +43,7 @@ export function poolStatus(facts: PoolFacts, draft: Draft, notice: Note | undefi
   })
 }
 
-/** The part of the surge that fits under the ceiling: what is on board already, and the places that are free. */
+/** The part of the surge that fits under the ceiling: the extra members that exist, and the free places. */
 function effectiveSurge({ members, options }: PoolFacts, { surge, warm, have }: Target): number {
   const onBoard = Math.max(0, have - warm)
   return Math.min(surge, onBoard + Math.max(0, options.ceiling - members.length))

@@ -47,7 +47,7 @@ const OWN_RULES: Partial<Record<OperationType, (observed: NodesObserved) => Prob
 export function planClaim(observed: NodesObserved, now: number): Step {
   const { operation, cluster } = observed
   const ended = cluster.status?.lastOperation
-  // Its own end was written, and lost: the cluster remembers it.
+  // The final status of the operation was lost, but the cluster has recorded its outcome.
   if (ended !== undefined && ended.uid === operation.metadata.uid)
     return over(ended.phase, NodeReason.Released, 'it has ended')
   const stopped = cancellation(observed, 'before it took the cluster')

@@ -1,4 +1,4 @@
-/** Changes of the claim that an operation has on its cluster: each is one write of the status, fenced by its version. */
+/** Reads and changes an operation's claim on its cluster. Each change is one status write, fenced by resourceVersion. */
 import type { ManagedCluster, ManagedClusterStatus, OperationHolder } from '../../../api/v1alpha1/managed-cluster.ts'
 import { ClusterState } from '../../../api/v1alpha1/node-phases.ts'
 import type { NodeAction } from '../run/action.ts'

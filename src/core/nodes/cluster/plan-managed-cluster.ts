@@ -113,7 +113,7 @@ function leftBehind(members: readonly Member[]): string {
 
 function moved(observed: ManagedClusterObserved, problem: Problem | undefined): StateChange | undefined {
   const { cluster } = observed
-  // No data moves nothing: an API that does not answer for a moment is no reason for an alarm, a machine that is down is.
+  // Missing data changes no state: a brief API outage must not raise an alert, but a machine that is down does.
   if (cluster.status?.operation !== undefined || !observed.machinesKnown || problem?.reason === NodeReason.NoData)
     return undefined
   const state = nextState(observed, problem === undefined)

@@ -1,4 +1,4 @@
-/** A selection that misses is a typo: it must not end as a successful rollout of nothing. */
+/** A selection that matches nothing is probably a typo, and must not end as a successful rollout. */
 
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import type { Problem } from '../limits/problem.ts'

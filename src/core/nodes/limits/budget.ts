@@ -5,7 +5,7 @@ import type { Member } from '../model.ts'
 import { hasRestarted, neverWentDown } from '../run/node-step.ts'
 import { hasNode, isServing, type RunFacts } from '../run/run-facts.ts'
 
-/** A number as it is; a percentage of the group, rounded down, at least 1. */
+/** Resolves a number or a percentage of the group. It rounds down, but returns at least 1. */
 export const resolveAmount = (amount: number | string, of: number): number =>
   Math.max(1, resolveIntOrPercent(amount, of, 'down'))
 
@@ -22,7 +22,7 @@ export function budgetOf(facts: RunFacts, groupName: string): number {
 }
 
 interface GroupNumbers {
-  /** By the operation, instead of what the group says. */
+  /** The operation's `maxUnavailable`, which overrides that of the group. */
   readonly asked: number | string | undefined
   /** Of the group. */
   readonly members: number

@@ -65,7 +65,7 @@ export function podsGivenUp(observed: NodesObserved): Set<string> {
   return new Set(pods.filter((pod) => claimsOf(pod).some((claim) => claims.has(claim))).map(podName))
 }
 
-/** The last look before any termination, whichever planner asks for it. The executor plans again on a fresh list of volumes. */
+/** The last check before any termination, whichever planner requests it. The executor plans again on a fresh list of volumes. */
 export function protectData({ observed, byName, now }: RunFacts, step: Step): Step {
   const problemOf = (action: NodeAction): Problem | undefined => {
     const member = action.kind === 'TerminateMachine' ? byName.get(action.node) : undefined

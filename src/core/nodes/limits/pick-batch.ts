@@ -170,6 +170,6 @@ function oneZoneEach(facts: RunFacts, group: NodeGroup, candidates: readonly Mem
   return candidates.filter(({ zone }) => !seen.has(zone) && seen.add(zone))
 }
 
-/** What must be remembered of a node from before it is touched. */
+/** The boot ID before the restart, against which the restart is verified. */
 export const bootIdOf = (member: Member): { bootId?: string } =>
   hasNode(member) && member.node !== undefined ? { bootId: member.node.bootId } : {}

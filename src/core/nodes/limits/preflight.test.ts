@@ -85,7 +85,7 @@ describe('C16: the rest of the cluster', () => {
     ])
   })
 
-  it('all that is wrong is told', () => {
+  it('reports every problem', () => {
     const members = replaced(
       stacked,
       aMember('w2', { node: { ready: false } }),

@@ -123,7 +123,7 @@ function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: reado
   return notReady.filter((member) => member.type !== 'worker' || (member.group === group && !isCovered))
 }
 
-/** It is down already: bringing it back takes nothing from anybody. */
+/** Whether the machine is already down, so that working on it costs no capacity. */
 const isDown = ({ machine }: Member): boolean =>
   machine === undefined || machine.state === 'Stopped' || machine.state === 'Terminating'
 

@@ -5,7 +5,7 @@ import type { RunFacts } from '../run/run-facts.ts'
 
 export const quorumOf = (members: number): number => Math.floor(members / 2) + 1
 
-/** A type that can lose none of its nodes, and why; undefined when it can. */
+/** Returns why no node of this type may go down, or undefined if one may. */
 export function cannotLose(type: Member['type'], counts: RunFacts['counts']): string | undefined {
   const external = counts.etcd > 0
   if (type === 'etcd' && counts.etcd < 3) return `${counts.etcd} etcd node(s) have no quorum without one of them`
@@ -19,7 +19,7 @@ export function cannotLose(type: Member['type'], counts: RunFacts['counts']): st
 export const holdsEtcd = (facts: RunFacts, { type }: Pick<Member, 'type'>): boolean =>
   type === (facts.externalEtcd ? 'etcd' : 'control')
 
-/** Why taking this member down would put the quorum at risk; undefined when it would not. No data is a reason. */
+/** Returns why taking this member down would risk the quorum, if it would. Missing data counts as a risk. */
 export function quorumRisk(facts: RunFacts, member: Member): string | undefined {
   const { etcd } = facts.observed
   if (etcd === undefined) return etcdUnknown(facts.observed)
@@ -43,7 +43,7 @@ export function firstEtcdComplaint(members: readonly EtcdMemberFacts[]): string 
   return unhealthy === undefined ? '' : ` (${unhealthy.name}: ${unhealthy.message})`
 }
 
-/** The members of etcd have to be the machines that there are: a name that came back is not yet a member. */
+/** The members of etcd must match the machines by ID. A new machine with an old name is not a member yet. */
 function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leaving?: Member): string | undefined {
   const ids = new Set(members.flatMap(({ machineId, voter }) => (machineId !== undefined && voter ? [machineId] : [])))
   const stranger = members.find(({ machineId }) => machineId === undefined || !isOurs(facts, machineId))
@@ -57,7 +57,7 @@ function unexpected(facts: RunFacts, members: readonly EtcdMemberFacts[], leavin
 const isOurs = (facts: RunFacts, machineId: string): boolean =>
   facts.observed.members.some((member) => member.machine?.id === machineId && holdsEtcd(facts, member))
 
-/** After a member came back: every one is healthy, its own endpoint included, but those that are down and come next. */
+/** Whether all members of etcd are healthy, except those that are down and will be brought back next. */
 export function etcdHealthy({ observed }: RunFacts, comesNext: (member: Member) => boolean): boolean {
   const { etcd, members } = observed
   if (etcd === undefined || !etcd.ready) return false

@@ -1,5 +1,5 @@
 /**
- * Dead nodes. Repairing one takes nothing from anybody, so it needs no healthy neighbours and no free budget. Local data, the
+ * Dead nodes. Repairing one costs no capacity, so it needs no healthy neighbours and no free budget. Local data, the
  * quorum of etcd and freezes still hold.
  */
 import { parseDuration } from '../../../api/duration.ts'
@@ -24,7 +24,7 @@ export function isDead(facts: RunFacts, member: Member): boolean {
   return facts.now >= momentOf(since, Number.POSITIVE_INFINITY) + deadAfterMs
 }
 
-/** Somebody asked for this very node. */
+/** Whether the operation names this node explicitly. */
 export function isNamed({ observed }: RunFacts, { name, machine }: Member): boolean {
   const { selector, nodes = selector?.names ?? [] } = observed.operation.spec
   return nodes.some((one) => one === name || one === machine?.name || one === machine?.id)

@@ -1,5 +1,5 @@
 /**
- * What Kobe tells the neighbours of a node that is in its hands:
+ * The labels and annotations with which Kobe keeps other controllers away from a node that it works on:
  *
  *   loadBalancers   send it no traffic; from the cordon until the node is released
  *   scaleDown       do not remove it, although it is empty; until the operation ends

@@ -24,7 +24,7 @@ export interface Pace {
 
 /** How many recent rollouts count. */
 const REMEMBERED = 5
-/** What a drain is taken for where nothing is known of it, and its `timeout` is not shorter. */
+/** The assumed duration of a drain without history, unless its `timeout` is shorter. */
 const USUAL_DRAIN_MS = 30_000
 
 export function paceOf({
@@ -38,7 +38,7 @@ export function paceOf({
   const median = earlier.toSorted((a, b) => a - b)[Math.floor(earlier.length / 2)]
   if (median !== undefined) {
     const basis = `${formatDuration(median)} a batch, the median of ${earlier.length} earlier rollout(s)`
-    // What it waited between batches is in it.
+    // The median already includes the bake time.
     return { batchMs: median, bakeMs: 0, drainMs: 0, basis }
   }
   if (capabilities.restartMs !== undefined) {
@@ -56,7 +56,7 @@ export function paceOf({
   }
 }
 
-/** Milliseconds of a batch in each of the latest rollouts that came to a good end, latest first. */
+/** Returns the milliseconds per batch of the latest successful rollouts, latest first. */
 function earlierBatches(operations: readonly NodeOperation[]): number[] {
   const ended = operations.flatMap(({ spec, status }) => {
     const { startedAt = '', finishedAt = '', phase, counts } = status ?? {}

@@ -16,7 +16,7 @@ import { changesOf } from '../settings/out-of-date.ts'
 import { MOST_PREVIEWED_NODES } from './planned-pods.ts'
 
 export interface ProjectedCluster {
-  /** As it is imagined now. */
+  /** The projected state after the batches so far. */
   readonly facts: RunFacts
   /** These came through a restart: up to date, Ready, not cordoned by us, without a mark. Returns where their pods went. */
   renew(members: readonly Member[]): readonly PodPlacement[]
@@ -121,7 +121,7 @@ function etcdWith({ observed }: RunFacts, back: readonly Member[]): EtcdFacts | 
   return { members, ready: etcd.ready || members.every(({ healthy }) => healthy) }
 }
 
-/** The members are the machines that there are, and all of them are healthy. */
+/** Assumes that every machine which hosts etcd is a healthy voter. */
 function healthyEtcd(facts: RunFacts): EtcdFacts {
   const holders = facts.observed.members.filter((member) => holdsEtcd(facts, member))
   const members = holders.map(({ name, machine }) => ({

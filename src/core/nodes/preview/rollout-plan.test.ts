@@ -185,7 +185,7 @@ describe('refusals', () => {
     expect(plan([...doneControl, ...named(['w1', 'w2'])], request, {}, over).refused).toEqual(refused)
   })
 
-  it('a type that can lose none would come to differ; the rest is told all the same', () => {
+  it('refuses settings for a node type that cannot lose a node, and still shows the rest', () => {
     const members = [aMember('c1', upToDate), ...named(['w1', 'w2'])]
     const result = plan(members, { settings: { control: { offering: 'v3' } } })
     expect(result.refused?.message).toBe(
@@ -230,7 +230,7 @@ describe('the estimate', () => {
   })
 })
 
-it('what the drain of a node would meet stands with the node', () => {
+it('lists the findings of a drain with their node', () => {
   const finding = {
     kind: 'ZeroBudget' as const,
     node: 'w2',
@@ -338,7 +338,7 @@ function foreseen({ world, request }: Generated): RolloutPlan {
   )
 }
 
-describe('what is foreseen is what happens', { timeout: 120_000 }, () => {
+describe('the preview matches the run', { timeout: 120_000 }, () => {
   const CLUSTERS = 200
   const cases = Array.from({ length: CLUSTERS }, (_none, seed) => seed)
   const runs = new Map<number, { plan: RolloutPlan; run: NodesRun }>()

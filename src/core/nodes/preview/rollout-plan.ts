@@ -87,7 +87,7 @@ export function planRollout(observed: RolloutObserved, request: RolloutRequest, 
   })
 }
 
-/** The run as it would be with this request, once it has put back in use what an earlier one left behind. */
+/** Returns the facts of the requested run, after it has released the nodes that an earlier run left behind. */
 export function factsOf(
   observed: RolloutObserved,
   request: RolloutRequest,
@@ -217,7 +217,7 @@ function whySkipped(facts: RunFacts, leftOut: readonly LeftOut[], own: readonly 
 export const deadNodes = (facts: RunFacts): Set<string> =>
   new Set(facts.observed.members.flatMap((member) => (isDead(facts, member) ? member.name : [])))
 
-/** Puts what was found of each node where the node is. */
+/** Adds the findings to their nodes in the plan. */
 export function withFindings(
   plan: RolloutPlan,
   findings: readonly Finding[],

@@ -8,16 +8,35 @@ import { missingData, type Problem } from '../limits/problem.ts'
 import { holdsEtcd } from '../limits/quorum.ts'
 import type { Member } from '../model.ts'
 import { guardNode } from '../neighbours/guards.ts'
-import type { MachineFailure, ScalingGroupFacts, NewMachine } from '../provider-facts.ts'
+import type { MachineFailure, NewMachine, ScalingGroupFacts } from '../provider-facts.ts'
 import { lastFailure, type NodeAction, type ProviderAction } from '../run/action.ts'
 import { isLeftover } from '../run/left-out.ts'
 import { askProvider, isPermanent } from '../run/machine-step.ts'
-import { batchDeadline, differs, momentOf, PROVIDER_PATIENCE_MS, type RunFacts, reasonsToUpdate } from '../run/run-facts.ts'
+import {
+  batchDeadline,
+  differs,
+  momentOf,
+  PROVIDER_PATIENCE_MS,
+  type RunFacts,
+  reasonsToUpdate,
+} from '../run/run-facts.ts'
 import { terminateMachine } from '../run/terminate.ts'
 import { createdAtOf } from '../settings/out-of-date.ts'
 import { carryOver } from '../successors/inheritance.ts'
 import { withLeadingV } from '../upgrade/version.ts'
-import { aliveIn, baseSize, isAlive, isInLedger, isSpare, notInService, replacementRecordOf, replacementsOf, scalingGroupOf, successorOf, surgeOf } from './ledger.ts'
+import {
+  aliveIn,
+  baseSize,
+  isAlive,
+  isInLedger,
+  isSpare,
+  notInService,
+  replacementRecordOf,
+  replacementsOf,
+  scalingGroupOf,
+  successorOf,
+  surgeOf,
+} from './ledger.ts'
 import { isStaying, oldMemberOf } from './old-node-step.ts'
 
 export interface Supply {

@@ -26,7 +26,7 @@ export const freezeObjects = (cluster: ManagedCluster, triggers: readonly Config
     .filter((trigger) => triggerKind(trigger) === 'freeze' && isTriggerFor(cluster, trigger))
     .sort((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
 
-/** Other people's terminals print it. */
+/** Removes control characters, because other users' terminals print the text. */
 const oneLine = (text: string | undefined): string | undefined =>
   text
     ?.replace(/\p{Cc}+/gu, ' ')

@@ -10,7 +10,7 @@ import { isAutomatic } from './gate.ts'
 import type { RotationAction, RotationObserved } from './model.ts'
 import { imageChanges, requestedRotations, storedRequest } from './rotate-request.ts'
 
-/** It has neither ended nor been told to. */
+/** Whether the operation has neither ended nor been asked to stop. */
 export function isActive(operation: NodeOperation): boolean {
   const { spec, metadata } = operation
   return !hasEnded(operation) && !spec.cancel && spec.supersededBy === undefined && !metadata.deletionTimestamp

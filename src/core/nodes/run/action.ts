@@ -7,11 +7,11 @@
  * that is not right now.
  */
 
-import type { NewMachine, MachineFailure, Settings } from '../provider-facts.ts'
 import type { Taint } from '../../../api/builtin/node.ts'
 import type { ManagedClusterStatus } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { DrainPolicy } from '../../drain/model.ts'
 import type { ClusterFacts, Freeze, NodeFacts, RotationLabel } from '../model.ts'
+import type { MachineFailure, NewMachine, Settings } from '../provider-facts.ts'
 
 interface OfNode {
   readonly node: string
@@ -33,12 +33,10 @@ export interface GuardChange {
   readonly remove?: readonly Guard[]
 }
 
-
-
 export type NodeAction =
   /** Puts our finalizer on the operation. Always alone, and before the cluster is taken. */
   | { readonly kind: 'AddFinalizer' }
-  /** Takes it off: nothing is held any more. */
+  /** Removes the finalizer once the operation holds nothing. */
   | { readonly kind: 'RemoveFinalizer' }
   /** Writes the status of the ManagedCluster if nobody wrote to it since. Always alone: the pass is planned again after it. */
   | { readonly kind: 'SetCluster'; readonly resourceVersion: string; readonly status: ManagedClusterStatus }
@@ -53,7 +51,7 @@ export type NodeAction =
       readonly labels: Readonly<Record<string, string>>
       readonly taints: readonly Taint[]
     } & OfNode)
-  /** One pass of `core/drain`; what it answers becomes `Member.drain`. Both moments are epoch milliseconds. */
+  /** One pass of `core/drain`; its result becomes `Member.drain`. Both moments are epoch milliseconds. */
   | {
       readonly kind: 'DrainNode'
       readonly node: string

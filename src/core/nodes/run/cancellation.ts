@@ -10,11 +10,11 @@ export const isCancelled = ({ cluster, operation: { spec, metadata } }: NodesObs
   spec.supersededBy !== undefined ||
   (metadata.deletionTimestamp ?? cluster.metadata.deletionTimestamp) !== undefined
 
-/** It only makes way for another operation, which would take the same nodes again. */
+/** Whether the operation stops only for a newer one, which will work on the same nodes. */
 export const isSuperseded = ({ cluster, operation: { spec } }: NodesObserved): boolean =>
   spec.supersededBy !== undefined && !spec.cancel && cluster.metadata.deletionTimestamp === undefined
 
-/** Says in the status that the nodes in progress are the last. */
+/** Prefixes the status message while a cancelled operation finishes its last nodes. */
 export function withCancellation(observed: NodesObserved, step: Step): Step {
   const isWindingDown = isCancelled(observed) && step.phase === undefined && step.nodes !== undefined
   return isWindingDown

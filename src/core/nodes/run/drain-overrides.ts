@@ -1,4 +1,4 @@
-/** Where an operation drains differently from what its cluster says. Undefined if it does not. */
+/** Returns the drain settings in which the operation differs from its cluster, if any. */
 
 import { parseDuration } from '../../../api/duration.ts'
 import type { NodeOperationSpec } from '../../../api/v1alpha1/node-operation.ts'

@@ -1,4 +1,4 @@
-/** What a run leaves out, with the reason: it stands in `lastError` at the end, while everything else is rolled. */
+/** The nodes that an operation skips, and why. It rolls all others, and reports these in `lastError` at the end. */
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { someOf } from '../../some-of.ts'
 import { dataAtRisk } from '../limits/local-data.ts'
@@ -38,11 +38,11 @@ function protection(facts: RunFacts, member: Member): Omit<LeftOut, 'name'> | un
   const veto = disruptionVeto(member, isDead(facts, member))
   if (veto !== undefined) return { reason: NodeReason.DoNotDisrupt, message: `it ${veto}` }
   const data = dataAtRisk(facts.observed, [member])
-  // Whoever reports a node that is left out has named it already.
+  // The caller puts the name of the node before this message.
   return data && { ...data, message: data.message.replace(member.name, 'it') }
 }
 
-/** What asks that the node is left alone, to follow its name. The pods of a dead node do not run, so they have no say. */
+/** Returns why the node must not be disrupted, as a clause that follows its name. Pods on a dead node do not count. */
 export function disruptionVeto({ node, workload }: Member, dead = node?.ready === false): string | undefined {
   if (node?.doNotDisrupt) return 'is annotated do-not-disrupt'
   const pods = dead ? [] : (workload?.protectedPods ?? [])
@@ -64,7 +64,7 @@ function leavesNoWorker(facts: RunFacts, member: Member): boolean {
 const skipMessage = ({ holder }: RunFacts, { name }: Member): string =>
   holder.skipped?.find((skipped) => skipped.name === name)?.message ?? 'skipped'
 
-/** Left behind by an earlier run: work that is stopped or dead, or carries the mark, and that this run brings back. */
+/** Whether an earlier run left the node stopped, dead or marked, and this run is going to bring it back. */
 export const isLeftover = (facts: RunFacts, member: Member): boolean =>
   (isStopped(member) || member.node?.mark !== undefined || isBeyondRepair(facts, member) || isDead(facts, member)) &&
   isWork(facts, member) &&

@@ -84,7 +84,7 @@ export function hasRestarted(entry: BatchNode, { type, node }: Member): boolean 
   return type !== 'etcd' && node !== undefined && node.bootId !== entry.bootId
 }
 
-/** Changed settings prove a stop. A plain restart changes none, so there the stop is recorded in the batch. */
+/** Changed settings prove that the machine was stopped. A plain restart changes none, so the batch records its stop. */
 export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Member): boolean =>
   member.machine?.state === 'Running' &&
   !hasRestarted(entry, member) &&
@@ -246,7 +246,7 @@ export const isHeld = (node: NodeFacts): boolean =>
 function cleanUp(facts: RunFacts, entry: BatchNode, member: Member | undefined): NextStep {
   const step = entry.failed === undefined ? 'Skipped' : 'Failed'
   const unreadable = missingData(facts.observed)
-  // A failure ends the run, which releases the node later. Nothing comes back for a skipped node.
+  // A failure ends the run, which releases the node later. A skipped node has to be released now.
   if (unreadable !== undefined && (!facts.observed.nodesKnown || (step === 'Skipped' && !isProviderLost(facts))))
     return { step, waits: unreadable.message }
   return { step, ...releaseIfUp(facts, entry, member) }

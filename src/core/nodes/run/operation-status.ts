@@ -107,7 +107,7 @@ function countsOf(facts: RunFacts): OperationCounts {
   })
 }
 
-/** What is terminated is not seen any more: it is what is missing from what there was. */
+/** Terminated machines are no longer listed, so they are counted from the earlier total. */
 function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undefined): OperationCounts {
   const left = observed.members.filter(hasMachine)
   const total = Math.max(before?.total ?? 0, left.length)
@@ -115,7 +115,7 @@ function countsOfDestroy({ observed }: RunFacts, before: OperationCounts | undef
   return { total, done: total - left.length, outOfDate: left.length, inFlight, failed: 0, skipped: 0 }
 }
 
-/** At the pace up to the last batch: it moves only when a batch is done, so that a quiet pass writes nothing. */
+/** Extrapolates from the finished batches. It changes only when a batch ends, so an idle pass writes nothing. */
 function etaOf({ holder }: RunFacts, { done, outOfDate }: OperationCounts): string | undefined {
   if (done === 0 || holder.lastBatchAt === undefined) return undefined
   const last = momentOf(holder.lastBatchAt, 0)

@@ -243,7 +243,7 @@ describe('C24, D6: a drain that fails', () => {
 })
 
 describe('C23: the deadline of a batch', () => {
-  it('C23: is nodeTimeout after its claim; what is not done then has failed', () => {
+  it('C23: is nodeTimeout after the claim, and fails the nodes that are not done', () => {
     const over = { node: { ...ours, ready: false }, machine: { state: 'Starting' as const, ...back } }
     const members = [...rest, aMember('w1', over)]
     expect(plan(members, { batch: ['w1'] }, T0 + 29 * MINUTE).actions).toEqual([])
@@ -251,7 +251,7 @@ describe('C23: the deadline of a batch', () => {
     expect(plan(members, { batch: ['w1'] }, T0).requeueAfterMs).toBeLessThanOrEqual(5_000)
   })
 
-  it('C23: the drain is told of it', () => {
+  it('C23: is passed to the drain', () => {
     const { actions } = plan([...rest, aMember('w1', { node: ours })], { batch: ['w1'] })
     expect(actions[0]).toMatchObject({ kind: 'DrainNode', startedAt: T0, deadline: T0 + 30 * MINUTE })
   })
@@ -282,7 +282,7 @@ describe('a start that fails', () => {
     ])
   })
 
-  it('when that fails too, the node is needs attention', () => {
+  it('marks the node as needing attention if that fails too', () => {
     expect(next(down({}, { failure }), restoring)).toEqual(['remember [w1 StartFailed restoring]'])
     expect(next(down({}, { failure }), { ...restoring, failed: { reason: 'StartFailed', message: '' } })).toEqual([
       'remember [w1 StartFailed restoring] Failed StartFailed',
@@ -293,7 +293,7 @@ describe('a start that fails', () => {
     expect(next({ node: ours }, restoring)).toEqual([])
   })
 
-  it('what may pass by itself is tried again', () => {
+  it('retries after a temporary error', () => {
     expect(next(down(back, { failure: { ...failure, code: 'Transient' } }), entry)).toEqual(['StartMachine w1'])
   })
 })

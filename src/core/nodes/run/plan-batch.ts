@@ -41,7 +41,7 @@ export function planBatch(facts: RunFacts, batch: Batch, nextStepOf = stepOf): S
   return remember(facts, batch, settled) ?? takeSteps(facts, batch, settled)
 }
 
-/** A node whose time is over is given up where it is. */
+/** Fails a node that has passed its deadline, at whatever step it is. */
 function withDeadline(facts: RunFacts, view: StepView): StepView {
   const { entry, change, done } = view
   if (entry.failed !== undefined || entry.skipped !== undefined || done || view.gone) return view
@@ -61,7 +61,7 @@ function withCause(facts: RunFacts, steps: readonly StepView[], before: StepView
 
 const membersOf = (views: readonly StepView[]): Member[] => views.flatMap(({ member }) => member ?? [])
 
-/** The batch has failed: what has not gone down yet does not go down any more. */
+/** After a failure in the batch, nodes that are still up are not taken down. */
 function abortWithBatch(view: StepView): StepView {
   if (view.beforeStop !== true || view.change !== undefined) return view
   return failed(view, {
@@ -198,7 +198,7 @@ function holdOf(facts: RunFacts, views: readonly StepView[]): Problem[] {
   return preflight(facts, membersOf(views))
 }
 
-/** Lets steps through, or says why not. Stops are counted one by one, so that no two of them spend the same place. */
+/** Withholds the actions that a pause or the budget forbids. Stops are counted one by one against the budget. */
 function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepView[]): StepView[] {
   let stops = 0
   return views.map((view) => {
@@ -212,7 +212,7 @@ function gated(facts: RunFacts, hold: readonly Problem[], views: readonly StepVi
   })
 }
 
-/** What is down already costs nothing. */
+/** A node that is already down does not count against the budget. */
 const costOf = ({ member }: StepView): number => (member !== undefined && isServing(member) ? 1 : 0)
 
 function whyNot(facts: RunFacts, hold: readonly Problem[], view: StepView, stops: number): string | undefined {

@@ -45,7 +45,7 @@ import { isWork } from './work.ts'
 /** Where strategies differ between batches. */
 export interface Procedure {
   readonly pick: (facts: RunFacts, work: Work) => BatchSelection | undefined
-  /** Called once nothing speaks against the batch. */
+  /** Called once the batch has passed all checks. */
   readonly start: (facts: RunFacts, pick: BatchSelection) => Step
   readonly beforeSuccess?: (facts: RunFacts) => Step | undefined
 }
@@ -56,7 +56,7 @@ export function planNext(facts: RunFacts, procedure = IN_PLACE): Step {
   return resume(facts) ?? cancelled(facts) ?? proceed(facts, procedure)
 }
 
-/** A marked node that came back, or that never restarted and is no longer out of date: it is put back in use. */
+/** Returns the marked nodes that can go back into service: they have restarted, or are no longer out of date. */
 export function healthyLeftovers(facts: RunFacts): readonly Member[] {
   const { nodesKnown, machinesKnown, members } = facts.observed
   if (!nodesKnown || !machinesKnown) return []
@@ -133,7 +133,7 @@ function successMessage(facts: RunFacts, leftOut: number): string {
   return describeUnreported(selected, facts.holder.wanted ?? []) ?? 'every node was up to date'
 }
 
-/** What keeps anything new from starting. Capacity can be added at any time. */
+/** Returns the freezes that keep new work from starting. A scale-up ignores them. */
 export function freezesOf(facts: RunFacts): readonly { readonly reason: string }[] {
   const { spec, observed } = facts
   const freezes = [...(spec.policy.freeze === undefined ? [] : [spec.policy.freeze]), ...observed.freezes]
@@ -206,7 +206,7 @@ function baking(facts: RunFacts): Problem[] {
 export const spent = ({ members, message }: BatchSelection): Problem[] =>
   members.length > 0 ? [] : [{ reason: NodeReason.BudgetSpent, message }]
 
-/** Nothing new starts; when it takes too long the run ends, and the next one picks up what is left. */
+/** Waits for the problems to clear. After `nodeTimeout` the run gives up, and the next one does the rest. */
 export function wait(facts: RunFacts, problems: readonly Problem[]): Step {
   const freezes = freezesOf(facts)
   if (freezes.length > 0) return frozen(facts, freezes, [])

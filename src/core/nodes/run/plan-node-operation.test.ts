@@ -262,7 +262,7 @@ describe('Start and Stop', () => {
     expect(power('Stop', down('w1', 'c1'))).toEqual(['SetCluster'])
   })
 
-  it('what takes longer than nodeTimeout has failed', () => {
+  it('fails after nodeTimeout', () => {
     expect(power('Start', down('w1'), T0 + 30 * MINUTE)).toEqual(['SetCluster'])
   })
 })

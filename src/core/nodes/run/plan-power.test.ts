@@ -73,7 +73,7 @@ describe('P4: a destroy', () => {
     expect(status.message).toContain('1 machine(s) fit no group and are left: stray')
   })
 
-  it('counts what is gone by what there was', () => {
+  it('counts terminated machines from the earlier total', () => {
     const observed = inDestroying(destroying(gone('w1', 'w2')))
     const counts = { total: 5, done: 0, outOfDate: 5, inFlight: 0, failed: 0, skipped: 0 }
     const operation = { ...observed.operation, status: { ...observed.operation.status, counts } }

@@ -23,13 +23,13 @@ const LAST_TIER_FIRST = [...TIERS].reverse()
 
 interface PowerProcedure {
   readonly tiers: readonly Member['type'][]
-  /** Its machine is where it should be. */
+  /** Whether the machine has reached the target state. */
   readonly isThere: (member: Member) => boolean
   readonly action: 'StartMachine' | 'StopMachine' | 'TerminateMachine'
   /** The states in which the action is sent; in the others it is in progress. */
   readonly actsOn: (state: MachineState) => boolean
   readonly reason: NodeReason
-  /** What is still not as it should be when every machine is there. */
+  /** Returns what is still wrong once every machine has reached the target state. */
   readonly left: (observed: NodesObserved) => Problem | undefined
   readonly done: (machines: number) => string
 }
@@ -64,7 +64,7 @@ const DESTROY: PowerProcedure = {
   done: () => 'all machines are gone',
 }
 
-/** Machines that fit no group are not ours to terminate, and without a ManagedCluster nobody would know of them any more. */
+/** Kobe does not terminate machines that fit no group, and deleting the ManagedCluster would orphan them. */
 function strangers({ ungroupedMachines = [] }: NodesObserved): Problem | undefined {
   if (ungroupedMachines.length === 0) return undefined
 
@@ -113,7 +113,7 @@ function proceed(facts: RunFacts, open: readonly Member[], message: string, unti
   return { ...report(reason, message), actions, wakeAt }
 }
 
-/** What is not as it should be at the end; undefined when nothing is. */
+/** Describes what the operation still waits for, or returns undefined if it is done. */
 function missing({ observed }: RunFacts, { left }: PowerProcedure, open: readonly Member[]): string | undefined {
   if (!observed.machinesKnown) return missingData(observed)?.message
   if (open.length === 0) return left(observed)?.message
@@ -126,7 +126,7 @@ function providerAnswer(members: readonly Member[]): string | undefined {
   return undefined
 }
 
-/** The first tier that is not where it should be; empty when all are. */
+/** Returns the unfinished machines of the first tier that has any. */
 function openTier({ observed }: RunFacts, { tiers, isThere }: PowerProcedure): Member[] {
   for (const tier of tiers) {
     const open = observed.members.filter((member) => member.type === tier && !isThere(member))

@@ -121,7 +121,7 @@ describe('C26: the end of a run', () => {
     expect(end.cluster.status?.lastError).toBeUndefined()
   })
 
-  it('a failure and what was left out are told together', () => {
+  it('reports a failure together with the nodes that were left out', () => {
     const members = [aMember('c1'), aMember('w1', { node: ours }), aMember('w2', upToDate)]
     const { end } = toTheEnd(heldNodes(members, { batch: [entry], holder: failed('DrainFailed') }))
     expect(end.cluster.status?.lastError).toContain('DrainFailed: w1: DrainFailed')

@@ -1,5 +1,5 @@
 /**
- * The end of a run, however it came about. Every part is decided from what is observed, so doing it twice is doing it once:
+ * Cleans up after a run, whatever its outcome. Every part is decided from what is observed, so it can be repeated:
  *
  *   nodes that are back (Ready, with a new boot ID), or never went down -> mark and our cordon are taken off
  *   everything else stays cordoned for manual repair, and is named in lastError
@@ -82,7 +82,7 @@ export function planRelease(facts: RunFacts, outcome: Outcome): Step {
       .map(({ node, uid }) => note(NodeReason.Uncordoning, `${node} is back in service`, 'Info', aboutNode(node, uid)))
     return { actions, notes, reason: reason as NodeReason, message }
   }
-  // The operation's own end is written now, by this pass; the claim goes in the next one, which sees it.
+  // This pass writes the final status of the operation. The next pass sees it and releases the cluster.
   const level = outcome.phase === 'Failed' ? 'Warning' : 'Info'
   return {
     phase: outcome.phase,
@@ -190,7 +190,7 @@ function endOf(facts: RunFacts, holder: OperationHolder, outcome: Outcome): Retu
   })
 }
 
-/** Nothing was begun: the settings were not stored, or were refused. The cluster has what it had, its last error too. */
+/** Whether the operation ended before any work, over its settings. The cluster then keeps its state and last error. */
 const isGivenBack = ({ reason }: Outcome): boolean =>
   reason === NodeReason.StoringSettings || reason === NodeReason.SettingsRefused
 
@@ -230,7 +230,7 @@ function leftOut(facts: RunFacts, { phase }: Outcome): string[] {
   ]
 }
 
-/** Cordoned or marked by us and not back, or down. */
+/** Describes the nodes that are still cordoned or marked by Kobe, or that are stopped. */
 function leftBehind(facts: RunFacts): string[] {
   return facts.observed.members.flatMap((member) => {
     const { node, name } = member

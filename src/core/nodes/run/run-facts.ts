@@ -1,4 +1,4 @@
-/** What every rule of a run asks for, computed once in a pass. */
+/** The facts that the rules of a run share. They are computed once in each pass. */
 
 import { parseDuration } from '../../../api/duration.ts'
 import { labelsMatch } from '../../../api/label-selector.ts'
@@ -121,11 +121,11 @@ export const isStopped = ({ machine }: Member): boolean => machine?.state === 'S
 /** Machines of an external etcd have no Node. */
 export const hasNode = ({ type }: Member): boolean => type !== 'etcd'
 
-/** It serves: its machine runs, and its Node is Ready. A cordoned node still serves the pods it has. */
+/** Whether the machine runs and its Node is Ready. A cordoned node still serves the pods that it has. */
 export const isServing = (member: Member): boolean =>
   isRunning(member) && (!hasNode(member) || (member.node?.ready ?? false))
 
-/** Whether the operation is about it. */
+/** Whether the operation selects this member. */
 export function isSelected(observed: NodesObserved, member: Member): boolean {
   const { selector } = observed.operation.spec
   return coversGroup(observed, member.group) && (selector === undefined || fits(selector, member))

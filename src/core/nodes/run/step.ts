@@ -35,7 +35,7 @@ export const report = (reason: NodeReason, message: string, level: Note['level']
 
 export const aboutNode = (name: string, uid?: string): Note['about'] => omitUndefined({ kind: 'Node', name, uid })
 
-/** Of nodes that are about to be rolled. */
+/** Reports the nodes of a batch that someone else has cordoned. */
 export function foreignCordonNotes(nodes: readonly NodeFacts[]): Note[] {
   return nodes
     .filter(({ cordon }) => cordon === 'foreign')

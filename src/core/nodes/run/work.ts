@@ -12,7 +12,7 @@ const needsRestart = (facts: RunFacts, member: Member): boolean =>
 export const needsRepair = (facts: RunFacts, member: Member): boolean =>
   isDead(facts, member) && ((member.type === 'worker' && hasMachine(member)) || isNamed(facts, member))
 
-/** The work of this run: what differs, and what is stopped. A mark alone is dealt with before anything is picked. */
+/** Whether this run has to roll the member, because it differs or is stopped. Marks alone are removed before any batch. */
 export function isWork(facts: RunFacts, member: Member): boolean {
   if (facts.holder.type === 'Upgrade') return differs(facts, member)
   const replaces = isReplace(facts.observed)

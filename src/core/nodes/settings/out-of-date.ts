@@ -104,7 +104,7 @@ export function changesOf(machine: MachineFacts, wanted: Settings): Settings {
   return outOfDate(machine, wanted).length === 0 ? {} : settings
 }
 
-/** What can be put back when it cannot be started: a disk that has grown stays as it is. */
+/** The settings that can be restored if the machine does not start. A disk that has grown cannot shrink. */
 export const restorable = ({ offering, affinityGroups }: Settings): Settings =>
   omitUndefined({ offering, affinityGroups })
 

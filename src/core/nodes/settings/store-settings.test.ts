@@ -49,7 +49,7 @@ describe('C4, C11: when settings may be stored', () => {
     expect(refuseStoring(aManagedCluster({}, { state }))?.reason).toBe(reason)
   })
 
-  it('C11: never while an operation holds the cluster, whose name is told', () => {
+  it('C11: is refused while an operation holds the cluster, and names the operation', () => {
     const since = { startedAt: '2026-01-05T12:00:00Z', from: 'Running' as const }
     const operation = { name: 'roll', uid: 'op-1', type: 'Rollout' as const, ...since }
     expect(refuseStoring(aManagedCluster({}, { state: 'Updating', operation }))).toEqual({

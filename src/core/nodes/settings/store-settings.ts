@@ -21,7 +21,7 @@ interface SettingsRequest {
   readonly problems: ProviderProblems
 }
 
-/** A rule that settings break, and the group whose they are. */
+/** A rule that the settings of a group violate. */
 export interface SettingsProblem extends Problem {
   readonly group?: string
   readonly fields?: readonly (keyof Settings)[]
@@ -51,7 +51,7 @@ const withoutNulls = (settings: SettingsChanges[string]): NodeSettings =>
 
 const refused = (message: string): Problem => ({ reason: NodeReason.SettingsRefused, message })
 
-/** What is wrong with the settings that would be stored, all of it; empty: nothing is. Nothing was touched. */
+/** Returns every problem of the settings that would be stored. It changes nothing. */
 export function settingsProblems(
   observed: ClusterFacts & Pick<ManagedClusterObserved, 'cluster'>,
   request: SettingsRequest,
@@ -85,7 +85,7 @@ export function groupsToStore(
   return withSettings(isBefore ? firstSettings(groups, clusterWide, members) : groups, asked)
 }
 
-/** Why a rollout may not be bound to the settings that are stored, whoever stored them; empty: it may. */
+/** Returns every reason why the stored settings cannot be rolled out. */
 export const refuseStored = (
   observed: ClusterFacts & Pick<ManagedClusterObserved, 'cluster'>,
   problems: ProviderProblems,
@@ -131,7 +131,7 @@ const RULES: readonly ((question: RuleInput) => ReturnType<typeof violation>[])[
     return problems
       .filter(({ field, onlyForExisting }) => {
         if (!onlyForExisting) return true
-        // Said below, with the name of the node.
+        // `noDiskShrinks` reports this, with the name of the node.
         if (field === 'rootDiskSizeGB' && shrunk(group, members) !== undefined) return false
         // Settings that the machines have already are no change.
         return request.rollout && members.some((member) => isChanged(member, group.settings, field))
