@@ -17,6 +17,8 @@ export default {
     'scripts/*.{ts,js}!',
     'scripts/**/index.ts!',
     'bench/*.ts',
+    // Vitest loads these by their paths.
+    'scripts/tests/{reporter,setup}.ts',
     // These run as processes of their own.
     '{scripts,test}/**/{record,record-*,*.fixture,dies-at-write,server-process}.ts',
     'test/smoke/*.fixture.mjs',

@@ -1,5 +1,5 @@
 /** Parses and validates `POST /v1/leases`, using only the request and the policy. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { parseDuration } from '../../api/duration.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { ownerKey } from '../../core/access/owner.ts'
@@ -129,7 +129,7 @@ function idempotencyOf(
 }
 
 function keyHash(principal: Principal, key: string): string {
-  return sha256(`${ownerKey(principal)}\n${key}`)
+  return hash('sha256', `${ownerKey(principal)}\n${key}`)
 }
 
 /** Every field that shapes the lease, in a fixed order, absent and null alike. */
@@ -137,7 +137,7 @@ function requestHash(pool: string, body: CreateLeaseBody): string {
   const parts = [body.ttl, body.alias, body.metadata, body.cleanup_mode, body.allow_stale, body.idle_timeout]
   // Appended only when present, so that stored hashes stay valid.
   const later = body.diagnostics === undefined || body.diagnostics === null ? [] : [body.diagnostics]
-  return sha256(JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
+  return hash('sha256', JSON.stringify([pool, ...parts.map((part) => sorted(part) ?? null), ...later]))
 }
 
 /** Sorts object keys, so that their order does not affect the hash. */
@@ -149,10 +149,6 @@ export function sorted(value: unknown): unknown {
       .sort(([a], [b]) => (a < b ? -1 : 1))
       .map(([key, one]) => [key, sorted(one)]),
   )
-}
-
-function sha256(text: string): string {
-  return createHash('sha256').update(text).digest('hex')
 }
 
 /** Limits how much input an error echoes. */

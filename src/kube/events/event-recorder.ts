@@ -5,6 +5,7 @@
  * message) increments `count` on the queued or written one. Writes are paced by `event-pace.ts`; transient errors are
  * retried with backoff, and rejections are final.
  */
+import { LRUCache } from 'lru-cache'
 import { EVENTS, type KubeEvent } from '../../api/builtin/core.ts'
 import type { Draft, KubeObject } from '../../api/resource.ts'
 import { createBackoff, type Random } from '../../base/backoff.ts'
@@ -96,7 +97,7 @@ class Recorder implements EventRecorder {
   readonly #log: Log
   readonly #allows: (uid: string) => boolean
   readonly #queue = new Map<string, QueuedEvent>()
-  readonly #written = new Map<string, WrittenEvent>()
+  readonly #written = new LRUCache<string, WrittenEvent>({ max: MAX_WRITTEN_EVENTS })
   readonly #closed = new AbortController()
   readonly #pace: EventPace
   #sending: Promise<void> | undefined
@@ -206,7 +207,7 @@ class Recorder implements EventRecorder {
       if (!isKubeError(error, 'AlreadyExists')) throw error
     }
     const { namespace = '', name = '' } = event.metadata
-    this.#remember(key, { namespace, name, count: pending.times })
+    this.#written.set(key, { namespace, name, count: pending.times })
   }
 
   /** False when the event has expired in the meantime; servers keep them for an hour. */
@@ -221,13 +222,6 @@ class Recorder implements EventRecorder {
       if (!isKubeError(error, 'NotFound')) throw error
       return false
     }
-  }
-
-  #remember(key: string, written: WrittenEvent): void {
-    this.#written.delete(key)
-    this.#written.set(key, written)
-    const oldest = this.#written.keys().next()
-    if (this.#written.size > MAX_WRITTEN_EVENTS && !oldest.done) this.#written.delete(oldest.value)
   }
 
   #eventOf({ name: eventName, about, content, firstAt, lastAt, times }: QueuedEvent): Draft<KubeEvent> {

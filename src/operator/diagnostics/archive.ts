@@ -1,5 +1,5 @@
 /** Ownership and retention of lease diagnostics, the same for every storage. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { DiagnosticsStore } from '../../controllers/lease/diagnostics/store.ts'
 import type { DiagnosticsReader, StoredDiagnostics } from '../../http/deps.ts'
 import type { Clock } from '../../kube/clock.ts'
@@ -64,7 +64,7 @@ export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clo
 
 /** Includes the owner so that others cannot find it. Hashing prevents path traversal. */
 function bundleId(lease: string, owner: string): string {
-  return createHash('sha256').update(`${lease}\n${owner}`).digest('hex').slice(0, 40)
+  return hash('sha256', `${lease}\n${owner}`).slice(0, 40)
 }
 
 async function pruneAll(storage: BundleStorage, now: number): Promise<void> {
