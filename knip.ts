@@ -24,13 +24,18 @@ export default {
     'test/smoke/*.fixture.mjs',
     'test/**/fake-kobe/{host,operator}.ts',
   ],
-  project: ['src/**/*.ts!', '{bench,scripts,test}/**/*.ts'],
+  project: ['{src,scripts}/**/*.ts!', '{bench,test}/**/*.ts'],
   // ws is loaded with createRequire. The check of layers runs dependency-cruiser, which parses with swc.
   // The build bundles the AWS SDK and the Kubernetes client, so src may import these devDependencies.
   ignoreDependencies: ['ws', '@swc/core', 'dependency-cruiser', ...(production ? [/^@(aws-sdk|kubernetes)\//] : [])],
   exclude: ['binaries'],
-  // The vkobe renderer has no backend yet that calls it.
-  ignoreIssues: { '**/generated/**': ['exports', 'types'], 'src/backends/vkobe/**': ['exports'] },
+  ignoreIssues: {
+    '**/generated/**': ['exports', 'types'],
+    // The vkobe renderer has no backend yet that calls it.
+    'src/backends/vkobe/**': ['exports'],
+    // Scripts may serve tests alone, and may import devDependencies.
+    'scripts/**': production ? ['files', 'exports', 'types', 'unlisted'] : [],
+  },
   // A module may export what it uses itself so that its test can reach it.
   ignoreExportsUsedInFile: production || { interface: true, type: true },
 } satisfies KnipConfig
