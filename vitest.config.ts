@@ -29,6 +29,8 @@ export default defineConfig({
           sequence: { groupOrder: QUICK_TIERS.includes(name) ? 1 : 1 + index },
           testTimeout: timeoutMs,
           hookTimeout: timeoutMs,
+          // The default of one second is too short when several files share two cores.
+          expect: { poll: { timeout: 15_000 } },
         },
       }
     }),

@@ -1,5 +1,5 @@
 # What the operator may do on its host cluster. Everything it keeps is in its own namespace (a Role); cluster-wide it has three
-# rights. `test/integration/kube/operator-role.test.ts` runs it with these and no others.
+# rights. `test/e2e/operator/role.test.ts` runs it with these and no others.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

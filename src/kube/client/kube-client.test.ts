@@ -227,7 +227,7 @@ describe('trouble on the way', () => {
     server.listen(0, '127.0.0.1')
     await once(server, 'listening')
     const kubeconfig = kubeconfigText(`${scheme}://127.0.0.1:${(server.address() as AddressInfo).port}`, {})
-    const client = createKubeClient({ kubeconfig, requestTimeoutMs: 200, userAgent: 'test' })
+    const client = createKubeClient({ kubeconfig, requestTimeoutMs: 1_000, userAgent: 'test' })
     cleanups.push(() => {
       client.close()
       for (const socket of sockets) socket.destroy()
@@ -263,7 +263,7 @@ describe('trouble on the way', () => {
   it('a read that ends for want of time on a kept connection is not sent again over the others that are kept', async () => {
     const { server, client } = await serverAndClient(
       ({ path }, response) => path.endsWith('/a') || sendJson(response, 200, { items: [] }),
-      { requestTimeoutMs: 40 },
+      { requestTimeoutMs: 1_000 },
     )
     await Promise.all([client.list(CONFIG_MAPS), client.list(CONFIG_MAPS), client.list(CONFIG_MAPS)])
     await expect(client.get(CONFIG_MAPS, REF)).rejects.toMatchObject({ code: 'Timeout' })

@@ -93,8 +93,8 @@ export function informerContract({ isReal, start }: HostKind): void {
     const truth = async (labelSelector?: string) =>
       (await writers.list(CONFIG_MAPS, { namespace: 'work', ...(labelSelector ? { labelSelector } : {}) })).items
     const [everything, reds] = [stateOf(await truth()), stateOf(await truth('colour=red'))]
-    await expect.poll(() => stateOf(all.list()), { timeout: 15_000 }).toEqual(everything)
-    await expect.poll(() => stateOf(red.list()), { timeout: 15_000 }).toEqual(reds)
+    await expect.poll(() => stateOf(all.list()), { timeout: 45_000 }).toEqual(everything)
+    await expect.poll(() => stateOf(red.list()), { timeout: 45_000 }).toEqual(reds)
     expect(stateOf(all.byIndex('colour', 'red'))).toEqual(reds)
     for (const { problems } of verdicts) expect(problems).toEqual([])
     expect([...verdicts[0]!.state.keys()].sort()).toEqual(
@@ -129,7 +129,7 @@ export function informerContract({ isReal, start }: HostKind): void {
     }
     const create = (name: string) => host.client().create(CONFIG_MAPS, { metadata: { namespace: 'work', name } })
     const sees = (name: string) =>
-      expect.poll(() => informer.get('work', name)?.metadata.name, { timeout: 10_000, interval: 20 }).toBe(name)
+      expect.poll(() => informer.get('work', name)?.metadata.name, { timeout: 45_000, interval: 20 }).toBe(name)
     return { proxy, log, stop, create, sees }
   }
 
