@@ -65,18 +65,6 @@ function parseEvent<T extends KubeObject>(line: string, request: string): WatchE
   throw new KubeError('ServerError', `${request}: an event of the unknown type ${JSON.stringify(type)}`)
 }
 
-async function* linesOf(response: IncomingMessage): AsyncGenerator<string, void, undefined> {
-  const splitter = createLineSplitter()
-  for await (const chunk of response) yield* splitter.push(chunk as Buffer)
-  yield splitter.rest()
-}
-
-async function* eventsOf<T extends KubeObject>(response: IncomingMessage, request: string) {
-  for await (const line of linesOf(response)) {
-    if (line.trim() !== '') yield parseEvent<T>(line, request)
-  }
-}
-
 /**
  * The events of one watch. Ends when the server ends it or `signal` aborts.
  * @throws KubeError `Unreachable` when the connection breaks, the code of the status for an `ERROR` event.
@@ -86,11 +74,14 @@ export async function* readWatch<T extends KubeObject>(
   request: string,
   signal: AbortSignal | undefined,
 ): AsyncGenerator<WatchEvent<T>, void, undefined> {
+  const splitter = createLineSplitter()
+  // Not an async generator, because each one that an event passes through costs several turns of the microtask queue.
+  function* eventsIn(lines: readonly string[]): Generator<WatchEvent<T>> {
+    for (const line of lines) if (!signal?.aborted && line.trim() !== '') yield parseEvent<T>(line, request)
+  }
   try {
-    for await (const event of eventsOf<T>(response, request)) {
-      if (signal?.aborted) return
-      yield event
-    }
+    for await (const chunk of response) for (const event of eventsIn(splitter.push(chunk as Buffer))) yield event
+    yield* eventsIn([splitter.rest()])
   } catch (error) {
     if (!signal?.aborted) throw error instanceof KubeError ? error : unreachable(request, error)
   } finally {
