@@ -1,4 +1,4 @@
-/** The Secret with the token of one lease: created once, deleted when the lease ends, collected with the lease at the latest. */
+/** Creates and deletes the Secret with a lease's token. If it is not deleted, it is garbage-collected with the lease. */
 import { hash } from 'node:crypto'
 import { SECRETS, type Secret } from '../../api/builtin/core.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'

@@ -1,12 +1,14 @@
 /** The lease controller: its event sources and its reconcile function. */
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
+import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { ownerOf } from '../../core/access/owner.ts'
+import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import { planLease } from '../../core/lease/plan-lease.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
 import { createController } from '../../kube/controller/create-controller.ts'
-import { keyOf, objectKey } from '../../kube/object-key.ts'
+import { objectKey } from '../../kube/object-key.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import { createNotePublisher, type NotePublisher } from '../note-publisher.ts'
 import { Binder } from './binder.ts'
@@ -79,13 +81,13 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
     return { requeueAfterMs: earliest(plan.requeueAfterMs, throttle.holdMs(lease, plan.status) || undefined) }
   if (result !== 'gone') return undefined
   // A lease that still has a finalizer stays, and is reconciled again.
-  if (!lease.metadata.finalizers?.length || plan.actions.some(({ kind }) => kind === 'RemoveFinalizer'))
-    deps.caches.leases.recordDeletion(lease)
+  const removed = plan.actions.some(({ kind }) => kind === 'RemoveFinalizer') ? Finalizer.leaseCleanup : undefined
+  if ((lease.metadata.finalizers ?? []).every((name) => name === removed)) deps.caches.leases.recordDeletion(lease)
   return {}
 }
 
 /** A lease is also reconciled when its instance or its token changes. */
-function sources({ deps, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
+function sources({ deps, binder, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
   const { caches, metrics, clock, log } = deps
   return [
     captures.onDone((key) => controller.enqueue(key)),
@@ -99,12 +101,15 @@ function sources({ deps, captures, throttle }: LeaseParts, controller: Controlle
     }),
     caches.instances.on(({ object: { metadata, status } }) => {
       for (const lease of caches.leases.byIndex(BY_INSTANCE, metadata.name)) controller.enqueue(objectKey(lease))
-      // A reservation comes before the lease names its member.
-      if (status?.leaseRef) controller.enqueue(keyOf(metadata.namespace, status.leaseRef.name))
+      // A lease names its member only after the reservation, which an earlier leader may have made.
+      const reserving = status?.leaseRef && caches.leases.get(metadata.namespace, status.leaseRef.name)
+      if (reserving && isPending(reserving) && !binder.assumedFor(reserving)) controller.enqueue(objectKey(reserving))
     }),
-    caches.secrets.on(({ object: { metadata } }) => {
+    caches.secrets.on(({ type, object: { metadata } }) => {
       const owner = metadata.ownerReferences?.find(({ kind }) => kind === CLUSTER_LEASES.kind)
-      if (owner !== undefined) controller.enqueue(keyOf(metadata.namespace, owner.name))
+      const lease = owner && caches.leases.get(metadata.namespace, owner.name)
+      // A new token needs work only if its lease has ended meanwhile.
+      if (lease && !(type === 'ADDED' && isActive(lease))) controller.enqueue(objectKey(lease))
     }),
   ]
 }

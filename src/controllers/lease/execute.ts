@@ -1,6 +1,6 @@
 /**
- * Executes a lease plan: actions in order, then the status. The first write that is lost to another writer ends the pass
- * without a status; what is half done is finished or given up by the next pass, from what is observed then.
+ * Executes a lease plan: the actions in order, then the status. If another writer was faster, the pass ends without writing the
+ * status, and the next pass finishes or abandons the work.
  */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
@@ -38,7 +38,7 @@ interface LeasePass {
   readonly notes?: NotePublisher
   readonly observed: LeaseObserved
   readonly now: number
-  /** The lease as this pass last wrote it; each write is fenced with it. At first the observed one. */
+  /** The newest version of the lease, which fences the next write. It starts as the observed one. */
   lease: ClusterLease
 }
 

@@ -32,8 +32,8 @@ const lease = (idleTimeout: string | undefined, lastHeartbeat = 0) =>
     ...(idleTimeout === undefined ? {} : { spec: { idleTimeout } }),
   })
 
-describe('a sign of life', () => {
-  it('is heard of when it comes, whatever its own moment is', async () => {
+describe('the activity of a lease', () => {
+  it('is dated when it is observed, regardless of its stored timestamp', async () => {
     const { clock, changed, heard } = world()
     changed(lease('20s'))
     await clock.advance(5 * SECOND)
@@ -43,7 +43,7 @@ describe('a sign of life', () => {
     expect(heard(lease('20s', 1_000_000))).toBe(5)
   })
 
-  it('is no older because the clock was set forward', async () => {
+  it('does not age when the clock is set forward', async () => {
     const { clock, changed, heard } = world()
     changed(lease('20s'))
     await clock.advance(5 * SECOND)
@@ -63,7 +63,7 @@ describe('a sign of life', () => {
     expect(heard(lease('20s'))).toBe(600)
   })
 
-  it('counts anew for everybody when nobody could be heard', async () => {
+  it('restarts for every lease after an interruption', async () => {
     const { clock, changed, signs, heard } = world()
     changed(lease('20s'))
     signs.resumed()

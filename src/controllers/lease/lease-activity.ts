@@ -8,7 +8,7 @@ import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface LeaseActivity {
-  /** Epoch milliseconds; undefined without an idle timeout. Also records any new activity in `lease`. */
+  /** Records any new activity in `lease`, and returns the last one in epoch milliseconds. Returns undefined without an idle timeout. */
   heardAt(lease: ClusterLease): number | undefined
   /** Activity may go unrecorded from now on. */
   interrupted(): void
@@ -17,29 +17,30 @@ export interface LeaseActivity {
 }
 
 interface ActivityRecord {
-  readonly sign: string
-  /** Monotonic: a clock that is set forward makes nobody idle. */
+  /** The fields whose change counts as activity. */
+  readonly fingerprint: string
+  /** Monotonic time, so that setting the clock forward does not make a lease idle. */
   readonly at: number
 }
 
 export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, clock: Clock): LeaseActivity {
-  const heard = new Map<string, ActivityRecord>()
+  const records = new Map<string, ActivityRecord>()
   let isInterrupted = false
   const heardAt = (lease: ClusterLease): number | undefined => {
     const { uid } = lease.metadata
     const { idleTimeout } = lease.spec
     if (idleTimeout === undefined) {
-      heard.delete(uid)
+      records.delete(uid)
       return undefined
     }
-    const sign = [idleTimeout, lease.status?.boundAt, lease.status?.lastHeartbeat].join()
-    const before = heard.get(uid)
-    const at = before?.sign === sign ? before.at : clock.monotonic()
-    heard.set(uid, { sign, at })
+    const fingerprint = [idleTimeout, lease.status?.boundAt, lease.status?.lastHeartbeat].join()
+    const before = records.get(uid)
+    const at = before?.fingerprint === fingerprint ? before.at : clock.monotonic()
+    records.set(uid, { fingerprint, at })
     return clock.now() - (clock.monotonic() - at)
   }
   leases.on(({ type, object }) => {
-    if (type === 'DELETED') heard.delete(object.metadata.uid)
+    if (type === 'DELETED') records.delete(object.metadata.uid)
     else heardAt(object)
   })
   return {
@@ -50,7 +51,7 @@ export function followLeaseActivity(leases: Pick<Informer<ClusterLease>, 'on'>, 
     resumed() {
       if (!isInterrupted) return
       isInterrupted = false
-      for (const [uid, { sign }] of heard) heard.set(uid, { sign, at: clock.monotonic() })
+      for (const [uid, { fingerprint }] of records) records.set(uid, { fingerprint, at: clock.monotonic() })
     },
   }
 }

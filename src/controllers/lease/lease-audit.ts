@@ -24,7 +24,7 @@ export function auditTransition(log: Log, before: ClusterLease, after: ClusterLe
   audit(log, 'lease.ended', { ...fields, reason })
 }
 
-/** The line carries the whole receipt, which would otherwise go with its lease. */
+/** Logs the whole receipt, because the stored one is deleted with its lease. */
 export function auditReceipt(log: Log, receipt: TeardownReceipt, lease: ClusterLease | undefined): void {
   const names = { lease: receipt.lease.name, pool: receipt.pool.name, cluster: receipt.instance.name }
   audit(log, `cleanup.${receiptState(receipt)}`, { ...(lease && leaseAuditFields(lease)), ...names, receipt })

@@ -10,7 +10,7 @@ const secondsSince = (text: string | undefined, now: number): number => {
   return then === undefined ? 0 : Math.max(0, (now - then) / 1000)
 }
 
-/** `after` is undefined when the object is gone: a lease that was still alive then was deleted by hand. */
+/** `after` is undefined when the object is gone. A lease that was still active then was deleted by hand. */
 export function observeLeaseMetrics(
   metrics: OperatorMetrics,
   before: ClusterLease,

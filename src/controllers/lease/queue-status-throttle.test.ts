@@ -13,13 +13,13 @@ const waiting = (queuePosition: number): LeaseStatus => ({
 })
 const leaseAt = (position: number) => ({ ...aLease(), status: waiting(position) })
 
-describe('what a waiting lease is told', () => {
+describe('the status of a queued lease', () => {
   it.each<[string, number, LeaseStatus, number]>([
     ['is held back for longer the further back it is', 103, waiting(103), 10_000],
     ['is held back for half a minute at most', 10_000, waiting(10_000), 30_000],
-    ['is told to the first three at once', 3, waiting(3), 0],
-    ['is told at once when its place is worse', 50, waiting(60), 0],
-    ['is held back when its place is better', 103, waiting(53), 5_000],
+    ['is written at once for the first three', 3, waiting(3), 0],
+    ['is written at once when its position is worse', 50, waiting(60), 0],
+    ['is held back when its position is better', 103, waiting(53), 5_000],
     ['never holds back a binding', 50, { ...waiting(50), binding: aBinding(aReady({ n: 1 })) }, 0],
     ['never holds back an end', 50, { ...waiting(50), phase: 'Released' }, 0],
   ])('%s', (_name, position, planned, ms) => {
@@ -31,7 +31,7 @@ describe('what a waiting lease is told', () => {
     expect(throttle.holdMs(lease, planned)).toBe(ms)
   })
 
-  it('is told when the pause is over, and at once to one that nobody has told anything', async () => {
+  it('is written after the pause, and at once if none was written before', async () => {
     const clock = new FakeClock()
     const throttle = createQueueStatusThrottle(clock)
     const lease = leaseAt(53)

@@ -7,7 +7,7 @@ import { isQueued } from '../../core/lease/queue.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 export interface QueueStatusThrottle {
-  /** How long this status has to wait, milliseconds; 0: it is to be written now. */
+  /** Returns how many milliseconds this status must wait before it is written. */
   holdMs(lease: ClusterLease, planned: LeaseStatus): number
   recordWrite(lease: ClusterLease): void
   forget(uid: string): void
@@ -19,18 +19,18 @@ const PER_PLACE_MS = 100
 const LONGEST_MS = 30_000
 
 export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): QueueStatusThrottle {
-  const toldAt = new Map<string, number>()
+  const writtenAt = new Map<string, number>()
   return {
     holdMs(lease, planned) {
-      const at = toldAt.get(lease.metadata.uid)
-      if (at === undefined || !isNewsOnly(lease, planned)) return 0
+      const at = writtenAt.get(lease.metadata.uid)
+      if (at === undefined || !isMinorUpdate(lease, planned)) return 0
       return Math.max(0, at + pauseOf(planned.queuePosition) - clock.monotonic())
     },
     recordWrite: ({ metadata }) => {
-      toldAt.set(metadata.uid, clock.monotonic())
+      writtenAt.set(metadata.uid, clock.monotonic())
     },
     forget: (uid) => {
-      toldAt.delete(uid)
+      writtenAt.delete(uid)
     },
   }
 }
@@ -38,8 +38,8 @@ export function createQueueStatusThrottle(clock: Pick<Clock, 'monotonic'>): Queu
 const pauseOf = (position: number): number =>
   position <= FIRST ? 0 : Math.min(LONGEST_MS, (position - FIRST) * PER_PLACE_MS)
 
-/** Still queued, with another reason or a better position. A worse position is written at once. */
-function isNewsOnly(lease: ClusterLease, planned: LeaseStatus): boolean {
+/** Whether the lease stays queued, with another reason or a better position. A worse position is written at once. */
+function isMinorUpdate(lease: ClusterLease, planned: LeaseStatus): boolean {
   const waits = isQueued(lease) && planned.phase === 'Pending' && planned.binding === undefined
   return waits && planned.queuePosition <= (lease.status?.queuePosition ?? 0)
 }

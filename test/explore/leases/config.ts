@@ -9,6 +9,8 @@ export interface Ask {
   readonly key?: string
   /** Written with kubectl, past the HTTP API. */
   readonly direct?: boolean
+  /** The lease starts with a recorded intent for the first member, as a verified cleanup or an earlier release leaves it. */
+  readonly hasIntent?: boolean
   /** Given back without use or heartbeat within two ticks. */
   readonly idles?: boolean
   readonly priority?: number

@@ -2,13 +2,15 @@
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
+import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../../src/api/v1alpha1/resources.ts'
+import { bindingOf } from '../../../src/core/lease/candidates.ts'
 import { leaseStatusOf, NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
 import type { LeaseWrites } from '../../../src/http/leases/lease-writes.ts'
 import type { Step } from '../engine/model.ts'
 import { changesByHand } from '../pools/by-hand.ts'
 import { pruned } from '../pools/pruning.ts'
-import { remove } from './api-server.ts'
+import { patch, remove } from './api-server.ts'
 import { runAsk, runWrite } from './calls.ts'
 import type { Budget } from './config.ts'
 import { isBound } from './invariants.ts'
@@ -33,6 +35,17 @@ export async function disturbances(world: World): Promise<Step<World>[]> {
 
 const disturbance = (label: string, next: World): Step<World> => ({ label, fair: false, next })
 
+/** Records an intent for the first member on the newest lease. */
+function withIntent(world: World): World[] {
+  const lease = leasesOf(world).find(({ metadata }) => metadata.resourceVersion === String(world.serial))
+  const [member] = membersOf(world)
+  const pool = world.objects.get(keyOf('clusterpools', 'ci-small')) as ClusterPool
+  const binding = lease && member && bindingOf(lease, pool, member, `intent-${world.serial}`)
+  if (lease === undefined || binding === undefined) return []
+  const target = { type: CLUSTER_LEASES, name: lease.metadata.name }
+  return [patch(world, target, { type: 'merge', body: { status: { binding } } }, { subresource: 'status' }).world]
+}
+
 async function asks(world: World): Promise<Step<World>[]> {
   const { sent, config, budget } = world
   const ask = config.asks[sent]
@@ -42,6 +55,7 @@ async function asks(world: World): Promise<Step<World>[]> {
   const run = (begin: Partial<Begin> = {}) => runAsk(start, sent, { about, ...begin })
   const label = `${ask.by} asks${ask.key === undefined ? '' : ` with key ${ask.key}`}${ask.direct ? ' by kubectl' : ''}`
   const whole = await run()
+  if (ask.hasIntent) return withIntent(whole.world).map((next) => disturbance(`${label}, with an intent`, next))
   const found = [disturbance(`${label}: ${whole.writes.map(say).join(', ')}`, whole.world)]
   if (config.faulty?.includes('replica') === false) return found
   for (const [write, request] of whole.writes.entries()) {

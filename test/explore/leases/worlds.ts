@@ -11,6 +11,15 @@ const annAgain = { by: 'ann', key: 'k1' } as const
 export const SMALL_LEASE_WORLDS: readonly WorldConfig[] = [
   { name: 'lease-one', members: 1, asks: [ann], budget: { releases: 1, pauses: 1 } },
   { name: 'lease-crash', members: 1, asks: [ann], budget: { crashes: 1, lostAnswers: 1 } },
+  {
+    name: 'lease-intent',
+    members: 1,
+    asks: [
+      { by: 'bob', direct: true },
+      { by: 'ann', direct: true, hasIntent: true },
+    ],
+    budget: { crashes: 1, hands: 1 },
+  },
   { name: 'lease-race', members: 1, operators: 2, asks: [ann, bob], budget: { pauses: 1 }, faulty: ['operator'] },
   {
     name: 'lease-overtaken',

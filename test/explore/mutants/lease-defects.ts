@@ -10,8 +10,8 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     name: 'the reservation of a member is not fenced by its version',
     breaks: 'I1',
     file: `${CONTROLLER}/execute.ts`,
-    find: '() => patchStatus(client, caches.instances, instance,',
-    replace: 'async () => patchStatus(client, caches.instances, await client.get(CLUSTER_INSTANCES, refOf(instance)),',
+    find: 'patchStatus(client, caches.instances, instance, status)',
+    replace: "client.patch(CLUSTER_INSTANCES, refOf(instance), { type: 'merge', body: { status } }, { subresource: 'status' })",
     worlds: ['lease-overtaken'],
   },
   {
@@ -36,7 +36,7 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     file: `${CORE}/pending.ts`,
     find: ' && observed.taken?.has(instance.metadata.uid) !== true',
     replace: '',
-    worlds: ['leases-changed'],
+    worlds: ['lease-intent'],
   },
   {
     name: 'an intent is taken for a reservation',
@@ -44,7 +44,7 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     file: `${CORE}/pending.ts`,
     find: 'status?.binding?.bindingId === bindingId && status.phase === InstancePhase.Leased',
     replace: 'true',
-    worlds: ['lease-crash'],
+    worlds: ['lease-intent'],
   },
 
   {

@@ -10,10 +10,10 @@ import { memberOf } from '../../instance/member-target.ts'
 import { type Collected, collect } from './collect.ts'
 import { redact } from './redact.ts'
 
-/** Longest time to make one bundle: well below what the end of a lease waits for it. Milliseconds. */
+/** The time limit for one bundle. It is well below the time that an ended lease waits for its diagnostics. */
 const CAPTURE_MS = 25_000
 const REQUEST_TIMEOUT_MS = 5_000
-/** Of one bundle, bytes. */
+/** The size limit for one bundle. */
 const MAX_BYTES = 8 * 1024 * 1024
 const DEFAULT_RETENTION_DAYS = 7
 const DEFAULT_LOG_LINES = 1000
@@ -63,7 +63,7 @@ const unavailable = ({ diagnostics }: ControllerDeps): CaptureState =>
     ? { state: 'failed', message: 'this operator has no directory for diagnostics' }
     : { state: 'none' }
 
-/** Returns whether it is complete. */
+/** Returns whether the bundle is complete. */
 async function capture(deps: ControllerDeps, lease: ClusterLease, instance: ClusterInstance): Promise<boolean> {
   const { clock, caches, diagnostics } = deps
   const capturedAt = clock.now()

@@ -40,7 +40,7 @@ function guest(answers: Record<string, unknown>) {
 }
 
 describe('collect', () => {
-  it('has events, resources and the end of every log, and never asks for Secrets or ConfigMaps', async () => {
+  it('collects events, resources and the end of every log, and never reads Secrets or ConfigMaps', async () => {
     const cluster = guest({
       '/api/v1/pods': { items: [pod] },
       '/api/v1/events': { items: [{ metadata: { name: 'e' }, message: 'failed' }] },
@@ -58,7 +58,7 @@ describe('collect', () => {
     expect(omitted).toEqual([])
   })
 
-  it('names what cannot be read, and goes on', async () => {
+  it('lists what cannot be read, and continues', async () => {
     const cluster = guest({
       '/api/v1/pods': { items: [pod] },
       '/apis/batch/v1/jobs': new KubeError('NotFound', 'no such path'),
@@ -73,14 +73,14 @@ describe('collect', () => {
     expect(Object.keys(resources)).toContain('persistentvolumeclaims')
   })
 
-  it('asks a cluster that does not answer once', async () => {
+  it('stops after one request to an unreachable cluster', async () => {
     const cluster = guest({ '/api/v1/events': new KubeError('Unreachable', 'refused') })
     const { omitted } = await collect(cluster, OPTIONS)
     expect(cluster.asked).toHaveLength(1)
     expect(omitted).toContain('pods: the cluster does not answer')
   })
 
-  it('ends when its time or its size is used up, and says so', async () => {
+  it('stops at its time or size limit, and reports that', async () => {
     const none = await collect(guest({}), { ...OPTIONS, hasTime: () => false })
     expect(none.omitted).toContain('events: the time was over')
     const many = {

@@ -23,15 +23,15 @@ const RESOURCES: readonly (readonly [name: string, path: string])[] = [
 ]
 const MAX_ITEMS = 500
 const MAX_LOGS = 100
-/** Of one log, bytes. */
+/** The size limit for one log. */
 const LOG_BYTES = 64 * 1024
 
 export interface CollectOptions {
-  /** Most lines kept of each log. */
+  /** The line limit for each log. */
   readonly logLines: number
-  /** Of everything together, bytes of JSON. */
+  /** The size limit for the whole bundle, in bytes of JSON. */
   readonly maxBytes: number
-  /** False: the time is over. */
+  /** Returns false when the time limit is reached. */
   hasTime(): boolean
 }
 
@@ -91,7 +91,7 @@ async function collectLogs(gathering: CollectionState, pods: readonly KubeObject
     const what = `log of ${namespace}/${pod}/${container}`
     const answer = await ask(gathering, what, `${path}?container=${encodeURIComponent(container)}&${query}`)
     if (answer === undefined) continue
-    // A log that is JSON comes parsed.
+    // The client parses a log that is valid JSON.
     const log = { namespace, pod, container, text: typeof answer === 'string' ? answer : JSON.stringify(answer) }
     if (fits(gathering, 'logs', log)) gathering.logs.push(log)
   }
@@ -104,7 +104,7 @@ function containersOf({ metadata, ...rest }: KubeObject): { namespace: string; p
   return all.map(({ name: container }) => ({ namespace, pod, container }))
 }
 
-/** Undefined: there is no answer, and `omitted` says why. */
+/** Returns undefined if the request fails, and adds the reason to `omitted`. */
 async function ask(gathering: CollectionState, what: string, path: string): Promise<unknown> {
   const { guest, options, omitted, silent } = gathering
   if (silent || !options.hasTime()) {

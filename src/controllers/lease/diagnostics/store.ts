@@ -2,7 +2,7 @@
 export interface DiagnosticsStore {
   write(bundle: {
     readonly lease: string
-    /** `ownerKey` of its requester: nobody else may read it. */
+    /** The `ownerKey` of the requester, who alone may read the bundle. */
     readonly owner: string
     readonly capturedAt: number
     readonly keptUntil: number
