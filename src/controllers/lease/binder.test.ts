@@ -27,7 +27,7 @@ function createWorld() {
     binder.invalidate(aPool().metadata.name)
   }
   put(caches.pools, poolOn(HASH_A))
-  const memberOf = (lease: ClusterLease) => binder.queueOf(lease).queue?.memberFor(lease.metadata.uid)?.metadata.uid
+  const memberOf = (lease: ClusterLease) => binder.queueOf(lease).memberFor(lease.metadata.uid)?.metadata.uid
   return { ...caches, binder, probes, put, memberOf, now: parts.clock.now() }
 }
 
@@ -39,7 +39,7 @@ describe('the binder', () => {
     expect(memberOf(waiting(2))).toBe('uid-1')
     put(leases, waiting(1), waiting(3))
     expect([1, 2, 3].map((n) => memberOf(waiting(n)))).toEqual([undefined, 'uid-1', undefined])
-    expect([1, 3].map((n) => binder.queueOf(waiting(n)).queue?.position(`uid-lease-${n}`))).toEqual([1, 2])
+    expect([1, 3].map((n) => binder.queueOf(waiting(n)).position(`uid-lease-${n}`))).toEqual([1, 2])
   })
 
   test('assigns another member when the chosen one is lost or fails its probe, but not during a write', async () => {

@@ -48,7 +48,6 @@ interface Assumption {
 
 /** The result of assigning a pool. */
 interface Assignment {
-  readonly pending: readonly ClusterLease[]
   /** The leases that got no member. */
   readonly waiting: QueueView
   /** When members that failed their probe may be offered again, in epoch milliseconds. */
@@ -78,28 +77,35 @@ export class Binder {
     instances.addIndex(FREE, (one) => (one.spec.poolRef !== undefined && isFree(one) ? [one.spec.poolRef.name] : []))
   }
 
-  /** Returns the queue as a Pending lease sees it. Assigns its pool first if anything has changed. */
-  queueOf(lease: ClusterLease): Required<Pick<LeaseObserved, 'pending' | 'queue'>> {
+  /** Returns the queue as a Pending lease sees it. Withdraws an assumption that no longer holds, and assigns the pool if needed. */
+  queueOf(lease: ClusterLease): QueueView {
     const { namespace, uid } = lease.metadata
     const { poolRef } = lease.spec
-    const known = this.#assignments.get(poolRef)
-    const { pending, waiting, retryAt } =
-      known && this.#isCurrent(known, lease) ? known : this.assign(namespace, poolRef)
+    if (!this.#stillHolds(lease)) {
+      this.forget(lease)
+      this.invalidate(poolRef)
+      this.onWithdrawn(lease)
+    }
+    const assignment = once(() => {
+      const known = this.#assignments.get(poolRef)
+      return known !== undefined && this.#isCurrent(known, uid) ? known : this.assign(namespace, poolRef)
+    })
+    const retryAt = this.#holdsMember(lease) ? [] : assignment().retryAt
     const assumed = this.#assumed.get(uid)
     const member = assumed && this.#latest(assumed)
-    const memberFor = (other: string) => (other === uid && member && isFree(member) ? member : undefined)
-    return { pending, queue: { position: waiting.position, members: waiting.members, retryAt, memberFor } }
+    return {
+      memberFor: (other) => (other === uid && member && isFree(member) ? member : undefined),
+      position: (other) => assignment().waiting.position(other),
+      members: () => assignment().waiting.members(),
+      retryAt,
+    }
   }
 
-  /** Withdraws the assumptions that no longer hold, and assigns the free members to the queued leases. */
+  /** Assigns the free members of the pool to its queued leases. */
   assign(namespace: string | undefined, name: string): Assignment {
     const { caches, clock, crdGuard, probes } = this.#deps
     const pool = caches.pools.get(namespace, name)
     const pending = caches.leases.byIndex(PENDING, name)
-    for (const lease of pending.filter((one) => !this.#stillHolds(one))) {
-      this.forget(lease)
-      this.onWithdrawn(lease)
-    }
     const queued = pending.filter((lease) => isQueued(lease) && !this.#holdsMember(lease))
     const instances = once(() => caches.instances.byIndex(BY_POOL, name))
     const view = (leases: readonly ClusterLease[], candidates: Iterable<Candidate>): QueueView => {
@@ -109,8 +115,8 @@ export class Binder {
     const free = pool && queued.length > 0 && crdGuard.problem() === undefined ? this.#free(pool) : []
     const matched = free.length > 0 ? view(queued, this.#offered(free, pending)) : undefined
     const unserved = queued.filter((lease) => !this.#assume(lease, matched?.memberFor(lease.metadata.uid)))
-    const assignment = { pending, waiting: view(unserved, []), retryAt: matched?.retryAt ?? [] }
-    if (pending.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
+    const assignment = { waiting: view(unserved, []), retryAt: matched?.retryAt ?? [] }
+    if (unserved.length > 0 && crdGuard.problem() === undefined) this.#assignments.set(name, assignment)
     else this.#assignments.delete(name)
     return assignment
   }
@@ -152,9 +158,8 @@ export class Binder {
     return held === undefined ? { policy } : { policy, quota: { held, cap } }
   }
 
-  #isCurrent({ waiting, retryAt }: Assignment, lease: ClusterLease): boolean {
-    if (this.#holdsMember(lease)) return this.#stillHolds(lease)
-    return waiting.position(lease.metadata.uid) > 0 && retryAt.every((at) => this.#deps.clock.now() < at)
+  #isCurrent({ waiting, retryAt }: Assignment, uid: string): boolean {
+    return waiting.position(uid) > 0 && retryAt.every((at) => this.#deps.clock.now() < at)
   }
 
   #assume(lease: ClusterLease, member: ClusterInstance | undefined): boolean {

@@ -20,7 +20,7 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_LEASE, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { inspectMember } from '../instance/inspect-member.ts'
-import type { Binder } from './binder.ts'
+import { type Binder, PENDING } from './binder.ts'
 import type { Captures } from './diagnostics/captures.ts'
 
 export async function observeLease(
@@ -37,7 +37,7 @@ export async function observeLease(
   const { poolRef } = lease.spec
   const pool = caches.pools.get(namespace, poolRef)
   const token = caches.secrets.get(namespace, connectTokenSecretName(name))
-  const { pending = [], queue } = isPending(lease) ? binder.queueOf(lease) : {}
+  const queue = isPending(lease) ? binder.queueOf(lease) : undefined
   const instances = once(() => caches.instances.byIndex(BY_POOL, poolRef))
   const { refusal, policy, quota } = binder.policyOf(lease)
   return {
@@ -49,7 +49,7 @@ export async function observeLease(
     get taken() {
       return new Set(caches.leases.byIndex(BY_POOL, poolRef).flatMap((other) => takenBy(other) ?? []))
     },
-    pending,
+    pending: queue === undefined ? [] : caches.leases.byIndex(PENDING, poolRef),
     lastServed: binder.lastServed,
     isBinding: bound.state === 'found' && bound.instance.metadata.uid === binder.assumedFor(lease),
     bound,

@@ -137,7 +137,7 @@ function bindOrWait(observed: LeaseObserved, now: number): LeaseStep {
 const mayHave = ({ refusal, quota }: LeaseObserved): boolean =>
   refusal === undefined && (quota === undefined || quota.held < quota.cap)
 
-/** The shared view shows the lease as it is; an intent that came to nothing has to be left out of it. */
+/** The binder leaves out leases that have an intent, so a lease that has lost its intent needs a view of its own. */
 function queueOf(observed: LeaseObserved, now: number): QueueView {
   if (observed.queue !== undefined && observed.lease.status?.binding === undefined) return observed.queue
   const { pool, instances, probes, lastServed, taken } = observed

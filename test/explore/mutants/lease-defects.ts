@@ -11,7 +11,8 @@ const BINDING_DEFECTS: readonly PlantedDefect[] = [
     breaks: 'I1',
     file: `${CONTROLLER}/execute.ts`,
     find: 'patchStatus(client, caches.instances, instance, status)',
-    replace: "client.patch(CLUSTER_INSTANCES, refOf(instance), { type: 'merge', body: { status } }, { subresource: 'status' })",
+    replace:
+      "client.patch(CLUSTER_INSTANCES, refOf(instance), { type: 'merge', body: { status } }, { subresource: 'status' })",
     worlds: ['lease-overtaken'],
   },
   {

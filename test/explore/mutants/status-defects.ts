@@ -77,9 +77,10 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
   {
     name: 'a lease is bound under an outdated CRD',
     breaks: 'Pruned',
-    file: 'src/controllers/lease/observe.ts',
-    find: 'crdProblem: deps.crdGuard.problem(),',
-    replace: '',
+    file: 'src/core/lease/plan-lease.ts',
+    find: 'if (observed.crdProblem !== undefined) return paused(observed, observed.crdProblem, now)',
+    // The binder pauses too, so the plan has to do without it.
+    replace: 'observed = { ...observed, queue: undefined }',
     worlds: ['pruned-binding'],
   },
   {
@@ -110,8 +111,9 @@ export const STATUS_DEFECTS: readonly PlantedDefect[] = [
     name: 'a lease that was set back to Pending takes another member',
     breaks: 'I6',
     file: 'src/core/lease/plan-lease.ts',
-    find: 'restoreBinding(observed, now) ?? ',
-    replace: '',
+    find: 'restoreBinding(observed, now) ?? planPending(observed, now)',
+    // The binder and `planPending` also recognize the member, so both are kept from seeing it.
+    replace: "planPending({ ...observed, queue: undefined, bound: { state: 'none' } }, now)",
     worlds: ['lease-reset'],
   },
   {
