@@ -25,7 +25,7 @@ const ROOT = join(import.meta.dirname, '..', '..')
 const unless = (found: unknown, why: string): string | undefined => (found ? undefined : why)
 
 /** The reason in a result of the form `{ skipped }`. */
-export const whySkipped = (result: unknown): string | undefined =>
+const whySkipped = (result: unknown): string | undefined =>
   result instanceof Object && 'skipped' in result ? String(result.skipped) : undefined
 
 export const findInitdb = (): string | undefined => globSync('/usr/lib/postgresql/*/bin/initdb').sort().at(-1)

@@ -79,7 +79,7 @@ export class Writer {
   }
 }
 
-export function render(
+function render(
   { kind, name, mark, uid }: Attempt,
   known: ConfigMap | undefined,
   random: () => number,

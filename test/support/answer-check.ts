@@ -45,7 +45,7 @@ export function committedCheck(): AnswerCheck {
 /** Answers what does not fit; undefined: all is as described. */
 export type AnswerCheck = (answer: SeenAnswer) => string | undefined
 
-export function createAnswerCheck(document: OpenApiDocument): AnswerCheck {
+function createAnswerCheck(document: OpenApiDocument): AnswerCheck {
   // The document is no JSON schema itself: to compare it with the schema of schemas takes long and says nothing.
   const ajv = new Ajv2020({
     formats: { int32: true, 'date-time': (text: string) => !Number.isNaN(Date.parse(text)) },

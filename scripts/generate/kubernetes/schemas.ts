@@ -71,7 +71,7 @@ function withServedKinds(schema: JsonObject, groupVersions: readonly string[]): 
 }
 
 /** The package of a definition: all but the last part of its name. */
-export const packageOf = (name: string): string => name.slice(0, name.lastIndexOf('.'))
+const packageOf = (name: string): string => name.slice(0, name.lastIndexOf('.'))
 
 /** Groups definitions by package, names and packages sorted. */
 export function byPackage<T>(definitions: ReadonlyMap<string, T>): Map<string, Record<string, T>> {

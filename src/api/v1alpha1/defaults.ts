@@ -18,7 +18,7 @@ import { API_VERSION } from './resources.ts'
 type Defaulted<I, T extends KubeObject> = I extends KubeObject ? T : Draft<T>
 
 /** Returns the function that fills in the defaults of one kind. */
-export const defaultsFor =
+const defaultsFor =
   <Input, K extends KindName>(kind: K) =>
   <I extends Input>(object: I) =>
     applyDefaults(KINDS[kind].schema, { apiVersion: API_VERSION, kind, ...object }) as Defaulted<I, KindTypes[K]>

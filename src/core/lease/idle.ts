@@ -13,7 +13,7 @@ const RECORDS_PER_TIMEOUT = 4
 const SHORTEST_IDLE_TIMEOUT_MS = 4_000
 
 /** Undefined: the lease is never ended for inactivity. */
-export function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | undefined {
+function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | undefined {
   const asked = parseDuration(spec.idleTimeout ?? '')
   return asked === undefined ? undefined : Math.max(asked, SHORTEST_IDLE_TIMEOUT_MS)
 }

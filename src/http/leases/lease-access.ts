@@ -46,7 +46,7 @@ async function fresh(
 }
 
 /** Ignores the pool: editing or deleting it does not affect a live lease. */
-export function checkBinding(lease: ClusterLease, instance: ClusterInstance | undefined): Access {
+function checkBinding(lease: ClusterLease, instance: ClusterInstance | undefined): Access {
   const binding = lease.status?.binding
   if (binding === undefined) return { ok: false, code: 'binding_missing' }
   if (binding.lease.uid !== lease.metadata.uid) return { ok: false, code: 'binding_lease_mismatch' }

@@ -12,7 +12,7 @@ import { mutationsOf } from './mutations.ts'
 const RECORDING = join(import.meta.dirname, '..', 'recorded', 'manifests.json')
 
 /** The answers by `Kind/name mutation`. `every`: only each nth mutation is sent. */
-export async function survey(endpoint: Endpoint, every = 1): Promise<Map<string, Answer>> {
+async function survey(endpoint: Endpoint, every = 1): Promise<Map<string, Answer>> {
   const transport = new Transport(endpoint)
   const answers = new Map<string, Answer>()
   try {
@@ -47,7 +47,7 @@ async function collectionOf(transport: Transport, apiVersion: string, kind: stri
 }
 
 /** Such as `201`, or `422 spec.replicas`. */
-export function outcomeOf({ status, text }: Answer): string {
+function outcomeOf({ status, text }: Answer): string {
   const causes: { field: string }[] = status === 422 ? JSON.parse(text).details.causes : []
   return [status, ...new Set(causes.map(({ field }) => field).sort())].join(' ')
 }

@@ -32,7 +32,7 @@ export const RECORDED_KIND: ServerKind = {
 
 const TOKEN = 'parity-admin'
 
-export async function startEmbedded(): Promise<Server> {
+async function startEmbedded(): Promise<Server> {
   const pki = await createPki({ hosts: ['127.0.0.1'] })
   const controlPlane = await startControlPlane({
     storage: { type: 'memory' },
@@ -64,7 +64,7 @@ async function createDefinition(kubeconfigPath: string): Promise<void> {
 }
 
 /** The pair, and of the real controller manager what deletes: our server does that by itself. */
-export async function startReal(options: RealPairOptions = {}): Promise<Server> {
+async function startReal(options: RealPairOptions = {}): Promise<Server> {
   const pair = await startRealPair(options)
   await createDefinition(pair.kubeconfigPath)
   const manager = start(join(pair.assets, 'kube-controller-manager'), [

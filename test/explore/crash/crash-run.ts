@@ -15,7 +15,7 @@ export interface Told {
 const PATIENCE_MS = 60_000
 
 /** @throws Error when the end is not `end` (when that is given), or an invariant was violated on the way. */
-export async function tellOnce(
+async function tellOnce(
   host: WorldHost,
   scenario: CrashScenario,
   { fault, end }: { readonly fault?: Fault; readonly end?: string } = {},

@@ -56,7 +56,7 @@ const grown = (array: Uint32Array): Uint32Array<ArrayBuffer> => {
 }
 
 /** Two independent 32-bit halves, mixed over every character. */
-export function hash64(text: string): [number, number] {
+function hash64(text: string): [number, number] {
   let low = 0xdeadbeef
   let high = 0x41c6ce57
   for (let position = 0; position < text.length; position += 1) {

@@ -17,7 +17,7 @@ export function seenBy(world: World): Seen {
   return lag === undefined ? now : { ...now, [lag.kind]: lag.seen[lag.kind] }
 }
 
-export function beginOperation(world: World, name: string, seen = seenBy(world)): NodesPass | undefined {
+function beginOperation(world: World, name: string, seen = seenBy(world)): NodesPass | undefined {
   const observed = observeOperation(world, name, seen)
   if (observed === undefined) return undefined
   const { actions, status } = planNodeOperation(withPods(world, observed), world.now)
@@ -32,7 +32,7 @@ export function beginOperation(world: World, name: string, seen = seenBy(world))
   }
 }
 
-export function beginScan(world: World, seen = seenBy(world)): NodesPass {
+function beginScan(world: World, seen = seenBy(world)): NodesPass {
   const { actions } = planManagedCluster(observeCluster(world, seen), world.now)
   return { operation: undefined, uid: '', actions, next: 0, ...fresh(world) }
 }

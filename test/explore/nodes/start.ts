@@ -9,7 +9,7 @@ import { T0 } from '../../support/objects/builders.ts'
 import type { NodeBudget, NodesConfig } from './config.ts'
 import type { World } from './world.ts'
 
-export const NO_BUDGET: NodeBudget = {
+const NO_BUDGET: NodeBudget = {
   crashes: 0,
   lostAnswers: 0,
   pauses: 0,

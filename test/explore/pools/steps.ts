@@ -58,7 +58,7 @@ function* clustersMove(world: World): Generator<Step<World>> {
   }
 }
 
-export const nameOf = ({ instances }: World, uid: string): string =>
+const nameOf = ({ instances }: World, uid: string): string =>
   instances.find(({ metadata }) => metadata.uid === uid)?.metadata.name ?? uid
 
 /** The operator pauses before any write, dies after it, or loses its response. */
@@ -76,7 +76,7 @@ async function interruptions({ budget, memory, config }: World, pass: Pass): Pro
   return found
 }
 
-export const spend = (world: World, what: keyof World['budget']): World => ({
+const spend = (world: World, what: keyof World['budget']): World => ({
   ...world,
   budget: { ...world.budget, [what]: world.budget[what] - 1 },
 })

@@ -20,7 +20,7 @@ export const on = (verbs: string, resources: string, group = '', resourceNames: 
 const urls = (verbs: string, ...nonResourceURLs: string[]): Rule => ({ verbs: verbs.split(','), nonResourceURLs })
 
 export const user = (name: string) => ({ kind: 'User', name, apiGroup: GROUP })
-export const group = (name: string) => ({ kind: 'Group', name, apiGroup: GROUP })
+const group = (name: string) => ({ kind: 'Group', name, apiGroup: GROUP })
 export const account = (name: string, namespace?: string) => ({
   kind: 'ServiceAccount',
   name,

@@ -129,7 +129,7 @@ function deleteCluster<W extends NodesWorld>(world: W, resourceVersion: string):
   return writeCluster(going, status ?? {})
 }
 
-export function writeCluster<W extends NodesWorld>(world: W, status: ManagedClusterStatus): W {
+function writeCluster<W extends NodesWorld>(world: W, status: ManagedClusterStatus): W {
   const serial = world.serial + 1
   const metadata = { ...world.cluster.metadata, resourceVersion: String(serial) }
   return { ...world, serial, cluster: { ...world.cluster, metadata, status } }

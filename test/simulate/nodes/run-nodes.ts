@@ -16,7 +16,7 @@ import type { NodesWorld } from './world.ts'
 /** How long what happens by itself takes. Milliseconds. */
 export type NodeTimes = Readonly<Record<ProgressKind, number>>
 
-export const DEFAULT_TIMES: NodeTimes = {
+const DEFAULT_TIMES: NodeTimes = {
   stopped: 20_000,
   booted: 40_000,
   noRoom: 5_000,

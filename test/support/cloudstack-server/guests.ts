@@ -24,8 +24,6 @@ export function sshKey() {
   return { pem, blob: parsed.getPublicSSH(), line: `${parsed.type} ${parsed.getPublicSSH().toString('base64')}` }
 }
 
-export type Guests = Awaited<ReturnType<typeof createGuests>>
-
 export async function createGuests(cleanup: AsyncDisposableStack) {
   const dir = cleanup.adopt(mkdtempSync(join(tmpdir(), 'kobe-guests-')), (it) => rmSync(it, { recursive: true }))
   const { ca, client, server } = await createTestCertificates(undefined, ETCD_ADDRESSES)

@@ -53,7 +53,7 @@ export interface OperatorOptions {
   readonly execArgv?: readonly string[]
 }
 
-export const TOKEN = 'a'.repeat(32)
+const TOKEN = 'a'.repeat(32)
 
 export async function createFakeKobe(options: { readonly execArgv?: readonly string[] } = {}): Promise<FakeKobe> {
   committedCheck()

@@ -49,7 +49,7 @@ function definition(plural: string, spec: Schema): Record<string, unknown> {
   }
 }
 
-export async function askDefinitions(call: Call): Promise<Outcomes> {
+async function askDefinitions(call: Call): Promise<Outcomes> {
   const outcomes: Record<string, Outcome> = {}
   for (const [index, { name, schema }] of DEFINITION_CASES.entries()) {
     outcomes[`definition: ${name}`] = outcomeOf(
@@ -60,7 +60,7 @@ export async function askDefinitions(call: Call): Promise<Outcomes> {
 }
 
 /** One field per topic, one rule per expression: those that do not hold are named in the causes. */
-export async function askExpressions(call: Call): Promise<Outcomes> {
+async function askExpressions(call: Call): Promise<Outcomes> {
   const outcomes: Record<string, Outcome> = {}
   for (const [topic, all] of Object.entries(EXPRESSIONS)) {
     const compiling: string[] = []
@@ -86,7 +86,7 @@ function withRules(texts: readonly string[]): Schema {
 
 const PER_DEFINITION = 16
 
-export async function askRules(call: Call): Promise<Outcomes> {
+async function askRules(call: Call): Promise<Outcomes> {
   const outcomes: Record<string, Outcome> = {}
   for (let start = 0; start < RULE_CASES.length; start += PER_DEFINITION) {
     const plural = `r${start}s`
