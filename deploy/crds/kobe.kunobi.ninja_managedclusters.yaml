@@ -1551,7 +1551,7 @@ spec:
                                 description: "Replace: it is a replacement that failed or is not needed, so it does not count as progress."
                                 type: boolean
                               stopped:
-                                description: "Restarts only: its machine was seen stopped, so it is not stopped a second time."
+                                description: Its machine was seen stopped, so it is not stopped a second time.
                                 type: boolean
                               upgrade:
                                 type: string

@@ -33,7 +33,7 @@ const BatchNodeSchema = object('One node of the batch.', {
   surplus: optional(
     flag('Replace: it is a replacement that failed or is not needed, so it does not count as progress.'),
   ),
-  stopped: optional(flag('Restarts only: its machine was seen stopped, so it is not stopped a second time.')),
+  stopped: optional(flag('Its machine was seen stopped, so it is not stopped a second time.')),
   upgrade: optional(
     choice(['Cluster', 'Node'] as const, 'Upgrades only: the step that may have been requested from the provider.'),
   ),

@@ -11,8 +11,8 @@ import type { NodeStep } from '../../../api/v1alpha1/node-operation.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
 import { sameStatus } from '../../status-equality.ts'
 import type { Problem } from '../limits/problem.ts'
-import type { MachineFacts, MachineFailure, MachineRequestKind } from '../provider-facts.ts'
-import { changesOf, hasSettings } from '../settings/out-of-date.ts'
+import type { MachineFacts, MachineFailure, MachineRequestKind, Settings } from '../provider-facts.ts'
+import { changesOf, hasSettings, outOfDate } from '../settings/out-of-date.ts'
 import { lastFailure, type MachineAction, type ProviderAction } from './action.ts'
 import { batchDeadline, nodeTimeoutMs, type RunFacts, wantedOf } from './run-facts.ts'
 import { failStep, type MemberWithMachine, type NextStep, truncate } from './step-view.ts'
@@ -84,9 +84,20 @@ export function bringUp(facts: RunFacts, entry: BatchNode, on: MemberWithMachine
   const { failure } = machine
   if (failure !== undefined && shouldFallBack(facts, failure)) return fallBack(entry, machine, failure)
   const settings = changesOf(machine, wantedOf(facts, member))
-  if (Object.keys(settings).length > 0)
-    return request('Changing', machine, { kind: 'ApplySettings', ...targetOf(on), settings })
+  if (Object.keys(settings).length > 0) {
+    if (!isRespelled(entry, machine, settings))
+      return request('Changing', machine, { kind: 'ApplySettings', ...targetOf(on), settings })
+    // It will still differ when it runs, which must not look as if it had never been stopped.
+    if (!entry.stopped) return { step: 'Starting', change: { stopped: true } }
+  }
   return request('Starting', machine, { kind: 'StartMachine', ...targetOf(on) })
+}
+
+/** The provider took the change but reports a third offering. Asking again would only keep the machine powered off. */
+function isRespelled({ before }: BatchNode, machine: MachineFacts, wanted: Settings): boolean {
+  const { offering } = machine.settings
+  if (offering === undefined || before?.offering === undefined || offering === before.offering) return false
+  return outOfDate(machine, { ...wanted, offering }).length === 0
 }
 
 const MIN_ATTEMPTS = 3

@@ -90,7 +90,8 @@ export const neverWentDown = (facts: RunFacts, entry: BatchNode, member: Member)
   !hasRestarted(entry, member) &&
   entry.restoring !== true &&
   entry.upgrade === undefined &&
-  (isRestart(facts) || facts.holder.type !== 'Rollout' ? entry.stopped !== true : differs(facts, member))
+  entry.stopped !== true &&
+  (isRestart(facts) || facts.holder.type !== 'Rollout' || differs(facts, member))
 
 function beforeNewBoot(facts: RunFacts, entry: BatchNode, on: MemberWithMachine): NextStep {
   const { member } = on

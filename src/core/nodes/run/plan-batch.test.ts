@@ -101,6 +101,15 @@ describe('C18, C20, C21, C22: the steps of a node, in order', () => {
     expect(next({ node: { ...ours, bootId: 'boot-2' } })).toEqual(['remember [w1 SettingsNotTaken]'])
   })
 
+  it('a machine whose new offering is reported in another spelling is started, and not stopped again', () => {
+    const entry = { name: 'w1', bootId: 'boot-1', before: { offering: 'v1' } }
+    const settings = { ...back.settings, offering: 'V2' }
+    const off = { node: { ...ours, ready: false }, machine: { state: 'Stopped' as const, settings } }
+    expect(next(off, entry)).toEqual(['remember [w1]'])
+    expect(next(off, { ...entry, stopped: true })).toEqual(['StartMachine w1'])
+    expect(next({ node: ours, machine: { settings }, drain: drained }, { ...entry, stopped: true })).toEqual([])
+  })
+
   it('C22: a control node has to have a healthy etcd as well', () => {
     const c1 = aMember('c1', { node: { ...ours, bootId: 'boot-2' }, machine: back })
     const others = rest.filter(({ name }) => name !== 'c1')
