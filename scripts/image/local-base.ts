@@ -17,7 +17,10 @@ export function packLocalBase(work: string): string {
   const copy = (from: string, to = from) => cpSync(realpathSync(from), join(files, to), { recursive: true })
   unpackBusybox(join(containers, 'bin', 'busybox'), files)
   copy(process.execPath, '/usr/local/bin/node')
-  for (const library of output('ldd', process.execPath).match(/\/\S+/g) ?? []) copy(library)
+  const libraries = output('ldd', process.execPath).match(/\/\S+/g) ?? []
+  // The native part of rolldown, which the build runs, also needs librt.
+  const librt = libraries.map((library) => join(dirname(library), 'librt.so.1')).filter((path) => existsSync(path))
+  for (const library of new Set([...libraries, ...librt])) copy(library)
   copy(dirname(dirname(realpathSync(output('which', 'npm')))), '/usr/local/lib/node_modules/npm')
   symlinkSync('../lib/node_modules/npm/bin/npm-cli.js', join(files, 'usr/local/bin/npm'))
   symlinkSync('../bin', join(files, 'usr/bin'))
