@@ -1,6 +1,14 @@
 /** Dependencies shared by all controllers, built once by the composition root. */
 
-import type { Secret } from '../api/builtin/core.ts'
+import { type ControllerRuntime } from '../kube/controller/create-controller.ts'
+import { type Sessions } from './cluster/sessions.ts'
+import { type ProviderLinks } from './cluster/provider/provider-link.ts'
+import { type NodeMeter } from './cluster/meter.ts'
+import { type HealthMonitor } from './cluster/health/monitor.ts'
+import { type Provider } from '../providers/provider.ts'
+import { type NodeOperation } from '../api/v1alpha1/node-operation.ts'
+import { type ManagedCluster } from '../api/v1alpha1/managed-cluster.ts'
+import type { ConfigMap, Secret } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { BootstrapConfig } from '../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
@@ -11,10 +19,7 @@ import type { LastProbe } from '../core/lease/last-probe.ts'
 import type { Informer } from '../kube/cache/informer.ts'
 import type { OwnWrites } from '../kube/cache/own-writes.ts'
 import type { KubeClient } from '../kube/client/client.ts'
-import type { Clock } from '../kube/clock.ts'
-import type { ControllerMetrics } from '../kube/controller/controller.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'
-import type { Log } from '../kube/log.ts'
 import type { CrdGuard } from './crd-guard.ts'
 import type { DiagnosticsStore } from './lease/diagnostics/store.ts'
 import type { LeaseActivity } from './lease/lease-activity.ts'
@@ -30,17 +35,24 @@ export const BY_POOL = 'pool'
 export const BY_INSTANCE = 'instance'
 /** Index of instances by the UID of the lease that they name. */
 export const BY_LEASE = 'lease'
+/** Index of operations by the name of their cluster. */
+export const BY_CLUSTER = 'cluster'
 
+/** Shared by the controllers and the HTTP API, so each sees the others' writes at once. */
 export interface ControllerCaches {
-  /** Indexed: none. */
   readonly pools: Informer<ClusterPool>
-  /** Indexed: `BY_POOL`, `BY_NAME`. */
+  /** Indexed: `BY_POOL`, `BY_NAME`, `BY_LEASE`. */
   readonly instances: Informer<ClusterInstance>
   /** Indexed: `BY_POOL`, `BY_INSTANCE`. */
   readonly leases: Informer<ClusterLease>
   readonly bootstraps: Informer<BootstrapConfig>
   readonly policies: Informer<AccessPolicy>
   readonly secrets: Informer<Secret>
+  readonly clusters: Informer<ManagedCluster>
+  /** Indexed: `BY_CLUSTER`. */
+  readonly operations: Informer<NodeOperation>
+  /** Rotate and freeze triggers. */
+  readonly triggers: Informer<ConfigMap>
 }
 
 /** What this process wrote and the caches may not show yet; shared, so that controllers see each other's writes at once. */
@@ -58,29 +70,42 @@ export interface OperatorFacts {
   readonly syncImage?: string
 }
 
-export interface ControllerDeps {
+export interface ControllerDeps extends Required<ControllerRuntime> {
   readonly client: KubeClient
   readonly caches: ControllerCaches
   readonly own: OwnObjects
   /** The latest probes from any controller, by instance UID. */
   readonly probes: Map<string, LastProbe>
   readonly signs: LeaseActivity
-  /** What makes clusters, by type. */
+  /** The backends that create clusters, by type. */
   readonly backends: ReadonlyMap<string, Backend>
-  /** Tells what a backend would make, by type: every backend of `backends`, and more that this operator cannot run. */
+  /** Describes what a backend would create, by type. Includes backends that this operator cannot run. */
   readonly renderers: ReadonlyMap<string, BackendRenderer>
+  /** Guards pools, instances and leases. */
   readonly crdGuard: CrdGuard
+  /** Guards managed clusters and node operations, which pause independently of pools. */
+  readonly nodeCrdGuard: CrdGuard
   /** Why the API server last refused to create a member, by pool key. */
   readonly createRefusals: Map<string, string>
   readonly specInputs: SpecInputs
-  /** Where diagnostics of leases go. Absent: none are made. */
+  /** Stores the diagnostics of leases. Without it, none are collected. */
   readonly diagnostics?: DiagnosticsStore
-  readonly clock: Clock
-  readonly log: Log
   readonly recorder: EventRecorder
   readonly metrics: OperatorMetrics
-  readonly controllerMetrics: (name: string) => ControllerMetrics
   readonly operator: OperatorFacts
-  /** Fresh UUIDs and secrets; tests give their own. */
+  /** Generates UUIDs and secrets. */
   readonly random: { uuid(): string; hex(bytes: number): string }
+  /** Connections to the managed clusters. */
+  readonly sessions: Sessions
+  /** The providers that run machines, by type. */
+  readonly providers: ReadonlyMap<string, Provider>
+  /** Every call to a provider goes through these. */
+  readonly providerLinks: ProviderLinks
+  /** Runs the health checks of the managed clusters. */
+  readonly health: HealthMonitor
+  readonly meter: NodeMeter
+  /** The Node that this process runs on; it is rolled last. */
+  readonly ownNode?: string
+  /** Returns the HTTP proxy for notifications to this URL, if any. */
+  readonly proxyFor: (url: URL) => URL | undefined
 }

@@ -1,9 +1,9 @@
 /** Dependencies of the HTTP layer. It writes through `client`, reads `caches`, and never calls a controller. */
 
+import { type Informer } from '../kube/cache/informer.ts'
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
 import type { Secret } from '../api/builtin/core.ts'
-import type { KubeObject } from '../api/resource.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
@@ -20,29 +20,14 @@ import type { StatusPrunedError } from '../kube/pruned-status.ts'
 import type { GuestKubeconfig } from './connect/guest.ts'
 import type { ClientEndpoint } from './serving-tls.ts'
 
-export interface CacheEvent<T> {
-  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED'
-  readonly object: Readonly<T>
-}
-
-/** The part of an informer that HTTP uses. Objects are shared with other readers: never change them. */
-export interface ObjectCache<T extends KubeObject> {
-  get(namespace: string, name: string): Readonly<T> | undefined
-  list(): readonly Readonly<T>[]
-  /** The cache includes every change up to this resourceVersion. Empty before the first list; absent if unknown. */
-  lastResourceVersion?(): string
-  /** Calls the listener for each cached object, then after each change. Returns the unsubscribe function. */
-  on(listener: (event: CacheEvent<T>) => void): () => void
-}
-
 export interface Caches {
-  readonly pools: ObjectCache<ClusterPool>
-  readonly instances: ObjectCache<ClusterInstance>
-  readonly leases: ObjectCache<ClusterLease>
-  readonly policies: ObjectCache<AccessPolicy>
-  readonly secrets: ObjectCache<Secret>
-  readonly clusters: ObjectCache<ManagedCluster>
-  readonly operations: ObjectCache<NodeOperation>
+  readonly pools: Informer<ClusterPool>
+  readonly instances: Informer<ClusterInstance>
+  readonly leases: Informer<ClusterLease>
+  readonly policies: Informer<AccessPolicy>
+  readonly secrets: Informer<Secret>
+  readonly clusters: Informer<ManagedCluster>
+  readonly operations: Informer<NodeOperation>
 }
 
 /** Source of random names, tokens and IDs; tests inject their own. */

@@ -1,23 +1,26 @@
 /** The OpenAPI document without a running server: for the generated file, its test, and clients that are generated from it. */
+import { CLUSTER_POOLS, CLUSTER_INSTANCES, CLUSTER_LEASES, ACCESS_POLICIES, MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
+import { SECRETS } from '../api/builtin/core.ts'
+import { createInformer } from '../kube/cache/informer.ts'
 import { Registry } from 'prom-client'
-import type { KubeObject } from '../api/resource.ts'
+import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'
 import { createApp } from './app.ts'
-import type { ObjectCache } from './deps.ts'
 
 export async function describeApi(version: string): Promise<object> {
+  const empty = <T extends KubeObject>(type: ResourceType<T>) => createInformer(unusedClient(), type)
   const app = createApp({
     client: unusedClient(),
     caches: {
-      pools: empty(),
-      instances: empty(),
-      leases: empty(),
-      policies: empty(),
-      secrets: empty(),
-      clusters: empty(),
-      operations: empty(),
+      pools: empty(CLUSTER_POOLS),
+      instances: empty(CLUSTER_INSTANCES),
+      leases: empty(CLUSTER_LEASES),
+      policies: empty(ACCESS_POLICIES),
+      secrets: empty(SECRETS),
+      clusters: empty(MANAGED_CLUSTERS),
+      operations: empty(NODE_OPERATIONS),
     },
     clock: systemClock,
     log: silentLog,
@@ -36,10 +39,6 @@ export async function describeApi(version: string): Promise<object> {
   const document = app.swagger()
   await app.close()
   return document
-}
-
-function empty<T extends KubeObject>(): ObjectCache<T> {
-  return { get: () => undefined, list: () => [], on: () => () => undefined }
 }
 
 /** Generating the document needs no API server. */

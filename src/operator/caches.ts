@@ -1,5 +1,6 @@
 /** The informers of the operator: one per kind, shared by controllers and HTTP. */
-import { SECRETS } from '../api/builtin/core.ts'
+import { Label } from '../api/v1alpha1/labels.ts'
+import { CONFIG_MAPS, SECRETS } from '../api/builtin/core.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
@@ -9,12 +10,14 @@ import {
   CLUSTER_INSTANCES,
   CLUSTER_LEASES,
   CLUSTER_POOLS,
+  MANAGED_CLUSTERS,
+  NODE_OPERATIONS,
 } from '../api/v1alpha1/resources.ts'
-import { BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
+import { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
 import { createOwnTokens } from '../controllers/lease/own-tokens.ts'
 import { leaseUidOf } from '../core/instance/holder.ts'
 import { createInformer, type Informer } from '../kube/cache/informer.ts'
-import { createOwnWrites, type OwnWrites } from '../kube/cache/own-writes.ts'
+import type { OwnWrites } from '../kube/cache/own-writes.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
@@ -56,12 +59,22 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
     bootstraps: createInformer(client, BOOTSTRAP_CONFIGS, common),
     policies: createInformer(client, ACCESS_POLICIES, common),
     secrets: createInformer(client, SECRETS, common),
+    clusters: createInformer(client, MANAGED_CLUSTERS, common),
+    operations: createInformer(client, NODE_OPERATIONS, {
+      ...common,
+      indexes: { [BY_CLUSTER]: ({ spec }) => [spec.clusterRef.name] },
+    }),
+    triggers: createInformer(client, CONFIG_MAPS, { ...common, labelSelector: Label.trigger }),
   }
 }
 
-/** Resolves when every cache has synced, or on abort. */
+/** An older Role may not list triggers, which must not keep the operator from serving pools. */
+export const requiredCaches = ({ triggers: _, ...required }: ControllerCaches): Record<string, Informer<KubeObject>> => required
+
+/** Starts all caches. Resolves when the required ones have synced, or on abort. */
 export async function startCaches(caches: ControllerCaches, signal: AbortSignal): Promise<void> {
-  await Promise.all(Object.values(caches).map((informer: Informer<KubeObject>) => informer.start(signal)))
+  const required = Promise.all(Object.values(requiredCaches(caches)).map((informer) => informer.start(signal)))
+  await Promise.race([required, caches.triggers.start(signal).then(() => required)])
 }
 
 /** Names the caches that have not synced; undefined if all have. */
@@ -79,14 +92,6 @@ export function createOwnObjects(caches: ControllerCaches): OwnObjects {
     leases: viewOf(caches.leases),
     tokens: createOwnTokens(caches.secrets, caches.leases),
   }
-}
-
-export function ownWritesOf<T extends KubeObject>(informer: Informer<T>): OwnWrites<T> {
-  const own = createOwnWrites<T>()
-  informer.on(({ type, object }) => {
-    if (type === 'DELETED') own.forget(object.metadata)
-  })
-  return own
 }
 
 function viewOf<T extends KubeObject>(informer: Informer<T>): OwnWrites<T> {

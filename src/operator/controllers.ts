@@ -1,6 +1,22 @@
 /** The controllers of the operator: what they share, and the flat list of them. */
 
-import type { Registry } from 'prom-client'
+import { connectCluster } from './connect-cluster.ts'
+import { createProviders } from './catalog.ts'
+import { type Provider } from '../providers/provider.ts'
+import { environmentProxy } from '../net/request.ts'
+import { objectKey } from '../kube/object-key.ts'
+import { type FallbackOptions } from '../kube/client/fallback-client.ts'
+import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
+import { createRotationController } from '../controllers/rotation/controller.ts'
+import { createNotificationController } from '../controllers/notifications/controller.ts'
+import { createOperationController } from '../controllers/node-operation/controller.ts'
+import { createSessions } from '../controllers/cluster/sessions.ts'
+import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
+import { createNodeMeter } from '../controllers/cluster/meter.ts'
+import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
+import { createClusterController } from '../controllers/cluster/controller.ts'
+import { randomBytes, randomUUID } from 'node:crypto'
+import { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
@@ -21,60 +37,117 @@ import type { Log } from '../kube/log.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createOwnObjects } from './caches.ts'
 
-interface ControllerDepsOptions {
+export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics' | 'ownNode'> {
   readonly client: KubeClient
+  readonly caches: ControllerCaches
   /** The reporting instance in Events. */
   readonly identity: string
   readonly backends: readonly Backend[]
   /** For backends that this operator cannot run. Default: none. */
   readonly renderers?: readonly BackendRenderer[]
-  readonly caches: ControllerCaches
-  readonly registry: Registry
-  readonly random: ControllerDeps['random']
+  /** Default: every implemented provider. */
+  readonly providers?: readonly Provider[]
+  /** How the API servers of managed clusters are probed; see `FallbackOptions` for the defaults. */
+  readonly probing?: Omit<FallbackOptions, 'clock'>
+  /** Default: a private one. */
+  readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
-  readonly diagnostics?: ControllerDeps['diagnostics']
   readonly clock: Clock
   readonly log: Log
 }
 
 export function createControllerDeps(options: ControllerDepsOptions): ControllerDeps {
-  const { client, caches, clock, log, random, registry, identity, syncImage } = options
-  const recorder = createEventRecorder({ client, component: OPERATOR_NAME, instance: identity, clock, log })
+  const { client, caches, clock, log, identity, backends, renderers = [], registry = new Registry() } = options
+  const { providers = createProviders({ client, clock, log }) } = options
+  const recorderOf = (target: KubeClient) =>
+    createEventRecorder({ client: target, component: OPERATOR_NAME, instance: identity, clock, log })
+  const recorder = recorderOf(client)
   const metrics = createOperatorMetrics(registry)
-  return omitUndefined({
+  const meter = createNodeMeter({ registry, clock, log })
+  const sessions = createSessions({
+    connect: (cluster) => connectCluster(client, cluster, { ...options.probing, clock }, log),
+    recorderOf,
+    clock,
+    log,
+  })
+  const deps: ControllerDeps = omitUndefined({
     client,
     caches,
     clock,
     log,
-    random,
+    recorder,
+    metrics,
+    meter,
+    sessions,
+    controllerMetrics: (name) => engineMetrics(metrics, name),
+    random: { uuid: () => randomUUID(), hex: (bytes) => randomBytes(bytes).toString('hex') },
+    jitter: Math.random,
     own: createOwnObjects(caches),
     probes: new Map(),
     signs: followLeaseActivity(caches.leases, clock),
-    backends: new Map(options.backends.map((backend) => [backend.type, backend])),
+    backends: byType(backends),
     // A runnable backend overrides the renderer of the same type.
-    renderers: new Map(
-      [...(options.renderers ?? []), ...options.backends].map((renderer) => [renderer.type, renderer]),
-    ),
+    renderers: byType([...renderers, ...backends]),
+    providers: byType(providers),
+    providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.tell }),
+    health: createHealthMonitor({ client, clock, log, tell: sessions.tell, checked: (result) => meter.checked(result) }),
     specInputs: createSpecInputs(),
-    recorder,
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
+    nodeCrdGuard: createCrdGuard({ client, clock, log, recorder }),
     createRefusals: new Map(),
-    metrics,
-    controllerMetrics: (name) => engineMetrics(metrics, name),
     diagnostics: options.diagnostics,
-    operator: omitUndefined({ version: KOBE_VERSION, syncImage }),
+    operator: omitUndefined({ version: KOBE_VERSION, syncImage: options.syncImage }),
+    proxyFor: environmentProxy,
+    ownNode: options.ownNode,
+  })
+  forgetDeleted(deps)
+  return deps
+}
+
+const byType = <T extends { readonly type: string }>(items: readonly T[]): Map<string, T> =>
+  new Map(items.map((item) => [item.type, item]))
+
+/** Runs on followers too, because their HTTP API labels metrics by pool and connects to managed clusters. */
+function forgetDeleted({ caches, metrics, sessions, providerLinks, log }: ControllerDeps): void {
+  caches.pools.on(({ type, object }) => {
+    if (type !== 'DELETED') return
+    const pool = object.metadata.name
+    metrics
+      .forgetPool(pool)
+      .catch((err: unknown) => log.error({ pool, err }, 'cannot remove the metrics of a deleted pool'))
+  })
+  caches.clusters.on(({ type, object }) => {
+    if (type !== 'DELETED') return
+    const key = objectKey(object)
+    providerLinks.forget(key)
+    sessions
+      .forget(key)
+      .catch((err: unknown) => log.error({ cluster: key, err }, 'cannot disconnect from a deleted cluster'))
   })
 }
 
-/** The whole operator in one list. */
 const CONTROLLERS: readonly ((deps: ControllerDeps) => Controller)[] = [
   createPoolController,
   createInstanceController,
   createLeaseController,
+  createClusterController,
+  createRotationController,
+  createIgnoredTriggerController,
+  createOperationController,
+  createNotificationController,
 ]
 
-/** Runs all controllers until the signal aborts, then waits for reconciles in progress. */
+/** Runs all controllers until the signal aborts, then waits for reconciles in progress and disconnects from managed clusters. */
 export async function runControllers(deps: ControllerDeps, signal: AbortSignal): Promise<void> {
+  // A link dates the takeover, and one that served HTTP requests before it would cut short the wait for the last leader's calls.
+  deps.providerLinks.close()
+  deps.health.start()
+  const stopMeter = deps.meter.follow(deps.caches)
+  signal.addEventListener('abort', deps.providerLinks.close, { once: true })
   await Promise.all(CONTROLLERS.map((create) => create(deps).run(signal)))
+  stopMeter()
+  deps.providerLinks.close()
+  await deps.health.stop()
+  await deps.sessions.close()
 }

@@ -3,17 +3,14 @@
  * and runs the controllers.
  */
 
-import { randomBytes, randomUUID } from 'node:crypto'
 import { once } from 'node:events'
 import { Registry } from 'prom-client'
 import { KUBECONFIG_KEY, kubeconfigSecretName, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
 import { sweepAdmissionRecords } from '../controllers/admission-records.ts'
-import type { NodeDeps } from '../controllers/cluster/deps.ts'
 import { createClusterInsight } from '../controllers/cluster/insight.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
-import { engineMetrics } from '../controllers/engine-metrics.ts'
 import { inspectLease } from '../controllers/lease/inspect-lease.ts'
 import { observePool } from '../controllers/pool/observe.ts'
 import { createApp } from '../http/app.ts'
@@ -27,13 +24,12 @@ import { installCustomResources } from '../kube/install-custom-resources.ts'
 import type { Log } from '../kube/log.ts'
 import { secretText } from '../kube/secret-data.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { createCaches, startCaches, unsyncedCaches } from './caches.ts'
+import { createCaches, requiredCaches, startCaches, unsyncedCaches } from './caches.ts'
 import { RENDERERS } from './catalog.ts'
 import { createControllerDeps, runControllers } from './controllers.ts'
 import type { DiagnosticsArchive } from './diagnostics/archive.ts'
 import { type DiagnosticsOptions, openDiagnostics } from './diagnostics/open-diagnostics.ts'
 import { readHostFeatures } from './host-features.ts'
-import { createNodeCaches, createNodeDeps, requiredCaches, runNodeControllers, startNodeCaches } from './nodes.ts'
 import { hasReplicaExited, watchPodDeletion } from './replica-identity.ts'
 import { tailoredCrds } from './tailored-crds.ts'
 import { type StartLimits, waitForCaches } from './wait-for-caches.ts'
@@ -86,39 +82,21 @@ export interface RunningOperator {
 /** A plan preview ignores pending expectations. */
 const SEES_ALL = { satisfied: () => true }
 
-const random = { uuid: () => randomUUID(), hex: (bytes: number) => randomBytes(bytes).toString('hex') }
-
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
   const { client, clock, log } = options
   const stopping = new AbortController()
   const registry = new Registry()
   const caches = createCaches(options)
-  const nodeCaches = createNodeCaches(options)
   const diagnostics = await openDiagnostics(options)
   const deps = createControllerDeps(
-    omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry, random }),
-  )
-  const nodes = createNodeDeps(
-    omitUndefined({
-      client,
-      caches: nodeCaches,
-      recorder: deps.recorder,
-      metrics: (controller) => engineMetrics(deps.metrics, controller),
-      registry,
-      identity: options.identity,
-      ownNode: options.ownNode,
-      clock,
-      log,
-    }),
+    omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry }),
   )
   const { migrate = (install) => install() } = options
-  if (options.installCrds) await migrate(() => installCrds(deps, nodes))
-  const http = await serve(options, { pools: deps, nodes }, { registry, diagnostics })
-  forgetDeletedPools(deps)
-  const synced = Promise.all([startCaches(caches, stopping.signal), startNodeCaches(nodeCaches, stopping.signal)])
-  const started = waitForCaches(synced, { ...caches, ...requiredCaches(nodeCaches) }, options)
+  if (options.installCrds) await migrate(() => installCrds(deps))
+  const http = await serve(options, deps, { registry, diagnostics })
+  const started = waitForCaches(startCaches(caches, stopping.signal), requiredCaches(caches), options)
   const role = { isLeader: false }
-  const leading = started.then(() => lead(options, { pools: deps, nodes }, role, stopping.signal))
+  const leading = started.then(() => lead(options, deps, role, stopping.signal))
   return await onceStarted(started, {
     httpsUrl: http.httpsUrl,
     httpUrl: http.httpUrl ?? '',
@@ -133,7 +111,7 @@ export async function startOperator(options: OperatorOptions): Promise<RunningOp
       diagnostics.close()
       await Promise.allSettled([http.close(), leading])
       // Even a replica that never led has opened sessions for its HTTP API.
-      await nodes.sessions.close()
+      await deps.sessions.close()
       await deps.recorder.flush()
       deps.recorder.close()
     },
@@ -150,26 +128,15 @@ async function onceStarted(started: Promise<void>, operator: RunningOperator): P
   }
 }
 
-async function installCrds({ client, clock, backends }: ControllerDeps, { providers }: NodeDeps): Promise<void> {
+async function installCrds({ client, clock, backends, providers }: ControllerDeps): Promise<void> {
   const available = { backend: [...backends.keys()], provider: [...providers.keys()] }
   await installCustomResources(client, tailoredCrds(available, await readHostFeatures(client)), clock)
-}
-
-/** Runs on followers too, because their HTTP metrics are labelled by pool. */
-function forgetDeletedPools({ caches, metrics, log }: ControllerDeps): void {
-  caches.pools.on(({ type, object }) => {
-    if (type !== 'DELETED') return
-    const { name } = object.metadata
-    metrics
-      .forgetPool(name)
-      .catch((error: unknown) => log.error({ pool: name, err: error }, 'cannot remove the metrics of a deleted pool'))
-  })
 }
 
 /** A replica that loses leadership (a pause, a slow API server) rejoins the election. */
 async function lead(
   options: OperatorOptions,
-  { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },
+  deps: ControllerDeps,
   role: { isLeader: boolean },
   stop: AbortSignal,
 ): Promise<void> {
@@ -193,7 +160,6 @@ async function lead(
           await options.onLeading?.()
           await Promise.all([
             runControllers(deps, leading),
-            runNodeControllers(nodes, leading),
             sweepAdmissionRecords(deps, namespace, leading),
           ])
           deps.metrics.clearPoolGauges()
@@ -223,12 +189,12 @@ function electionOf({ client, namespace, podName: name, log }: OperatorOptions, 
 
 async function serve(
   options: OperatorOptions,
-  { pools: deps, nodes }: { readonly pools: ControllerDeps; readonly nodes: NodeDeps },
+  deps: ControllerDeps,
   { registry, diagnostics }: { registry: Registry; diagnostics: DiagnosticsArchive },
 ): Promise<RunningHttp> {
   const { client, clock, log, namespace, listen } = options
   let { tls } = options
-  const { caches, backends } = deps
+  const { caches, backends, random } = deps
   let publicUrl = options.publicUrl?.replace(/\/+$/, '')
   const app = createApp(
     omitUndefined({
@@ -238,18 +204,18 @@ async function serve(
       namespace,
       registry,
       random,
-      caches: { ...caches, ...nodes.caches },
-      insight: createClusterInsight(nodes),
-      providerTypes: [...nodes.providers.keys()],
+      caches,
+      insight: createClusterInsight(deps),
+      providerTypes: [...deps.providers.keys()],
       version: KOBE_VERSION,
       endpoint: (host) => clientEndpoint(tls, tls.publicUrl ?? publicUrl ?? '', host),
       guestKubeconfig: async (instance) =>
         secretText(caches.secrets.get(namespace, kubeconfigSecretName(instance)), KUBECONFIG_KEY),
       supportsVerifiedDestroy: ({ spec }) =>
         backends.get(spec.backend.type)?.capabilities(spec.backend).supportsVerifiedDestroy ?? false,
-      crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await nodes.crdGuard.recheck()),
+      crdProblem: async () => (await deps.crdGuard.recheck()) ?? (await deps.nodeCrdGuard.recheck()),
       onStatusPruned: (error) => deps.crdGuard.report(error),
-      notReady: () => unsyncedCaches({ ...caches, ...requiredCaches(nodes.caches) }),
+      notReady: () => unsyncedCaches(requiredCaches(caches)),
       diagnostics,
       limits: options.limits,
       metricsAuth: options.metricsAuth,

@@ -4,6 +4,7 @@
  * Knows nothing but a client, so it also runs, as scheduler and kubelet alone, beside real controllers.
  */
 
+import { type Informer } from '../kube/cache/informer.ts'
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
 import type { KubeObject } from '../api/resource.ts'
@@ -18,7 +19,6 @@ import { createDaemonSetController } from './daemon-set/controller.ts'
 import { createDeploymentController } from './deployment/controller.ts'
 import { createDisruptionBudgetController } from './disruption-budget/controller.ts'
 import { createEndpointSliceController } from './endpoint-slice/controller.ts'
-import type { Cache } from './engine/cache.ts'
 import { createCaches } from './engine/caches.ts'
 import type { Random } from './engine/deps.ts'
 import type { WorldController } from './engine/planned-controller.ts'
@@ -108,8 +108,8 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const deps = worldDeps(options, recorders.of)
   const names = options.controllers ?? WORLD_CONTROLLERS
   const controllers = names.map((name) => ({ name, ...CONTROLLERS[name](deps) }))
-  const caches = new Set<Cache<KubeObject>>(controllers.flatMap(({ needs }) => needs))
-  await Promise.all([...caches].map(({ informer }) => informer.start(signal)))
+  const caches = new Set<Informer<KubeObject>>(controllers.flatMap(({ needs }) => needs))
+  await Promise.all([...caches].map((informer) => informer.start(signal)))
   const nodesUp = options.nodesFirst ? awaitNodes(deps, specs, signal) : undefined
   const running = Promise.all(
     controllers.map(async ({ name, controller }) => {
@@ -120,7 +120,7 @@ export async function startSimulatedWorld(options: SimulatedWorldOptions): Promi
   const stop = async (): Promise<void> => {
     stopping.abort()
     await running
-    await Promise.all([...caches].map(({ informer }) => informer.stopped()))
+    await Promise.all([...caches].map((informer) => informer.stopped()))
     await recorders.close()
   }
   try {

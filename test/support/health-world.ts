@@ -12,7 +12,6 @@ import {
 import type { ClusterSession } from '../../src/controllers/cluster/sessions.ts'
 import type { HealthFacts, Member } from '../../src/core/nodes/model.ts'
 import type { Informer } from '../../src/kube/cache/informer.ts'
-import { createOwnWrites } from '../../src/kube/cache/own-writes.ts'
 import { silentLog } from '../../src/kube/log.ts'
 import { FakeClock } from './fake-clock.ts'
 import { createMemoryKube, type MemoryKube } from './memory-kube.ts'
@@ -89,7 +88,6 @@ export function createHealthWorld(): HealthWorld {
       daemonSets: cache('daemonsets'),
       scheduling: async () => schedulingFacts(),
       workloads: () => workloads as ReturnType<ClusterSession['workloads']>,
-      ownNodes: createOwnWrites(),
       lastError: () => undefined,
       isCurrent: () => true,
     },

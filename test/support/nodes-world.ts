@@ -1,4 +1,6 @@
 /** A managed cluster of simulated nodes with its machines, workloads and operator, on one API server. Fast. */
+import { type ControllerDepsOptions, createControllerDeps, runControllers } from '../../src/operator/controllers.ts'
+import { createCaches, startCaches } from '../../src/operator/caches.ts'
 import { CONFIG_MAPS, NAMESPACES } from '../../src/api/builtin/core.ts'
 import { NODES, type Node } from '../../src/api/builtin/node.ts'
 import { PODS } from '../../src/api/builtin/pod.ts'
@@ -12,17 +14,8 @@ import { createClusterInsight } from '../../src/controllers/cluster/insight.ts'
 import type { ClusterInsight } from '../../src/core/nodes/preview/cluster-insight.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { type Clock, systemClock } from '../../src/kube/clock.ts'
-import { noMetrics } from '../../src/kube/controller/controller-metrics.ts'
-import { createEventRecorder } from '../../src/kube/events/event-recorder.ts'
 import { installCustomResources } from '../../src/kube/install-custom-resources.ts'
 import type { Log } from '../../src/kube/log.ts'
-import {
-  createNodeCaches,
-  createNodeDeps,
-  type NodeDepsOptions,
-  runNodeControllers,
-  startNodeCaches,
-} from '../../src/operator/nodes.ts'
 import { startSimulatedCloud } from '../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { startSimulatedWorld, type Timings } from '../../src/simulated-world/world.ts'
@@ -59,7 +52,7 @@ export interface NodesOperator {
 }
 
 /** The node it runs on, and where its metrics go. */
-export type OperatorFacts = Partial<Pick<NodeDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock'>>
+export type OperatorFacts = Partial<Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock'>>
 
 export interface NodesWorld extends AsyncDisposable {
   readonly client: KubeClient
@@ -179,13 +172,12 @@ export async function startNodesOperator(
   { leads = true } = {},
 ): Promise<NodesOperator & { lead(): void }> {
   const stopping = new AbortController()
-  const caches = createNodeCaches({ client, namespace: NAMESPACE, clock: systemClock, log })
-  const recorder = createEventRecorder({ client, component: 'kobe', instance: 'test', clock: systemClock, log })
-  const deps = createNodeDeps({ client, caches, recorder, metrics: () => noMetrics, clock: systemClock, log, ...facts })
-  await startNodeCaches(caches, stopping.signal)
+  const caches = createCaches({ client, namespace: NAMESPACE, clock: systemClock, log })
+  const deps = createControllerDeps({ client, caches, identity: 'test', backends: [], clock: systemClock, log, ...facts })
+  await startCaches(caches, stopping.signal)
   let done: Promise<void> | undefined
   const lead = (): void => {
-    done = runNodeControllers(deps, stopping.signal)
+    done = runControllers(deps, stopping.signal)
   }
   if (leads) lead()
   return {
@@ -194,8 +186,8 @@ export async function startNodesOperator(
     async stop() {
       stopping.abort()
       await (done ?? deps.sessions.close())
-      recorder.close()
-      await Promise.all([caches.clusters.stopped(), caches.operations.stopped()])
+      deps.recorder.close()
+      await Promise.all(Object.values(caches).map((cache) => cache.stopped()))
     },
   }
 }

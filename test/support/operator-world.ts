@@ -3,7 +3,6 @@
  * each world has a namespace of its own in it. The test is the user: it writes with a client of its own and waits for
  * states through informers of its own, so nothing it sees comes from the memory of the operator.
  */
-import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { NAMESPACES, SECRETS } from '../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
@@ -253,7 +252,6 @@ async function startLife(options: LifeOptions): Promise<OperatorLife> {
   const caches = createCaches({ client, namespace, clock: systemClock, log })
   const own = config.openBackend?.(client)
   const registry = new Registry()
-  const random = { uuid: () => randomUUID(), hex: (bytes: number) => randomBytes(bytes).toString('hex') }
   const deps = createControllerDeps({
     client,
     identity: 'test',
@@ -261,7 +259,6 @@ async function startLife(options: LifeOptions): Promise<OperatorLife> {
     backends: own === undefined ? backends : [...backends, own],
     caches,
     registry,
-    random,
     clock,
     log,
   })

@@ -1,21 +1,19 @@
 /** The scanner: counts a managed cluster, and moves it when no operation holds it. It touches nodes only to give them back before a deletion. */
+import { clusterKeys, operationsOf } from './operations-of.ts'
+import { writeStatus } from '../../kube/write-status.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
-import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { MANAGED_CLUSTERS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
-import { keyOf, splitKey } from '../../kube/object-key.ts'
+import { splitKey } from '../../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../../kube/pruned-status.ts'
 import { createNotePublisher } from '../note-publisher.ts'
-import { writeStatus } from '../write-status.ts'
-import { BY_CLUSTER } from './caches.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { reconcileFinalizer } from './finalizer.ts'
 import { forgetOrphans, trimHistory } from './history.ts'
 import { observeCluster } from './observe-cluster.ts'
@@ -34,30 +32,13 @@ const RECHECK_MS = 5_000
 /** How long health check results stay out of the status after an older CRD has dropped them. */
 const OLDER_CRD_MS = 60_000
 
-export function createClusterController(deps: NodeDeps): Controller {
+export function createClusterController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
   const pace = createStatusThrottle(deps.clock, SHOW_MS)
   let reportsHealthFrom = 0
-  const controller = createController({
-    name: 'managedcluster',
-    concurrency: 4,
-    clock: deps.clock,
-    log: deps.log,
-    metrics: deps.metrics('managedcluster'),
-    reconcile: deps.crdGuard.suspend(reconcile),
-  })
 
-  async function reconcile(key: string): Promise<ReconcileResult> {
-    const { namespace = '', name } = splitKey(key)
-    const cached = deps.caches.clusters.get(namespace, name)
-    if (cached === undefined) {
-      notes.forget(key)
-      pace.forget(key)
-      await forgetCluster(deps, key)
-      return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, namespace, name)) }
-    }
-    const cluster = deps.own.clusters.latest(cached)
-    const operations = operationsOf(deps, namespace, name)
+  async function reconcile(cluster: ManagedCluster, key: string): Promise<ReconcileResult> {
+    const operations = operationsOf(deps, cluster.metadata)
     const seen = await observeCluster(deps, cluster, { withoutScheduling: true })
     const healthReports = deps.clock.monotonic() < reportsHealthFrom ? [] : deps.health.reports(cluster)
     const observed = { ...seen.facts, cluster, operations, healthReports }
@@ -83,9 +64,8 @@ export function createClusterController(deps: NodeDeps): Controller {
     if (plan.actions.length === 0) return undefined
     const wait = pace.waitMs(key)
     if (wait > 0 && onlyCounts(cluster, plan.status)) return wait
-    const { client, own } = deps
     try {
-      await writeStatus({ client, type: MANAGED_CLUSTERS, record: own.clusters.record }, cluster, plan.status)
+      await writeStatus(deps.client, deps.caches.clusters, cluster, plan.status)
     } catch (error) {
       if (!dropsOnlyHealth(error)) throw error
       reportsHealthFrom = deps.clock.monotonic() + OLDER_CRD_MS
@@ -95,13 +75,21 @@ export function createClusterController(deps: NodeDeps): Controller {
     return undefined
   }
 
-  return withSources(controller, () => [
-    enqueueOnChange(deps.caches.clusters, controller),
-    enqueueOnChange(deps.caches.operations, controller, ({ metadata, spec }) => [
-      keyOf(metadata.namespace, spec.clusterRef.name),
-    ]),
-    deps.sessions.on((cluster) => controller.enqueueAfter(cluster, GATHER_MS)),
-  ])
+  return createController(deps, {
+    name: 'managedcluster',
+    subjects: deps.caches.clusters,
+    sources: (controller) => [
+      enqueueOnChange(deps.caches.operations, controller, clusterKeys),
+      deps.sessions.on((cluster) => controller.enqueueAfter(cluster, GATHER_MS)),
+    ],
+    guard: (guarded) => deps.nodeCrdGuard.suspend(guarded),
+    reconcile,
+    async forget(key) {
+      for (const memory of [notes, pace, deps.health, deps.providerLinks]) memory.forget(key)
+      await deps.sessions.forget(key)
+      return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, splitKey(key))) }
+    },
+  })
 }
 
 const hasJustFailed = (reports: readonly HealthCheckStatus[], now: number): boolean =>
@@ -115,15 +103,9 @@ const dropsOnlyHealth = (error: unknown): boolean =>
   error instanceof StatusPrunedError &&
   prunedFields(error.status, error.stored).every((field) => field === 'status.healthChecks')
 
-async function forgetCluster({ health, providerLinks, sessions }: NodeDeps, key: string): Promise<void> {
-  health.forget(key)
-  providerLinks.forget(key)
-  await sessions.forget(key)
-}
-
 /** A change of state is confirmed with the provider: a Node that just joined is not in its cached list yet. */
 async function planCluster(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   observed: ManagedClusterObserved,
   deletionWaits?: string,
 ): Promise<ManagedClusterPlan> {
@@ -142,11 +124,4 @@ async function planCluster(
 function onlyCounts({ status }: ManagedCluster, next: ManagedClusterStatus): boolean {
   const isHeld = status?.operation !== undefined && next.operation !== undefined
   return isHeld && status.state === next.state && status.lastError === next.lastError
-}
-
-function operationsOf({ caches, own }: NodeDeps, namespace: string, cluster: string): readonly NodeOperation[] {
-  return caches.operations
-    .byIndex(BY_CLUSTER, cluster)
-    .filter(({ metadata }) => metadata.namespace === namespace)
-    .map((operation) => own.operations.latest(operation))
 }

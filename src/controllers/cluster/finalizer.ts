@@ -19,22 +19,22 @@ import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalize
 import { isProviderError } from '../../providers/provider.ts'
 import { recordEvent } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox } from '../notifications/outbox-store.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import type { ObservedCluster } from './observe-cluster.ts'
 import { changeOf, patchNode } from './write-node.ts'
 
 /** The outbox is deleted with its cluster, so receivers get this long to hear how the last operation ended. */
 const NOTIFY_MS = 30_000
 
-export async function holdCluster({ client, own }: NodeDeps, cluster: ManagedCluster): Promise<ManagedCluster> {
+export async function holdCluster({ client, caches }: ControllerDeps, cluster: ManagedCluster): Promise<ManagedCluster> {
   const held = await addFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
-  if (held !== cluster) own.clusters.record(held)
+  if (held !== cluster) caches.clusters.record(held)
   return held
 }
 
 /** Returns `changed` after a write of the finalizer, or what a deletion waits for. */
 export async function reconcileFinalizer(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   observed: ManagedClusterObserved,
   seen: ObservedCluster,
 ): Promise<'changed' | Obstacle | undefined> {
@@ -47,11 +47,11 @@ export async function reconcileFinalizer(
   return 'changed'
 }
 
-const letGo = ({ client }: NodeDeps, cluster: ManagedCluster): Promise<void> =>
+const letGo = ({ client }: ControllerDeps, cluster: ManagedCluster): Promise<void> =>
   removeFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
 
 async function finalize(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   observed: ManagedClusterObserved,
   seen: ObservedCluster,
 ): Promise<'changed' | Obstacle> {
@@ -67,7 +67,7 @@ async function finalize(
 }
 
 async function cleanUp(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   observed: ManagedClusterObserved,
   { session, link, target }: ObservedCluster,
 ): Promise<Obstacle | undefined> {
@@ -87,7 +87,7 @@ async function cleanUp(
 }
 
 async function hasUnsentNotifications(
-  { client, clock }: NodeDeps,
+  { client, clock }: ControllerDeps,
   { metadata, spec, status }: ManagedCluster,
 ): Promise<boolean> {
   const last = status?.lastOperation
@@ -97,7 +97,7 @@ async function hasUnsentNotifications(
 }
 
 function reportLeftovers(
-  { recorder, log }: NodeDeps,
+  { recorder, log }: ControllerDeps,
   cluster: ManagedCluster,
   { link, target }: ObservedCluster,
 ): void {

@@ -1,4 +1,6 @@
 /** Operations that have ended are kept as the history of their cluster, the newest ones. */
+import { getIfPresent } from '../../kube/get-if-present.ts'
+import { operationsOf } from './operations-of.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -6,17 +8,13 @@ import { earliest } from '../../base/earliest.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import { BY_CLUSTER } from './caches.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 
 /** The cluster is gone: what has ended of its operations goes too, all but this one. */
-export async function forgetHistory(deps: Pick<NodeDeps, 'client' | 'caches'>, except: NodeOperation): Promise<void> {
+export async function forgetHistory(deps: Pick<ControllerDeps, 'client' | 'caches'>, except: NodeOperation): Promise<void> {
   const { metadata, spec } = except
-  const others = deps.caches.operations
-    .byIndex(BY_CLUSTER, spec.clusterRef.name)
-    .filter((one) => one.metadata.namespace === metadata.namespace && one.metadata.uid !== metadata.uid)
-  await remove(deps, endedOf(others))
+  const all = operationsOf(deps, { namespace: metadata.namespace, name: spec.clusterRef.name })
+  await remove(deps, endedOf(all.filter((one) => one.metadata.uid !== metadata.uid)))
 }
 
 /** The record of a Destroy outlives its cluster by this long. */
@@ -26,7 +24,7 @@ const FAILURE_KEPT_MS = 300_000
 
 /** Deletes the ended operations of a cluster that is not in the cache. Returns the time until the next one is due. */
 export async function forgetOrphans(
-  deps: Pick<NodeDeps, 'client' | 'clock'>,
+  deps: Pick<ControllerDeps, 'client' | 'clock'>,
   operations: readonly NodeOperation[],
 ): Promise<number | undefined> {
   const leftMs = (operation: NodeOperation): number => keptUntil(operation) - deps.clock.now()
@@ -44,14 +42,9 @@ function keptUntil({ metadata, spec, status }: NodeOperation): number {
 }
 
 /** Asks the API server, because the cache may not show a new cluster yet. */
-async function isClusterGone({ client }: Pick<NodeDeps, 'client'>, operation: NodeOperation): Promise<boolean> {
-  try {
-    await client.get(MANAGED_CLUSTERS, { ...refOf(operation), name: operation.spec.clusterRef.name })
-    return false
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return true
-    throw error
-  }
+async function isClusterGone({ client }: Pick<ControllerDeps, 'client'>, operation: NodeOperation): Promise<boolean> {
+  const ref = { ...refOf(operation), name: operation.spec.clusterRef.name }
+  return (await getIfPresent(client, MANAGED_CLUSTERS, ref)) === undefined
 }
 
 /** For each cluster. */
@@ -65,7 +58,7 @@ export function outdated(operations: readonly NodeOperation[]): readonly NodeOpe
     .slice(HISTORY_LIMIT)
 }
 
-export async function trimHistory(deps: Pick<NodeDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
+export async function trimHistory(deps: Pick<ControllerDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
   await remove(deps, outdated(operations))
 }
 
@@ -77,7 +70,7 @@ const endedOf = (operations: readonly NodeOperation[]): readonly NodeOperation[]
       operation.metadata.deletionTimestamp === undefined,
   )
 
-async function remove({ client }: Pick<NodeDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
+async function remove({ client }: Pick<ControllerDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
   for (const operation of operations) {
     await deleteExact(client, NODE_OPERATIONS, refOf(operation), operation.metadata.uid)
   }

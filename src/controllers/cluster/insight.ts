@@ -1,4 +1,5 @@
 /** Read-only queries about managed clusters. */
+import { operationsOf } from './operations-of.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -28,8 +29,7 @@ import { createSharedTrials, type TryEvictions } from '../node-operation/drain/t
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
-import { BY_CLUSTER } from './caches.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from './observe-cluster.ts'
@@ -41,7 +41,7 @@ const FILLED_MS = 5_000
 /** An HTTP request is waiting for the provider's answers. */
 const PROVIDER_TIMEOUT_MS = 10_000
 
-export function createClusterInsight(deps: NodeDeps): ClusterInsight {
+export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
   const waitedFor: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
   return {
@@ -66,7 +66,7 @@ type Deadlines = WeakMap<ClusterSession, number>
 
 /** Resolves when the caches of the cluster are filled, or when there is no use in waiting any longer. */
 async function filled(
-  { sessions, clock, log }: NodeDeps,
+  { sessions, clock, log }: ControllerDeps,
   waitedFor: Deadlines,
   cluster: ManagedCluster,
 ): Promise<void> {
@@ -83,7 +83,7 @@ async function filled(
 }
 
 interface FilledSoon {
-  readonly sessions: Pick<NodeDeps['sessions'], 'on'>
+  readonly sessions: Pick<ControllerDeps['sessions'], 'on'>
   readonly clock: Clock
   readonly session: ClusterSession
   readonly key: string
@@ -105,7 +105,7 @@ function currentWithin(ms: number, { sessions, clock, session, key }: FilledSoon
 }
 
 interface Planner {
-  readonly deps: NodeDeps
+  readonly deps: ControllerDeps
   readonly tryAll: TryEvictions
 }
 
@@ -123,7 +123,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
     ...(await observeUpgrade(seen, request)),
     health: await deps.health.forPreview(cluster, seen.facts.health),
     cluster,
-    operations: operationsOf(deps, cluster),
+    operations: operationsOf(deps, cluster.metadata),
     capabilities: capabilitiesOf(seen),
     freezes: freezesFor(cluster, await readTriggers(deps, cluster)),
     problems: verdict.problems,
@@ -136,7 +136,7 @@ async function plan(planner: Planner, cluster: ManagedCluster, request: RolloutR
 }
 
 export async function checkRotation(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   request: RotateRequest,
 ): Promise<RotationCheck> {
@@ -145,7 +145,7 @@ export async function checkRotation(
   const observed = {
     ...seen.facts,
     cluster,
-    operations: operationsOf(deps, cluster),
+    operations: operationsOf(deps, cluster.metadata),
     capabilities: capabilitiesOf(seen),
     freezes: [],
   }
@@ -156,11 +156,6 @@ export async function checkRotation(
   const verdict = await askProvider(seen, cluster, imageChanges({ image: request.image, groups }))
   return { groups, refusal: verdict.refusal ?? check(verdict.problems) }
 }
-
-export const operationsOf = ({ caches }: NodeDeps, { metadata }: ManagedCluster) =>
-  caches.operations
-    .byIndex(BY_CLUSTER, metadata.name)
-    .filter((operation) => operation.metadata.namespace === metadata.namespace)
 
 interface PlanSubject {
   readonly cluster: ManagedCluster
@@ -188,7 +183,7 @@ async function withDrains(
 }
 
 async function validateSettings(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   { settings, rollout }: SettingsCheck,
 ): Promise<ValidatedSettings> {

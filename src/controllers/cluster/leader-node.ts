@@ -5,14 +5,14 @@ import { OPERATOR_NAME } from '../../api/v1alpha1/labels.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import { parseReplicaIdentity } from '../../kube/election/replica-pod.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 
 /** The dependencies as the leader has them. While nobody leads, this replica is as likely to be next as any. */
-export async function asLeader(deps: NodeDeps, namespace: string): Promise<NodeDeps> {
+export async function asLeader(deps: ControllerDeps, namespace: string): Promise<ControllerDeps> {
   if (deps.ownNode === undefined) return deps
   const lease = await getIfPresent(deps.client, LEASES, { namespace, name: OPERATOR_NAME })
   const leader = parseReplicaIdentity(lease?.spec?.holderIdentity ?? '')
   if (leader === undefined) return deps
   const { items } = await deps.client.list(PODS, { namespace, fieldSelector: `metadata.name=${leader.pod}` })
-  return omitUndefined<NodeDeps>({ ...deps, ownNode: items[0]?.spec?.nodeName ?? deps.ownNode })
+  return omitUndefined<ControllerDeps>({ ...deps, ownNode: items[0]?.spec?.nodeName ?? deps.ownNode })
 }

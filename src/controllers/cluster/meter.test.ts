@@ -7,7 +7,7 @@ import type { ManagedClusterStatus, OperationHolder } from '../../api/v1alpha1/m
 import type { NodeOperationStatus, NodeStep } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { silentLog } from '../../kube/log.ts'
-import { createNodeCaches, startNodeCaches } from '../../operator/nodes.ts'
+import { createCaches, startCaches } from '../../operator/caches.ts'
 import { createNodeMeter } from './meter.ts'
 
 const namespace = 'kobe-system'
@@ -40,9 +40,9 @@ async function startMeter() {
       spec: { type: 'Rollout', clusterRef: { name: 'prod' }, maxUnavailable: 3 },
     }),
   )
-  const caches = createNodeCaches({ client, namespace, clock, log: silentLog })
+  const caches = createCaches({ client, namespace, clock, log: silentLog })
   const meter = createNodeMeter({ registry, clock, log: silentLog })
-  await startNodeCaches(caches, stopping.signal)
+  await startCaches(caches, stopping.signal)
   const stop = meter.follow(caches)
   const settle = () => clock.settle()
   return {

@@ -16,14 +16,14 @@ import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
 import { createNodeMetrics, type NodeMetrics } from '../node-metrics.ts'
-import type { NodeCaches } from './caches.ts'
-import { BY_CLUSTER } from './caches.ts'
+import type { ControllerCaches } from '../deps.ts'
+import { BY_CLUSTER } from '../deps.ts'
 import type { CheckResult } from './health/monitor.ts'
 import { createStopwatches, type Stopwatches } from './stopwatches.ts'
 
 export interface NodeMeter {
   /** Measures what the caches tell, until the answer is called: by who leads. */
-  follow(caches: NodeCaches): () => void
+  follow(caches: ControllerCaches): () => void
   /** A pass has planned this. */
   planned(operation: NodeOperation, status: NodeOperationStatus): void
   /** By the name of the ManagedCluster. */
@@ -59,7 +59,7 @@ class Meter implements NodeMeter {
     this.#batches = createStopwatches(clock)
   }
 
-  follow(caches: NodeCaches): () => void {
+  follow(caches: ControllerCaches): () => void {
     const stops = [
       caches.clusters.on(({ type, object, old }) => {
         if (type === 'DELETED') this.#forget(object)

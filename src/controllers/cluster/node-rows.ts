@@ -5,12 +5,12 @@ import type { Member } from '../../core/nodes/model.ts'
 import type { NodeRow } from '../../core/nodes/preview/cluster-insight.ts'
 import { requestedRestart } from '../../core/nodes/run/restart.ts'
 import { replacementReasons } from '../../core/nodes/settings/out-of-date.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { type ObserveOptions, observeMembers } from './observe-cluster.ts'
 
 /** In the order of the groups, then by name. */
 export async function nodeRows(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   options: ObserveOptions,
 ): Promise<readonly NodeRow[]> {

@@ -14,7 +14,7 @@ import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ClusterTarget } from '../../providers/provider.ts'
-import type { NodeDeps } from './deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { listInPages } from './list-in-pages.ts'
 import { groupMembers } from './members.ts'
 import { requestScope } from './provider/machine-requests.ts'
@@ -52,7 +52,7 @@ export interface ObserveOptions {
 }
 
 export async function observeCluster(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   options: ObserveOptions = {},
 ): Promise<ObservedCluster> {
@@ -96,7 +96,7 @@ interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {
 
 /** Only its nodes and machines. */
 export async function observeMembers(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   options: ObserveOptions = {},
 ): Promise<ObservedMembers> {
@@ -137,21 +137,20 @@ export async function observeMembers(
   return { facts, machines, nodes, link, target, session }
 }
 
-export function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
+function targetOf({ metadata, spec }: ManagedCluster): ClusterTarget {
   const { namespace = '', name, uid } = metadata
   return { namespace, name, uid, config: spec.provider, isDeleted: metadata.deletionTimestamp !== undefined }
 }
 
-function duplicatesOf({ sessions, caches, own }: NodeDeps, cluster: ManagedCluster): ManagedCluster[] {
+function duplicatesOf({ sessions, caches }: ControllerDeps, cluster: ManagedCluster): ManagedCluster[] {
   return sessions.sameClusterAs(objectKey(cluster)).flatMap((key) => {
     const { namespace, name } = splitKey(key)
-    const other = caches.clusters.get(namespace, name)
-    return other === undefined ? [] : own.clusters.latest(other)
+    return caches.clusters.get(namespace, name) ?? []
   })
 }
 
 async function sessionOf(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
 ): Promise<{ session?: ClusterSession; error?: string | undefined }> {
   try {
@@ -169,7 +168,7 @@ async function readNodes(
   { freshNodes }: ObserveOptions,
 ): Promise<{ nodes?: readonly Node[]; error?: string }> {
   if (session === undefined) return {}
-  if (!freshNodes) return { nodes: session.nodes.list().map(session.ownNodes.latest) }
+  if (!freshNodes) return { nodes: session.nodes.list() }
   try {
     return { nodes: await listInPages(session.client, NODES, trimNode) }
   } catch (error) {
@@ -179,7 +178,7 @@ async function readNodes(
 }
 
 async function readScheduling(
-  { caches }: NodeDeps,
+  { caches }: ControllerDeps,
   cluster: ManagedCluster,
   seen: ObservedMembers,
   { freshControlPlane, freshVolumes, withoutScheduling }: ObserveOptions,

@@ -17,8 +17,6 @@ import { controllerOf } from '../../core/drain/pod.ts'
 import type { SchedulingFacts } from '../../core/placement/model.ts'
 import { sameStatus } from '../../core/status-equality.ts'
 import { type Change, createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
-import type { OwnWrites } from '../../kube/cache/own-writes.ts'
-import { createOwnWrites } from '../../kube/cache/own-writes.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { Log } from '../../kube/log.ts'
@@ -43,8 +41,6 @@ interface SchedulingOptions {
 
 export interface SessionCaches {
   readonly nodes: Informer<Node>
-  /** Our writes to nodes, which the watch may not have delivered yet. */
-  readonly ownNodes: OwnWrites<Node>
   /** Indexed by `BY_NODE`. */
   readonly pods: Informer<TrimmedPod>
   readonly budgets: Informer<DisruptionBudget>
@@ -106,14 +102,12 @@ export function startSessionCaches({
     daemonSets: cache(DAEMON_SETS),
   }
   const required: readonly Informer<KubeObject>[] = Object.values(watched)
-  const ownNodes = createOwnWrites<Node>()
   let isHeld = false
-  subscribe({ ...watched, ownNodes }, notify, () => isHeld)
+  subscribe(watched, notify, () => isHeld)
   const optional = startOptionalCaches(followed, clock, stopping.signal)
   let workloads: WorkloadCaches | undefined
   return {
     ...watched,
-    ownNodes,
     isCurrent: () => required.every(inSync),
     lastError: () => required.flatMap((one) => (inSync(one) ? [] : (errors.get(one.type.plural) ?? [])))[0],
     async scheduling(options) {
@@ -154,12 +148,11 @@ function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: Abort
 
 /** A large cluster never stops changing. Heartbeats, and pods that no operation waits for, trigger no reconcile. */
 function subscribe(
-  { nodes, pods, ownNodes }: Pick<SessionCaches, 'nodes' | 'pods' | 'ownNodes'>,
+  { nodes, pods }: Pick<SessionCaches, 'nodes' | 'pods'>,
   notify: () => void,
   isHeld: () => boolean,
 ): void {
   nodes.on((change) => {
-    if (change.type === 'DELETED') ownNodes.forget(change.object.metadata)
     if (!isHeartbeat(change)) notify()
   })
   pods.on((change) => {

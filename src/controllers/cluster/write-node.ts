@@ -55,10 +55,10 @@ function released(
 
 /** On a conflict the next reconcile plans again. */
 export async function patchNode(
-  { client, ownNodes }: ClusterSession,
+  { client, nodes }: ClusterSession,
   { node, uid, resourceVersion }: Pick<NodeWrite, 'node' | 'uid' | 'resourceVersion'>,
   { spec, ...metadata }: NodeChange,
 ): Promise<void> {
   const body = { metadata: { uid, resourceVersion, ...metadata }, ...(spec === undefined ? {} : { spec }) }
-  ownNodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
+  nodes.record(trimNode(await client.patch(NODES, { name: node }, { type: 'merge', body })))
 }

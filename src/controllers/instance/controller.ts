@@ -1,16 +1,15 @@
 /** The instance controller: its event sources, its reconcile function and its in-memory state. */
 
+import { executeInstance } from './execute.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { planInstance } from '../../core/instance/plan-instance.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
-import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { keyOf, objectKey } from '../../kube/object-key.ts'
 import { BY_LEASE, BY_NAME, BY_POOL, type ControllerDeps } from '../deps.ts'
-import { engineMetrics } from '../engine-metrics.ts'
 import { createNotePublisher, type NotePublisher } from '../note-publisher.ts'
-import { executeInstance, type PassResult } from './execute.ts'
 import { createInstanceMemories, type InstanceMemories } from './instance-memory.ts'
 import { createInstanceMetrics, type InstanceMetrics } from './instance-metrics.ts'
 import { observeInstance } from './observe.ts'
@@ -28,15 +27,15 @@ export function createInstanceController(deps: ControllerDeps): Controller {
     setup: createMemberSetup({ clock: deps.clock, log: deps.log, runJob: (run) => runHostJob(deps.client, run) }),
     metrics: createInstanceMetrics(deps),
   }
-  const controller = createController({
+  return createController(deps, {
     name: 'instance',
     concurrency: 16,
-    clock: deps.clock,
-    log: deps.log,
-    metrics: engineMetrics(deps.metrics, 'instance'),
-    reconcile: deps.crdGuard.monitor((key) => reconcile(parts, key)),
+    subjects: deps.caches.instances,
+    filtersSubjects: true,
+    sources: (controller) => [...sources(parts, controller), () => parts.setup.close()],
+    guard: (guarded) => deps.crdGuard.monitor(guarded),
+    reconcile: (instance) => reconcile(parts, instance),
   })
-  return withSources(controller, () => [...sources(parts, controller), () => parts.setup.close()])
 }
 
 interface InstanceParts {
@@ -47,34 +46,22 @@ interface InstanceParts {
   readonly metrics: InstanceMetrics
 }
 
-async function reconcile(parts: InstanceParts, key: string): Promise<ReconcileResult> {
+async function reconcile(parts: InstanceParts, subject: ClusterInstance): Promise<ReconcileResult> {
+  const { deps, memories, notes, setup, metrics } = parts
   for (let count = 0; count < MAX_PASSES; count += 1) {
-    const { result, requeueAfterMs } = await pass(parts, key)
-    if (result === 'gone') return {}
-    if (result === 'done') return { requeueAfterMs }
+    const instance = deps.caches.instances.get(subject.metadata.namespace, subject.metadata.name)
+    if (instance === undefined) return {}
+    const memory = memories.of(instance.metadata.uid)
+    if (memory.released) return {}
+    const observed = await observeInstance(deps, instance, memory)
+    const plan = planInstance(observed, deps.clock.now())
+    notes.publish(instance, plan.notes)
+    const result = await executeInstance({ deps, setup, memory, observed }, plan)
+    metrics.observe(instance, plan.status)
+    if (result !== 'again') return result === 'done' ? { requeueAfterMs: plan.requeueAfterMs } : {}
   }
-  parts.deps.log.warn({ instance: key, passes: MAX_PASSES }, 'reconcile did not settle; requeueing')
+  deps.log.warn({ instance: objectKey(subject), passes: MAX_PASSES }, 'reconcile did not settle; requeueing')
   return { requeueAfterMs: 1_000 }
-}
-
-interface PassOutcome {
-  readonly result: PassResult
-  readonly requeueAfterMs?: number | undefined
-}
-
-async function pass({ deps, memories, notes, setup, metrics }: InstanceParts, key: string): Promise<PassOutcome> {
-  const { namespace, name } = splitKey(key)
-  const cached = deps.caches.instances.get(namespace, name)
-  if (cached === undefined) return { result: 'gone' }
-  const instance = deps.own.instances.latest(cached)
-  const memory = memories.of(instance.metadata.uid)
-  if (memory.released) return { result: 'gone' }
-  const observed = await observeInstance(deps, instance, memory)
-  const plan = planInstance(observed, deps.clock.now())
-  notes.publish(instance, plan.notes)
-  const result = await executeInstance({ deps, setup, memory, observed }, plan)
-  metrics.observe(instance, plan.status)
-  return { result, requeueAfterMs: plan.requeueAfterMs }
 }
 
 /** An instance is reconciled when it, its lease, its pool or, as its backend says, its cluster changes. */

@@ -3,10 +3,11 @@
  * Returns whether there is something new to plan from.
  */
 
+import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
-import { CLUSTER_INSTANCES, CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
+import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import type { Backend, MemberState, MemberTarget } from '../../backends/backend.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { errorMessage } from '../../base/error-message.ts'
@@ -22,7 +23,6 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { auditReceipt, countReceipt } from '../lease/lease-audit.ts'
-import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { checkGates } from './check-gates.ts'
 import { deleteOperatorObjects, inspectMember } from './inspect-member.ts'
 import type { InstanceMemory } from './instance-memory.ts'
@@ -31,7 +31,7 @@ import { memberOf, type ServedMember } from './member-target.ts'
 import { publishedKubeconfig, publishKubeconfig } from './publish-kubeconfig.ts'
 
 /** `gone`: the object was deleted. `again`: plan at once, there is new evidence. `done`: wait for an event or the requeue. */
-export type PassResult = 'gone' | 'again' | 'done'
+type PassResult = 'gone' | 'again' | 'done'
 
 export async function executeInstance(
   pass: InstancePass,
@@ -42,26 +42,20 @@ export async function executeInstance(
     pass.memory.released = true
     return 'gone'
   }
-  const wrote = await writeInstanceStatus(pass, plan.status)
-  if (wrote === 'gone') return 'gone'
-  return wrote === 'written' || plan.actions.length > 0 ? 'again' : 'done'
-}
-
-/**
- * IMPORTANT: fenced with the very object that was planned from, not with a newer one that another controller has written
- * since: while a member was being probed a lease may have taken it, and this status would hand it out a second time.
- */
-async function writeInstanceStatus({ deps, observed }: InstancePass, status: InstanceStatus): Promise<WriteResult> {
-  const { instance } = observed
-  if (!instanceStatusChanged(instance, status)) return 'unchanged'
-  const { client, own } = deps
-  return await writeStatus({ client, type: CLUSTER_INSTANCES, record: own.instances.record }, instance, status)
+  // IMPORTANT: the write is fenced with the object that was planned from, not with a newer one. A lease may have taken the member
+  // while it was being probed, and this status would hand it out a second time.
+  const { deps, observed: { instance } } = pass
+  const stored = instanceStatusChanged(instance, plan.status)
+    ? await writeStatus(deps.client, deps.caches.instances, instance, plan.status)
+    : instance
+  if (stored === undefined) return 'gone'
+  return stored !== instance || plan.actions.length > 0 ? 'again' : 'done'
 }
 
 async function act(pass: InstancePass, action: InstanceAction): Promise<void> {
   switch (action.kind) {
     case 'AddFinalizer':
-      pass.deps.own.instances.record(
+      pass.deps.caches.instances.record(
         await addFinalizer(pass.deps.client, CLUSTER_INSTANCES, pass.observed.instance, Finalizer.instanceCleanup),
       )
       return
@@ -98,7 +92,7 @@ async function deleteInstance(
     const ref = refOf(observed.instance)
     const answer = await deps.client.delete(CLUSTER_INSTANCES, ref, { uid, resourceVersion })
     // With the finalizer on it, it is still there, now with a deletionTimestamp.
-    deps.own.instances.record(isHeld(answer, uid) ? answer : await deps.client.get(CLUSTER_INSTANCES, ref))
+    deps.caches.instances.record(isHeld(answer, uid) ? answer : await deps.client.get(CLUSTER_INSTANCES, ref))
   } catch (error) {
     if (!isKubeError(error, 'NotFound')) throw error
   }
@@ -223,7 +217,6 @@ async function issueReceipt(
   { receipt, lease }: Extract<InstanceAction, { kind: 'IssueReceipt' }>,
 ): Promise<void> {
   auditReceipt(deps.log, receipt, lease)
-  const target = { client: deps.client, type: CLUSTER_LEASES, record: deps.own.leases.record }
-  if (lease !== undefined) await patchStatus(target, lease, withReceipt(lease, receipt, deps.clock.now()))
+  if (lease !== undefined) await patchStatus(deps.client, deps.caches.leases, lease, withReceipt(lease, receipt, deps.clock.now()))
   countReceipt(deps, receipt, lease)
 }

@@ -23,7 +23,7 @@ export async function observeInstance(
   instance: ClusterInstance,
   memory: InstanceMemory,
 ): Promise<InstanceObserved> {
-  const holder = holderIn(deps, instance)
+  const holder = holderOf(instance, deps.caches.leases.byIndex(BY_INSTANCE, instance.metadata.name))
   const [lease, pool] = await Promise.all([
     holder === undefined ? namedLease(deps, instance, memory) : { state: 'found' as const, lease: holder },
     poolOf(deps, instance),
@@ -46,14 +46,6 @@ function defaultGatesOf(deps: ControllerDeps, instance: ClusterInstance): readon
   return made === undefined ? [] : (deps.renderers.get(made.backend.type)?.defaultGates(made.cluster) ?? [])
 }
 
-function holderIn({ caches, own }: ControllerDeps, instance: ClusterInstance): ClusterLease | undefined {
-  const naming = caches.leases.byIndex(BY_INSTANCE, instance.metadata.name)
-  return holderOf(
-    instance,
-    naming.map((lease) => own.leases.latest(lease)),
-  )
-}
-
 async function namedLease(
   deps: ControllerDeps,
   instance: ClusterInstance,
@@ -61,10 +53,9 @@ async function namedLease(
 ): Promise<LeaseOfInstance> {
   const ref = instance.status?.leaseRef ?? instance.status?.binding?.lease
   if (ref === undefined) return { state: 'none' }
-  if (memory.goneLease === ref.uid || deps.own.leases.isGone(ref.uid)) return { state: 'absent' }
+  if (memory.goneLease === ref.uid || deps.caches.leases.isGone(ref.uid)) return { state: 'absent' }
   const namespace = instance.metadata.namespace
-  const cached = deps.caches.leases.get(namespace, ref.name)
-  const known = cached === undefined ? undefined : deps.own.leases.latest(cached)
+  const known = deps.caches.leases.get(namespace, ref.name)
   if (known !== undefined && (leaseHolds(instance, known) || isOver(known, ref.uid)))
     return { state: 'found', lease: known }
   const lease = await getIfPresent(deps.client, CLUSTER_LEASES, omitUndefined({ name: ref.name, namespace }))

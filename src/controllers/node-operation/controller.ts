@@ -1,5 +1,8 @@
 /** The NodeOperation controller: what triggers a reconcile, and the reconcile itself. */
 
+import { operationsOf } from '../cluster/operations-of.ts'
+import { writeStatus } from '../../kube/write-status.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
@@ -8,22 +11,19 @@ import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { earliest } from '../../base/earliest.ts'
 import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { hasEnded, operationStatus } from '../../core/nodes/run/operation-status.ts'
-import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
+import { planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { note } from '../../core/nodes/run/step.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
 import { removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
-import { BY_CLUSTER } from '../cluster/caches.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { createStatusThrottle, type StatusThrottle } from '../cluster/status-throttle.ts'
 import { createNotePublisher, recordEvent } from '../note-publisher.ts'
 import { Drains } from './drains.ts'
-import { AT_ONCE_MS, executeOperation, writeOperationStatus } from './execute.ts'
+import { AT_ONCE_MS, executeOperation, type Execution } from './execute.ts'
 import { recordNodeEvents } from './node-events.ts'
-import type { OperationSubject } from './observe.ts'
-import { cachedSubject, observeOperation } from './observe.ts'
+import { observeOperation } from './observe.ts'
 import { createPreviews } from './preview.ts'
 
 /** Debounces bursts of node and pod events. */
@@ -32,38 +32,19 @@ const GATHER_MS = 50
 /** Minimum interval between status writes within a phase, which keeps writes per node low. */
 const SHOW_MS = 2_000
 
-export function createOperationController(deps: NodeDeps): Controller {
+export function createOperationController(deps: ControllerDeps): Controller {
   const drainsByOperation = new Map<string, Drains>()
   const previews = createPreviews(deps)
   const notes = createNotePublisher(deps.recorder, deps.log)
   const pace = createStatusThrottle(deps.clock, SHOW_MS)
-  const controller = createController({
-    name: 'nodeoperation',
-    concurrency: 4,
-    clock: deps.clock,
-    log: deps.log,
-    metrics: deps.metrics('nodeoperation'),
-    reconcile: deps.crdGuard.suspend(reconcile),
-  })
 
-  async function reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult> {
-    const { operation, cluster } = cachedSubject(deps, key)
-    if (operation === undefined) {
-      notes.forget(key)
-      pace.forget(key)
-      drainsByOperation.delete(key)
-      return {}
-    }
+  async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
+    const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)
     if (cluster === undefined) return await withoutCluster(deps, operation)
     if (!isOpen(operation) && holderOf(cluster)?.uid !== operation.metadata.uid) return {}
-    return await pass(key, { operation, cluster }, signal)
-  }
-
-  async function pass(key: string, subject: OperationSubject, signal: AbortSignal): Promise<ReconcileResult> {
-    const { operation } = subject
     const drains = drainsByOperation.get(key) ?? new Drains(deps)
     drainsByOperation.set(key, drains)
-    const view = await observeOperation(deps, drains, subject)
+    const view = await observeOperation(deps, drains, { operation, cluster })
     const preview = await previews.notesFor(view)
     const planned = planNodeOperation(view.observed, deps.clock.now())
     const execution = await executeOperation({ deps, drains, signal }, view, planned)
@@ -76,32 +57,40 @@ export function createOperationController(deps: NodeDeps): Controller {
       drainsByOperation.delete(key)
       previews.forget(operation.metadata.uid)
     }
-    const showIn = await show(deps, pace, operation, plan)
+    const showIn = await show(deps, pace, execution)
     return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, showIn) }
   }
 
-  return withSources(controller, () => sources(deps, controller))
+  return createController(deps, {
+    name: 'nodeoperation',
+    subjects: deps.caches.operations,
+    sources: (controller) => sources(deps, controller),
+    guard: (guarded) => deps.nodeCrdGuard.suspend(guarded),
+    reconcile,
+    forget(key) {
+      notes.forget(key)
+      pace.forget(key)
+      drainsByOperation.delete(key)
+    },
+  })
 }
 
 /** Returns when the status has to be shown, if not now. */
 async function show(
-  deps: NodeDeps,
+  { client, caches }: ControllerDeps,
   pace: StatusThrottle,
-  operation: NodeOperation,
-  { status }: NodeOperationPlan,
+  { operation, plan: { status } }: Execution,
 ): Promise<number | undefined> {
   const key = objectKey(operation)
-  const latest = deps.own.operations.latest(operation)
   const wait = pace.waitMs(key)
-  if (status.phase === latest.status?.phase && wait > 0) return wait
-  const before = latest.metadata.resourceVersion
-  await writeOperationStatus(deps, latest, status)
-  if (deps.own.operations.latest(operation).metadata.resourceVersion !== before) pace.shown(key)
+  if (status.phase === operation.status?.phase && wait > 0) return wait
+  const stored = await writeStatus(client, caches.operations, operation, status)
+  if (stored !== undefined && stored !== operation) pace.shown(key)
   return undefined
 }
 
 /** It cannot take a cluster that is not there; one that has ended holds nothing any more. */
-async function withoutCluster(deps: NodeDeps, operation: NodeOperation): Promise<ReconcileResult> {
+async function withoutCluster(deps: ControllerDeps, operation: NodeOperation): Promise<ReconcileResult> {
   if (hasEnded(operation)) {
     await removeFinalizer(deps.client, NODE_OPERATIONS, operation, Finalizer.nodeOperation)
     return {}
@@ -110,26 +99,20 @@ async function withoutCluster(deps: NodeDeps, operation: NodeOperation): Promise
   const message = `ManagedCluster ${operation.spec.clusterRef.name} does not exist`
   const step = { phase: OperationPhase.Failed, reason: NodeReason.ClusterMissing, message }
   recordEvent(recorder, operation, note(step.reason, message, 'Warning'))
-  await writeOperationStatus(deps, operation, operationStatus({ operation, step, now: clock.now() }))
+  await writeStatus(deps.client, deps.caches.operations, operation, operationStatus({ operation, step, now: clock.now() }))
   return {}
 }
 
 /** An operation is reconciled when it, its cluster, a node, or a pod on a cordoned node changes. */
-function sources(deps: NodeDeps, controller: Controller): (() => void)[] {
+function sources(deps: ControllerDeps, controller: Controller): (() => void)[] {
   const { clusters, operations, triggers } = deps.caches
-  const openOf = (namespace: string | undefined, cluster: string): string[] =>
-    operations
-      .byIndex(BY_CLUSTER, cluster)
-      .filter((one) => one.metadata.namespace === namespace && isOpen(one))
-      .map(objectKey)
+  const openOf = (cluster: Parameters<typeof operationsOf>[1]): string[] => operationsOf(deps, cluster).filter(isOpen).map(objectKey)
   return [
-    enqueueOnChange(operations, controller),
-    enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata.namespace, metadata.name)),
+    enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata)),
     // An edit may move a freeze from one cluster to another.
     enqueueOnChange(triggers, controller, () => operations.list().filter(isOpen).map(objectKey)),
     deps.sessions.on((cluster) => {
-      const { namespace, name } = splitKey(cluster)
-      for (const key of openOf(namespace, name)) controller.enqueueAfter(key, GATHER_MS)
+      for (const key of openOf(splitKey(cluster))) controller.enqueueAfter(key, GATHER_MS)
     }),
   ]
 }

@@ -11,7 +11,7 @@ import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import type { Member } from '../../core/nodes/model.ts'
 import type { NodeAction } from '../../core/nodes/run/action.ts'
 import { momentOf } from '../../core/nodes/run/run-facts.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { BY_NODE } from '../cluster/session-caches.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { drainPass, EMPTY_MEMORY, listPodsOn, namesOf } from './drain/drain-pass.ts'
@@ -33,14 +33,14 @@ interface DrainContext {
 }
 
 export class Drains {
-  readonly #deps: NodeDeps
+  readonly #deps: ControllerDeps
   readonly #drains = new Map<string, NodeDrain>()
   /** From the last observation. */
   readonly #plans = new Map<string, DrainPlan>()
   #volumes = new AttachedVolumes()
   #volumesReadAt = 0
 
-  constructor(deps: NodeDeps) {
+  constructor(deps: ControllerDeps) {
     this.#deps = deps
   }
 
@@ -83,7 +83,7 @@ export class Drains {
     if (starting.length > 0) await this.#readVolumes(context)
     for (const { node, startedAt, deadline, overrides } of starting)
       this.#drains.set(node, { startedAt, operationDeadline: deadline, memory: EMPTY_MEMORY, overrides, evicted: [] })
-    const { clock, random, meter } = this.#deps
+    const { clock, jitter: random, meter } = this.#deps
     const onAnswer = (answer: EvictionAnswer['answer']): void => meter.evicted(context.cluster.metadata.name, answer)
     const deps = { client: context.session.client, now: () => clock.now(), random, onAnswer }
     const due = new Set(actions.map(({ node }) => node))

@@ -3,6 +3,7 @@
  * again, and only actions that are in both plans are executed.
  */
 
+import { patchStatus } from '../../kube/write-status.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -19,21 +20,20 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { applyTrigger } from '../../kube/triggers.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { holdCluster } from '../cluster/finalizer.ts'
 import { forgetHistory } from '../cluster/history.ts'
 import { renderMark } from '../cluster/node-mark.ts'
 import { requestScope } from '../cluster/provider/machine-requests.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { changeOf, patchNode } from '../cluster/write-node.ts'
-import { patchStatus, type WriteResult, writeStatus } from '../write-status.ts'
 import { callProvider } from './call-provider.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
 import { freshSubject, type OperationSubject, type OperationView, observeOperation } from './observe.ts'
 
 interface Executor {
-  readonly deps: NodeDeps
+  readonly deps: ControllerDeps
   readonly drains: Drains
   /** Aborts when this replica stops leading. */
   readonly signal: AbortSignal
@@ -42,6 +42,8 @@ interface Executor {
 export interface Execution {
   /** The last plan that was made: its status is the one to write. */
   readonly plan: NodeOperationPlan
+  /** The version that this plan was made from, or the result of adding the finalizer to it. It fences the status write. */
+  readonly operation: NodeOperation
   /** When there will be more to execute; undefined if only the plan knows. */
   readonly nextInMs: number | undefined
 }
@@ -57,11 +59,12 @@ export async function executeOperation(
   plan: NodeOperationPlan,
 ): Promise<Execution | undefined> {
   const unguarded = plan.actions.filter(isUnguarded)
-  for (const action of unguarded) await finalizer(executor, view, action)
-  if (unguarded.length > 0) return { plan, nextInMs: AT_ONCE_MS }
+  let { operation } = view.observed
+  for (const action of unguarded) operation = await finalizer(executor, operation, action)
+  if (unguarded.length > 0) return { plan, operation, nextInMs: AT_ONCE_MS }
   const due = plan.actions.filter((action) => waitMs(executor, view, action) === 0)
   if (due.length > 0 || isEnding(view, plan)) return await guarded(executor, view.observed, due)
-  return { plan, nextInMs: earliest(...plan.actions.map((action) => waitMs(executor, view, action))) }
+  return { plan, operation, nextInMs: earliest(...plan.actions.map((action) => waitMs(executor, view, action))) }
 }
 
 /** An ended status is final, so it is guarded like an action. */
@@ -80,13 +83,14 @@ type Guarded = Exclude<NodeAction, Unguarded>
 const isUnguarded = (action: NodeAction): action is Unguarded =>
   action.kind === 'AddFinalizer' || action.kind === 'RemoveFinalizer'
 
-async function finalizer({ deps }: Executor, { observed }: OperationView, { kind }: Unguarded): Promise<void> {
-  const { operation } = observed
+async function finalizer({ deps }: Executor, operation: NodeOperation, { kind }: Unguarded): Promise<NodeOperation> {
   if (kind === 'RemoveFinalizer') {
     await removeFinalizer(deps.client, NODE_OPERATIONS, operation, Finalizer.nodeOperation)
-  } else {
-    deps.own.operations.record(await addFinalizer(deps.client, NODE_OPERATIONS, operation, Finalizer.nodeOperation))
+    return operation
   }
+  const written = await addFinalizer(deps.client, NODE_OPERATIONS, operation, Finalizer.nodeOperation)
+  deps.caches.operations.record(written)
+  return written
 }
 
 /** What an action is, whatever has become of the fences it carries. */
@@ -114,7 +118,7 @@ async function guarded(
   // The reads may have outlasted the leadership, and provider calls carry no fence.
   executor.signal.throwIfAborted()
   await actAll(executor, view, confirmed)
-  return { plan, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
+  return { plan, operation: fresh.operation, nextInMs: confirmed.length > 0 ? AT_ONCE_MS : CATCH_UP_MS }
 }
 
 function rereadFor(actions: readonly NodeAction[], { cluster }: OperationSubject): Reread {
@@ -177,15 +181,11 @@ type Of<K extends NodeAction['kind']> = Extract<NodeAction, { kind: K }>
 async function setCluster({ deps }: Executor, { observed }: OperationView, action: Of<'SetCluster'>): Promise<void> {
   // IMPORTANT: the finalizer comes before the claim, so that no node is taken that a deletion would not give back.
   const cluster = action.status.operation === undefined ? observed.cluster : await holdCluster(deps, observed.cluster)
-  await patchStatus(
-    { client: deps.client, type: MANAGED_CLUSTERS, record: deps.own.clusters.record },
-    cluster,
-    action.status,
-  )
+  await patchStatus(deps.client, deps.caches.clusters, cluster, action.status)
 }
 
 /** Also deletes its ended operations, except the Destroy, which stays as a record. */
-async function deleteCluster(deps: NodeDeps, { observed }: OperationView, action: Of<'DeleteCluster'>): Promise<void> {
+async function deleteCluster(deps: ControllerDeps, { observed }: OperationView, action: Of<'DeleteCluster'>): Promise<void> {
   const { cluster, operation } = observed
   await forgetHistory(deps, operation)
   const { uid } = cluster.metadata
@@ -206,11 +206,3 @@ function sessionOf({ session, target }: OperationView): ClusterSession {
   if (session !== undefined) return session
   throw new TypeError(`cluster ${target.name}: a plan asked for something of nodes that nobody could read`)
 }
-
-/** Writes the status of the operation when it differs. */
-export const writeOperationStatus = (
-  { client, own }: NodeDeps,
-  operation: NodeOperation,
-  status: NodeOperationPlan['status'],
-): Promise<WriteResult> =>
-  writeStatus({ client, type: NODE_OPERATIONS, record: own.operations.record }, operation, status)

@@ -1,16 +1,15 @@
 /** Everything `planNodeOperation` may know of one run; nothing here decides. */
+import { refOf } from '../../kube/client/request-path.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
-import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { NodesObserved } from '../../core/nodes/model.ts'
 import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { isKubeError } from '../../kube/errors.ts'
-import { splitKey } from '../../kube/object-key.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
@@ -26,43 +25,26 @@ export interface OperationSubject {
   readonly cluster: ManagedCluster
 }
 
-/** From the caches and what this process wrote since. Undefined: the operation or its cluster is gone. */
-export function cachedSubject({ caches, own }: NodeDeps, key: string): Partial<OperationSubject> {
-  const { namespace = '', name } = splitKey(key)
-  const operation = caches.operations.get(namespace, name)
-  if (operation === undefined) return {}
-  const cluster = caches.clusters.get(namespace, operation.spec.clusterRef.name)
-  return omitUndefined({
-    operation: own.operations.latest(operation),
-    cluster: cluster === undefined ? undefined : own.clusters.latest(cluster),
-  })
-}
-
-/** From the server: before an effect. */
+/** Reads both from the API server, as every action requires. Returns undefined if either is gone. */
 export async function freshSubject(
-  { client, own }: NodeDeps,
+  { client, caches }: ControllerDeps,
   { operation, cluster }: OperationSubject,
 ): Promise<OperationSubject | undefined> {
   try {
     const [freshOperation, freshCluster] = await Promise.all([
-      client.get(NODE_OPERATIONS, refOfNamed(operation)),
-      client.get(MANAGED_CLUSTERS, refOfNamed(cluster)),
+      client.get(NODE_OPERATIONS, refOf(operation)),
+      client.get(MANAGED_CLUSTERS, refOf(cluster)),
     ])
     if (freshOperation.metadata.uid !== operation.metadata.uid) return undefined
     if (freshCluster.metadata.uid !== cluster.metadata.uid) return undefined
-    own.operations.record(freshOperation)
-    own.clusters.record(freshCluster)
+    caches.operations.record(freshOperation)
+    caches.clusters.record(freshCluster)
     return { operation: freshOperation, cluster: freshCluster }
   } catch (error) {
     if (isKubeError(error, 'NotFound')) return undefined
     throw error
   }
 }
-
-const refOfNamed = ({ metadata }: NodeOperation | ManagedCluster) => ({
-  name: metadata.name,
-  namespace: metadata.namespace ?? '',
-})
 
 /** What an observation reads past the caches. */
 export interface Reread {
@@ -74,7 +56,7 @@ export interface Reread {
 const FROM_CACHES: Reread = { freshness: Freshness.Cached, goingDown: new Set() }
 
 export async function observeOperation(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   drains: Drains,
   { operation, cluster }: OperationSubject,
   { freshness, goingDown }: Reread = FROM_CACHES,

@@ -15,7 +15,7 @@ import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import type { Note } from '../../core/plan.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { namesOf } from './drain/drain-pass.ts'
 import { drainPolicyOf } from './drain/policy.ts'
@@ -42,7 +42,7 @@ interface PreviewSubject {
 }
 
 export async function previewDrains(
-  { clock, client: host }: Pick<NodeDeps, 'clock' | 'client'>,
+  { clock, client: host }: Pick<ControllerDeps, 'clock' | 'client'>,
   { cluster, session, members, dead, request = {} }: PreviewSubject,
   tryAll: TryEvictions = (client, pods) => tryEvictions({ client, clock }, pods),
 ): Promise<DrainsPreview> {
@@ -82,7 +82,7 @@ interface Previews {
   forget(operationUid: string): void
 }
 
-export function createPreviews(deps: Pick<NodeDeps, 'clock' | 'client'>): Previews {
+export function createPreviews(deps: Pick<ControllerDeps, 'clock' | 'client'>): Previews {
   const made = new Map<string, Promise<readonly Note[]>>()
   return {
     async notesFor(view) {
@@ -115,7 +115,7 @@ function factsAtStart({ observed }: OperationView, now: number): RunFacts | unde
 }
 
 async function previewRun(
-  deps: Pick<NodeDeps, 'clock' | 'client'>,
+  deps: Pick<ControllerDeps, 'clock' | 'client'>,
   facts: RunFacts,
   session: ClusterSession,
 ): Promise<readonly Note[]> {

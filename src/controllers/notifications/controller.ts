@@ -1,5 +1,7 @@
 /** Records the transitions of a cluster's operations and sends them in the background: a slow receiver delays nothing else. */
 
+import { clusterKeys } from '../cluster/operations-of.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -7,28 +9,30 @@ import type { ClusterRef } from '../../core/notifications/payloads.ts'
 import { type Attempt, type Outbox, planOutbox, type Send } from '../../core/notifications/plan-outbox.ts'
 import { findTransitions } from '../../core/notifications/transitions.ts'
 import type { Plan } from '../../core/plan.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import { keyOf, splitKey } from '../../kube/object-key.ts'
-import { BY_CLUSTER } from '../cluster/caches.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import { keyOf } from '../../kube/object-key.ts'
+import { BY_CLUSTER } from '../deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox, storeOutbox } from './outbox-store.ts'
 import { sendNotification } from './send.ts'
 
-export function createNotificationController(deps: NodeDeps): Controller {
-  const { client, clock, log, caches } = deps
+export function createNotificationController(deps: ControllerDeps): Controller {
+  const { client, log, caches } = deps
   const notes = createNotePublisher(deps.recorder, log)
   const attemptsByCluster = new Map<string, Map<string, Attempt>>()
-  const metrics = deps.metrics('notifications')
-  const controller = createController({ name: 'notifications', clock, log, metrics, reconcile })
+  const controller = createController(deps, {
+    name: 'notifications',
+    subjects: caches.clusters,
+    sources: (queue) => [enqueueOnChange(caches.operations, queue, clusterKeys)],
+    reconcile,
+    forget,
+  })
 
-  async function reconcile(key: string, signal: AbortSignal): Promise<ReconcileResult> {
-    const { namespace = '', name } = splitKey(key)
-    const cluster = caches.clusters.get(namespace, name)
-    if (cluster === undefined) return forget(key)
+  async function reconcile(cluster: ManagedCluster, key: string, signal: AbortSignal): Promise<ReconcileResult> {
+    const { namespace = '', name } = cluster.metadata
     const { notifications: receivers = [] } = cluster.spec
     if (receivers.length === 0 && !attemptsByCluster.has(key)) return {}
     const ref = { namespace, name, uid: cluster.metadata.uid }
@@ -62,16 +66,11 @@ export function createNotificationController(deps: NodeDeps): Controller {
     return {}
   }
 
-  return withSources(controller, () => [
-    enqueueOnChange(caches.clusters, controller),
-    enqueueOnChange(caches.operations, controller, ({ metadata, spec }) => [
-      keyOf(metadata.namespace, spec.clusterRef.name),
-    ]),
-  ])
+  return controller
 }
 
 async function updateOutbox(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   ref: ClusterRef,
   attempts: Map<string, Attempt>,
@@ -92,7 +91,7 @@ async function updateOutbox(
 
 /** A change is confirmed with the API server: the cache of a new leader can be older than the outbox. */
 async function observeOperations(
-  { client, caches, clock }: NodeDeps,
+  { client, caches, clock }: ControllerDeps,
   { namespace, name }: ClusterRef,
   outbox: Outbox | undefined,
 ): Promise<readonly NodeOperation[]> {

@@ -1,5 +1,6 @@
 /** The pool controller: its event sources and its reconcile function. */
 
+import { createController } from '../../kube/controller/create-controller.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -8,12 +9,10 @@ import { brokenInvariants, CHECKED_INVARIANTS } from '../../core/pool/invariants
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
 import { createExpectations } from '../../kube/cache/expectations.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
-import { engineMetrics } from '../engine-metrics.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { executePool } from './execute.ts'
 import { observePool } from './observe.ts'
@@ -27,36 +26,35 @@ export function createPoolController(deps: ControllerDeps): Controller {
   const expectations = createExpectations({ caches: { ClusterInstance: deps.caches.instances }, clock: deps.clock })
   const notes = createNotePublisher(deps.recorder, deps.log)
   for (const invariant of CHECKED_INVARIANTS) deps.metrics.invariantViolations.inc({ invariant }, 0)
-  const controller = createController({
-    name: 'pool',
-    concurrency: 4,
-    clock: deps.clock,
-    log: deps.log,
-    metrics: engineMetrics(deps.metrics, 'pool'),
-    reconcile: deps.crdGuard.monitor((key) => reconcile(key)),
-  })
-
   const nextPass = new Map<string, number>()
-  /** A reconcile visits every member, so bursts are throttled: once at the start, then periodically. */
-  const enqueueInBurst = (key: string): void => {
-    const wait = (nextPass.get(key) ?? Number.NEGATIVE_INFINITY) - deps.clock.monotonic()
-    if (wait > 0) controller.enqueueAfter(key, wait)
-    else controller.enqueue(key)
-  }
-
-  async function reconcile(key: string): Promise<ReconcileResult> {
-    const { namespace = '', name } = splitKey(key)
-    const began = deps.clock.monotonic()
-    const observed = observePool(deps, expectations, { namespace, name })
-    if (observed === undefined) {
+  const controller = createController(deps, {
+    name: 'pool',
+    subjects: deps.caches.pools,
+    filtersSubjects: true,
+    sources: (queue) => sources(deps, queue, { enqueue: enqueueInBurst }),
+    guard: (guarded) => deps.crdGuard.monitor(guarded),
+    reconcile,
+    async forget(key) {
       expectations.forget(key)
       nextPass.delete(key)
       notes.forget(key)
       deps.specInputs.forget(key)
       deps.createRefusals.delete(key)
-      await deps.metrics.forgetPool(name)
-      return {}
-    }
+      await deps.metrics.forgetPool(splitKey(key).name)
+    },
+  })
+
+  /** A reconcile visits every member, so bursts are throttled: once at the start, then periodically. */
+  function enqueueInBurst(key: string): void {
+    const wait = (nextPass.get(key) ?? Number.NEGATIVE_INFINITY) - deps.clock.monotonic()
+    if (wait > 0) controller.enqueueAfter(key, wait)
+    else controller.enqueue(key)
+  }
+
+  async function reconcile({ metadata: { namespace = '', name } }: ClusterPool, key: string): Promise<ReconcileResult> {
+    const began = deps.clock.monotonic()
+    const observed = observePool(deps, expectations, { namespace, name })
+    if (observed === undefined) return {}
     const now = deps.clock.now()
     const plan = planPool(observed, now)
     observePoolMetrics(deps.metrics, observed.pool, plan.status)
@@ -69,7 +67,7 @@ export function createPoolController(deps: ControllerDeps): Controller {
     return { requeueAfterMs: earliest(plan.requeueAfterMs, wait) }
   }
 
-  return withSources(controller, () => sources(deps, controller, { enqueue: enqueueInBurst }))
+  return controller
 }
 
 const pauseAfter = (spentMs: number): number =>

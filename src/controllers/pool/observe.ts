@@ -12,20 +12,19 @@ const NO_CAPABILITIES: PoolCapabilities = { gates: new Set(), runsBootstrapJobs:
 /** Member names grow with their numbers, so a pool's name is judged with room to spare. */
 const HIGH_MEMBER_NUMBER = 999_999
 
-/** Undefined: the pool is gone. */
+/** Returns undefined if the pool is gone. */
 export function observePool(
   deps: ControllerDeps,
   expectations: Pick<Expectations, 'satisfied'>,
   ref: { namespace: string; name: string },
 ): PoolObserved | undefined {
-  const cached = deps.caches.pools.get(ref.namespace, ref.name)
-  if (cached === undefined) return undefined
-  const pool = deps.own.pools.latest(cached)
+  const pool = deps.caches.pools.get(ref.namespace, ref.name)
+  if (pool === undefined) return undefined
   const backend = deps.backends.get(pool.spec.backend.type)
   return {
     pool,
-    instances: membersOf(deps, pool).map((instance) => deps.own.instances.latest(instance)),
-    leases: deps.caches.leases.byIndex(BY_POOL, ref.name).map((lease) => deps.own.leases.latest(lease)),
+    instances: membersOf(deps, pool),
+    leases: deps.caches.leases.byIndex(BY_POOL, ref.name),
     specHash: deps.specInputs.hashOf(pool, deps),
     bootstrapJobs: jobsOf(deps, pool),
     unsupportedSettings: backend?.unsupported?.({ ...pool.spec, name: instanceName(ref.name, HIGH_MEMBER_NUMBER) }),

@@ -45,6 +45,6 @@ async function listMembers({ deps }: PoolPass, { pool, instances }: PoolObserved
   const labelSelector = `${Label.pool}=${name}`
   const { items } = await deps.client.list(CLUSTER_INSTANCES, omitUndefined({ namespace, labelSelector }))
   const listed = items.filter(({ spec }) => spec.poolRef?.name === name && (spec.poolRef.uid ?? uid) === uid)
-  for (const instance of listed) deps.own.instances.record(instance)
+  for (const instance of listed) deps.caches.instances.record(instance)
   return [...listed, ...instances.filter(({ metadata }) => metadata.labels?.[Label.pool] !== name)]
 }

@@ -8,13 +8,13 @@ import { assertNever } from '../../base/assert-never.ts'
 import type { RotationAction } from '../../core/nodes/rotation/model.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 
-export async function executeRotation(deps: NodeDeps, cluster: ManagedCluster, action: RotationAction): Promise<void> {
-  const { client, own } = deps
+export async function executeRotation(deps: ControllerDeps, cluster: ManagedCluster, action: RotationAction): Promise<void> {
+  const { client, caches } = deps
   switch (action.kind) {
     case 'CreateOperation':
-      return own.operations.record(await client.create(NODE_OPERATIONS, action.operation))
+      return caches.operations.record(await client.create(NODE_OPERATIONS, action.operation))
     case 'SupersedeOperation':
       return await patchOperation(deps, action.operation, { supersededBy: action.by })
     case 'CancelOperation':
@@ -28,7 +28,7 @@ export async function executeRotation(deps: NodeDeps, cluster: ManagedCluster, a
       return await patchOperation(deps, action.operation, { settingsStored: true })
     case 'StoreSettings': {
       const patch = fencedPatch(cluster, { spec: { ...cluster.spec, nodeGroups: action.nodeGroups } })
-      if (patch !== undefined) own.clusters.record(await client.patch(MANAGED_CLUSTERS, refOf(cluster), patch))
+      if (patch !== undefined) caches.clusters.record(await client.patch(MANAGED_CLUSTERS, refOf(cluster), patch))
       return
     }
     case 'RecordTrigger': {
@@ -42,11 +42,11 @@ export async function executeRotation(deps: NodeDeps, cluster: ManagedCluster, a
 }
 
 async function patchOperation(
-  { client, own }: NodeDeps,
+  { client, caches }: ControllerDeps,
   operation: NodeOperation,
   spec: Partial<NodeOperationSpec>,
   annotations: Readonly<Record<string, string>> = {},
 ): Promise<void> {
   const body = { metadata: { ...fenceOf(operation), annotations }, spec }
-  own.operations.record(await client.patch(NODE_OPERATIONS, refOf(operation), { type: 'merge', body }))
+  caches.operations.record(await client.patch(NODE_OPERATIONS, refOf(operation), { type: 'merge', body }))
 }

@@ -1,27 +1,19 @@
 /** Records an Event on each trigger that no cluster will act on. */
+import { createController } from '../../kube/controller/create-controller.ts'
 import { ignoredTrigger } from '../../core/nodes/rotation/plan-triggers.ts'
-import { type Controller, createController } from '../../kube/controller/controller.ts'
-import { enqueueOnChange } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
-import { splitKey } from '../../kube/object-key.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import { type Controller } from '../../kube/controller/controller.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 
-export function createIgnoredTriggerController({ caches, clock, log, metrics, recorder }: NodeDeps): Controller {
-  const notes = createNotePublisher(recorder, log)
-  const controller = createController({
+export function createIgnoredTriggerController(deps: ControllerDeps): Controller {
+  const notes = createNotePublisher(deps.recorder, deps.log)
+  return createController(deps, {
     name: 'trigger',
     concurrency: 1,
-    clock,
-    log,
-    metrics: metrics('trigger'),
-    async reconcile(key) {
-      const { namespace, name } = splitKey(key)
-      const trigger = caches.triggers.get(namespace, name)
-      if (trigger === undefined) notes.forget(key)
-      else notes.publish(trigger, ignoredTrigger(trigger, caches.clusters.list()), () => trigger)
-      return {}
+    subjects: deps.caches.triggers,
+    reconcile(trigger) {
+      notes.publish(trigger, ignoredTrigger(trigger, deps.caches.clusters.list()), () => trigger)
     },
+    forget: notes.forget,
   })
-  return withSources(controller, () => [enqueueOnChange(caches.triggers, controller)])
 }

@@ -1,4 +1,5 @@
 /** Gathers the input of `planRotation`. */
+import { operationsOf } from '../cluster/operations-of.ts'
 import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -11,8 +12,8 @@ import { pendingTriggers } from '../../core/nodes/rotation/plan-triggers.ts'
 import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
-import { checkRotation, operationsOf } from '../cluster/insight.ts'
+import type { ControllerDeps } from '../deps.ts'
+import { checkRotation } from '../cluster/insight.ts'
 import { capabilitiesOf, observeCluster } from '../cluster/observe-cluster.ts'
 import { readTriggers } from './read-triggers.ts'
 
@@ -28,11 +29,11 @@ const UNOBSERVED = {
   capabilities: { restart: false, replace: false, changes: new Set<never>() },
 }
 
-export const observeCached = async (deps: NodeDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
-  observe(deps, cluster, operationsOf(deps, cluster), await readTriggers(deps, cluster))
+export const observeCached = async (deps: ControllerDeps, cluster: ManagedCluster): Promise<RotationObserved> =>
+  observe(deps, cluster, operationsOf(deps, cluster.metadata), await readTriggers(deps, cluster))
 
 /** Reads the cluster, its operations and its triggers from the API server. Undefined if the cluster is gone. */
-export async function observeFresh(deps: NodeDeps, cached: ManagedCluster): Promise<RotationObserved | undefined> {
+export async function observeFresh(deps: ControllerDeps, cached: ManagedCluster): Promise<RotationObserved | undefined> {
   const { client } = deps
   const { name, namespace = '' } = cached.metadata
   const cluster = await getIfPresent(client, MANAGED_CLUSTERS, refOf(cached))
@@ -50,14 +51,14 @@ export async function observeFresh(deps: NodeDeps, cached: ManagedCluster): Prom
 }
 
 /** Adds the verdict on the newest pending trigger, which costs provider calls. */
-export async function withTriggerCheck(deps: NodeDeps, observed: RotationObserved): Promise<RotationObserved> {
+export async function withTriggerCheck(deps: ControllerDeps, observed: RotationObserved): Promise<RotationObserved> {
   const parsed = observed.triggers[0] && parseRotateTrigger(observed.triggers[0])
   if (parsed === undefined || 'error' in parsed) return observed
   return { ...observed, triggerCheck: await checkRotation(deps, observed.cluster, parsed.request) }
 }
 
 async function observe(
-  deps: NodeDeps,
+  deps: ControllerDeps,
   cluster: ManagedCluster,
   operations: readonly NodeOperation[],
   triggers: readonly ConfigMap[],

@@ -4,11 +4,11 @@ import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { freezeName, renderFreeze } from '../../core/nodes/rotation/freeze.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { listTriggers } from '../../kube/triggers.ts'
-import type { NodeDeps } from '../cluster/deps.ts'
+import type { ControllerDeps } from '../deps.ts'
 
 /** A missing permission does not go away by retrying, so it is reported as a freeze that names it. Other errors are thrown. */
 export async function readTriggers(
-  { caches, client }: NodeDeps,
+  { caches, client }: ControllerDeps,
   cluster: ManagedCluster,
   { fresh = false }: { readonly fresh?: boolean } = {},
 ): Promise<readonly ConfigMap[]> {

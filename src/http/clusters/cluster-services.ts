@@ -1,6 +1,5 @@
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
-import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
 import { createObjectStore, type ObjectStore } from '../server/object-store.ts'
 import type { RouteDeps } from '../server/route-deps.ts'
 
@@ -12,8 +11,8 @@ export interface ClusterServices extends RouteDeps {
 
 export function createClusterServices(route: RouteDeps): ClusterServices {
   const { deps } = route
-  const clusters = createObjectStore({ ...deps, cache: deps.caches.clusters, type: MANAGED_CLUSTERS })
-  const operations = createObjectStore({ ...deps, cache: deps.caches.operations, type: NODE_OPERATIONS })
+  const clusters = createObjectStore({ ...deps, cache: deps.caches.clusters })
+  const operations = createObjectStore({ ...deps, cache: deps.caches.operations })
   return {
     ...route,
     clusters,

@@ -1,11 +1,10 @@
 /** This replica's view of leases, indexed by requester and by pool. */
 
+import { type Clock } from '../../kube/clock.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
-import { CLUSTER_LEASES } from '../../api/v1alpha1/resources.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { isOver, usableUntil } from '../../core/lease/lease-state.ts'
 import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../server/object-store.ts'
-import { createLeaseNames } from './lease-names.ts'
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {
   /** The leases of one principal (`ownerKey`). */
@@ -17,35 +16,22 @@ export interface LeaseStore extends ObjectStore<ClusterLease> {
   recheck(lease: ClusterLease): Promise<ClusterLease>
 }
 
-type LeaseStoreDeps = Omit<ObjectStoreDeps<ClusterLease>, 'type'>
-
-const poolOf = ({ spec }: ClusterLease): string => spec.poolRef
-
-export function createLeaseStore(deps: LeaseStoreDeps): LeaseStore {
-  const byRequester = createLeaseNames(ownerOf)
-  const byPool = createLeaseNames(poolOf)
-  const store = createObjectStore<ClusterLease>(
-    { ...deps, type: CLUSTER_LEASES },
-    {
-      appeared(lease) {
-        for (const names of [byRequester, byPool]) names.add(lease)
-      },
-      vanished(lease) {
-        for (const names of [byRequester, byPool]) names.remove(lease)
-      },
-    },
-  )
-  const named = (names: Iterable<string>): ClusterLease[] =>
-    [...names].map(store.peek).filter((lease) => lease !== undefined)
+export function createLeaseStore(deps: ObjectStoreDeps<ClusterLease> & { readonly clock: Clock }): LeaseStore {
+  const { cache, namespace } = deps
+  const store = createObjectStore(deps)
+  const indexBy = (index: string, keyOf: (lease: ClusterLease) => string) => {
+    cache.addIndex(index, (lease) => (lease.metadata.namespace === namespace ? [keyOf(lease)] : []))
+    return (key: string): ClusterLease[] => cache.byIndex(index, key)
+  }
   return {
     ...store,
-    ofRequester: (key) => named(byRequester.of(key)).filter((lease) => ownerOf(lease) === key),
-    ofPool: (pool) => named(byPool.of(pool)).filter((lease) => poolOf(lease) === pool),
+    ofRequester: indexBy('http-requester', ownerOf),
+    ofPool: indexBy('http-pool', ({ spec }) => spec.poolRef),
     async recheck(lease) {
       if (usableUntil(lease, deps.clock.now()) !== undefined || isOver(lease)) return lease
       const current = await store.refresh(lease.metadata.name)
       return current?.metadata.uid === lease.metadata.uid ? current : lease
     },
-    knownUpTo: () => deps.cache.lastResourceVersion?.() ?? '',
+    knownUpTo: () => cache.lastResourceVersion(),
   }
 }

@@ -50,13 +50,15 @@ class Index<T> {
   }
 
   update(key: string, before: T | undefined, after: T | undefined): void {
+    const values = after === undefined ? [] : this.#valuesOf(after)
     for (const value of before === undefined ? [] : this.#valuesOf(before)) {
+      if (values.includes(value)) continue
       const objects = this.#objects.get(value)
       objects?.delete(key)
       if (objects?.size === 0) this.#objects.delete(value)
     }
     if (after === undefined) return
-    for (const value of this.#valuesOf(after)) {
+    for (const value of values) {
       this.#objects.set(value, (this.#objects.get(value) ?? new Map<string, T>()).set(key, after))
     }
   }

@@ -17,6 +17,8 @@ import { withSources } from './with-sources.ts'
 export interface ControllerRuntime {
   readonly clock: Clock
   readonly log: Log
+  /** Returns a number in [0, 1) that spreads retries. Default: `Math.random`. */
+  readonly jitter?: () => number
   /** Returns the metrics of the controller with this name. Default: none are kept. */
   readonly controllerMetrics?: (name: string) => ControllerMetrics
 }
@@ -42,7 +44,7 @@ export interface ControllerSpec<T extends KubeObject> {
 }
 
 export function createController<T extends KubeObject>(
-  { clock, log, controllerMetrics }: ControllerRuntime,
+  { clock, log, jitter: random, controllerMetrics }: ControllerRuntime,
   { name, subjects, concurrency, guard = (reconcile) => reconcile, ...spec }: ControllerSpec<T>,
 ): Controller {
   const reconcile = guard(async (key, signal) => {
@@ -51,7 +53,7 @@ export function createController<T extends KubeObject>(
     return await (subject === undefined ? spec.forget?.(key) : spec.reconcile(subject, key, signal))
   })
   const loop = createLoop(
-    omitUndefined({ name, concurrency, clock, log, metrics: controllerMetrics?.(name), reconcile }),
+    omitUndefined({ name, concurrency, clock, log, random, metrics: controllerMetrics?.(name), reconcile }),
   )
   return withSources(loop, () => [
     ...(spec.filtersSubjects ? [] : [enqueueOnChange(subjects, loop)]),

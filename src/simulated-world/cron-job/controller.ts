@@ -2,7 +2,7 @@
 
 import type { CronJob } from '../../api/builtin/batch.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
-import { BY_CONTROLLER } from '../engine/cache.ts'
+import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
 import { type ObservedCronJob, planCronJob } from './plan-cron-job.ts'

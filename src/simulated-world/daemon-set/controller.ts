@@ -4,7 +4,7 @@ import type { DaemonSet } from '../../api/builtin/apps.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_CONTROLLER } from '../engine/cache.ts'
+import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type Source, type WorldController } from '../engine/planned-controller.ts'
 import { type ObservedDaemonSet, planDaemonSet } from './plan-daemon-set.ts'
@@ -19,7 +19,7 @@ export function createDaemonSetController(deps: WorldDeps): WorldController {
     unschedulable: spec?.unschedulable ?? false,
   })
   const nodeChanges: Source = (controller) =>
-    nodes.informer.on(({ type, object, old }) => {
+    nodes.on(({ type, object, old }) => {
       const isHeartbeat = type === 'MODIFIED' && old && isDeepStrictEqual(whereDaemonsRun(object), whereDaemonsRun(old))
       if (isHeartbeat) return
       for (const daemonSet of daemonSets.list()) controller.enqueue(objectKey(daemonSet))

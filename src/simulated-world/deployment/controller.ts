@@ -3,7 +3,7 @@
 import type { Deployment, ReplicaSet } from '../../api/builtin/apps.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
-import { BY_CONTROLLER } from '../engine/cache.ts'
+import { BY_CONTROLLER } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
 import { isFinished } from '../objects/pods.ts'

@@ -1,10 +1,11 @@
 /** Keeps the status of PodDisruptionBudgets, from which the API server decides evictions. */
 
+import { type Informer } from '../../kube/cache/informer.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NAMESPACE, type Cache } from '../engine/cache.ts'
+import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type Source, type WorldController } from '../engine/planned-controller.ts'
 import { controllerRef } from '../objects/pods.ts'
@@ -15,7 +16,7 @@ type Scaled = KubeObject & { readonly spec: { readonly replicas?: number } }
 
 export function createDisruptionBudgetController(deps: WorldDeps): WorldController {
   const { budgets, pods, replicaSets, deployments, statefulSets } = deps.caches
-  const scaled: Readonly<Record<string, Cache<Scaled>>> = {
+  const scaled: Readonly<Record<string, Informer<Scaled>>> = {
     Deployment: deployments,
     ReplicaSet: replicaSets,
     StatefulSet: statefulSets,
@@ -49,9 +50,9 @@ export function createDisruptionBudgetController(deps: WorldDeps): WorldControll
     return near.filter((budget) => covers(budget, pod)).map((budget) => objectKey(budget))
   }
 
-  const sizeChanges = (cache: Cache<Scaled>): Source => {
+  const sizeChanges = (cache: Informer<Scaled>): Source => {
     return (controller) =>
-      cache.informer.on(({ object, old }) => {
+      cache.on(({ object, old }) => {
         if (old !== undefined && old.spec.replicas === object.spec.replicas) return
         const near = budgets.byIndex(BY_NAMESPACE, object.metadata.namespace ?? '')
         for (const budget of near) controller.enqueue(objectKey(budget))

@@ -1,5 +1,6 @@
 /** The caches of the simulated world; only those that a running controller needs are started. */
 
+import { createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
 import {
   CONTROLLER_REVISIONS,
   type ControllerRevision,
@@ -25,29 +26,34 @@ import {
   type PersistentVolumeClaim,
   VOLUME_CLAIMS,
 } from '../../api/builtin/storage.ts'
-import type { KubeObject } from '../../api/resource.ts'
+import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import { BY_NODE, type Cache, createCache } from './cache.ts'
+
+/** Index of objects by the UID of their controller. */
+export const BY_CONTROLLER = 'controller'
+export const BY_NAMESPACE = 'namespace'
+/** Index of pods by their node; pods without a node are under the empty name. */
+export const BY_NODE = 'node'
 
 export interface Caches {
   /** Indexed `BY_NODE`. */
-  readonly pods: Cache<Pod>
-  readonly nodes: Cache<Node>
-  readonly nodeLeases: Cache<CoordinationLease>
-  readonly deployments: Cache<Deployment>
-  readonly replicaSets: Cache<ReplicaSet>
-  readonly statefulSets: Cache<StatefulSet>
-  readonly daemonSets: Cache<DaemonSet>
-  readonly revisions: Cache<ControllerRevision>
-  readonly jobs: Cache<Job>
-  readonly cronJobs: Cache<CronJob>
-  readonly budgets: Cache<DisruptionBudget>
-  readonly services: Cache<Service>
-  readonly slices: Cache<EndpointSlice>
-  readonly claims: Cache<PersistentVolumeClaim>
-  readonly volumes: Cache<PersistentVolume>
+  readonly pods: Informer<Pod>
+  readonly nodes: Informer<Node>
+  readonly nodeLeases: Informer<CoordinationLease>
+  readonly deployments: Informer<Deployment>
+  readonly replicaSets: Informer<ReplicaSet>
+  readonly statefulSets: Informer<StatefulSet>
+  readonly daemonSets: Informer<DaemonSet>
+  readonly revisions: Informer<ControllerRevision>
+  readonly jobs: Informer<Job>
+  readonly cronJobs: Informer<CronJob>
+  readonly budgets: Informer<DisruptionBudget>
+  readonly services: Informer<Service>
+  readonly slices: Informer<EndpointSlice>
+  readonly claims: Informer<PersistentVolumeClaim>
+  readonly volumes: Informer<PersistentVolume>
 }
 
 export interface CachesOptions {
@@ -56,25 +62,32 @@ export interface CachesOptions {
   readonly log: Log
 }
 
+const COMMON_INDEXES = {
+  [BY_CONTROLLER]: ({ metadata }: KubeObject) =>
+    (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
+  [BY_NAMESPACE]: ({ metadata }: KubeObject) => [metadata.namespace ?? ''],
+}
+
 export function createCaches({ client, clock, log }: CachesOptions): Caches {
-  const common = { clock, log }
+  const cache = <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions<T> = {}): Informer<T> =>
+    createInformer(client, type, { ...options, clock, log, indexes: { ...COMMON_INDEXES, ...options.indexes } })
   const indexes = { [BY_NODE]: ({ spec }: Readonly<Pod>) => [spec.nodeName ?? ''] }
   return {
-    pods: createCache(client, PODS, { ...common, indexes }),
-    nodes: createCache(client, NODES, common),
-    nodeLeases: createCache(client, LEASES, { ...common, namespace: NODE_LEASE_NAMESPACE }),
-    deployments: createCache(client, DEPLOYMENTS, common),
-    replicaSets: createCache(client, REPLICA_SETS, common),
-    statefulSets: createCache(client, STATEFUL_SETS, common),
-    daemonSets: createCache(client, DAEMON_SETS, common),
-    revisions: createCache(client, CONTROLLER_REVISIONS, common),
-    jobs: createCache(client, JOBS, common),
-    cronJobs: createCache(client, CRON_JOBS, common),
-    budgets: createCache(client, DISRUPTION_BUDGETS, common),
-    services: createCache(client, SERVICES, common),
-    slices: createCache(client, ENDPOINT_SLICES, common),
-    claims: createCache(client, VOLUME_CLAIMS, common),
-    volumes: createCache(client, PERSISTENT_VOLUMES, common),
+    pods: cache(PODS, { indexes }),
+    nodes: cache(NODES),
+    nodeLeases: cache(LEASES, { namespace: NODE_LEASE_NAMESPACE }),
+    deployments: cache(DEPLOYMENTS),
+    replicaSets: cache(REPLICA_SETS),
+    statefulSets: cache(STATEFUL_SETS),
+    daemonSets: cache(DAEMON_SETS),
+    revisions: cache(CONTROLLER_REVISIONS),
+    jobs: cache(JOBS),
+    cronJobs: cache(CRON_JOBS),
+    budgets: cache(DISRUPTION_BUDGETS),
+    services: cache(SERVICES),
+    slices: cache(ENDPOINT_SLICES),
+    claims: cache(VOLUME_CLAIMS),
+    volumes: cache(PERSISTENT_VOLUMES),
   }
 }
 
@@ -82,7 +95,7 @@ export function createCaches({ client, clock, log }: CachesOptions): Caches {
 export const NODE_LEASE_NAMESPACE = 'kube-node-lease'
 
 /** The cache that a written object belongs to. */
-export function cacheOf(caches: Caches, kind: string): Cache<KubeObject> | undefined {
-  const all = Object.values(caches) as Cache<KubeObject>[]
+export function cacheOf(caches: Caches, kind: string): Informer<KubeObject> | undefined {
+  const all = Object.values(caches) as Informer<KubeObject>[]
   return all.find(({ type }) => type.kind === kind)
 }

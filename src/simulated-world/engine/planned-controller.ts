@@ -3,16 +3,16 @@
  * A pass waits until the caches show what the pass before has created and deleted.
  */
 
+import { createController } from '../../kube/controller/create-controller.ts'
+import { type Informer } from '../../kube/cache/informer.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { earliest } from '../../base/earliest.ts'
-import { createExpectations, type ExpectationCache, type Expectations } from '../../kube/cache/expectations.ts'
-import { type Controller, createController, type ReconcileResult } from '../../kube/controller/controller.ts'
+import { createExpectations, type Expectations } from '../../kube/cache/expectations.ts'
+import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
 import { enqueueOnChange, type KeysOf } from '../../kube/controller/sources.ts'
-import { withSources } from '../../kube/controller/with-sources.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
-import { objectKey, splitKey } from '../../kube/object-key.ts'
-import type { Cache } from './cache.ts'
+import { objectKey } from '../../kube/object-key.ts'
 import type { WorldDeps } from './deps.ts'
 import { executeActions } from './execute.ts'
 import type { Plan } from './plan.ts'
@@ -25,12 +25,12 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
   readonly name: string
   /** Who reports its events, such as `deployment-controller`. */
   readonly component: string
-  readonly subjects: Cache<T>
+  readonly subjects: Informer<T>
   /** Everything that the plan looks at, in one value; undefined: there is nothing to do for this object. */
   readonly observe: (subject: T) => Observed | undefined
   readonly plan: (observed: Observed, now: number) => Plan
   /** Kinds that it creates or deletes. */
-  readonly dependents?: readonly Cache<KubeObject>[]
+  readonly dependents?: readonly Informer<KubeObject>[]
   /** What wakes it besides its subjects. */
   readonly sources?: readonly Source[]
   /** Passes at the same time. Default 2. */
@@ -44,31 +44,30 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
 export interface WorldController {
   readonly controller: Controller
   /** Caches that have to be filled before it runs. */
-  readonly needs: readonly Cache<KubeObject>[]
+  readonly needs: readonly Informer<KubeObject>[]
 }
 
 export function createPlannedController<T extends KubeObject, Observed>(
   deps: WorldDeps,
   options: PlannedControllerOptions<T, Observed>,
-  alsoNeeds: readonly Cache<KubeObject>[] = [],
+  alsoNeeds: readonly Informer<KubeObject>[] = [],
 ): WorldController {
   const { name, subjects, dependents = [], sources = [], concurrency = 2 } = options
-  const expectations = createExpectations({ caches: expectedIn([...dependents, subjects]), clock: deps.clock })
+  const caches = Object.fromEntries([...dependents, subjects].map((cache) => [cache.type.kind, cache]))
+  const expectations = createExpectations({ caches, clock: deps.clock })
   const recorder = deps.recorder(options.component)
-  const controller = createController({
+  const controller = createController({ clock: deps.clock, log: deps.log, jitter: deps.random }, {
     name,
     concurrency,
-    clock: deps.clock,
-    random: deps.random,
-    log: deps.log,
-    reconcile: (key) => pass({ deps, options, expectations, recorder }, key),
+    subjects,
+    sources: (queue) => sources.map((source) => source(queue)),
+    reconcile: (subject, key) => pass({ deps, options, expectations, recorder }, subject, key),
+    forget(key) {
+      expectations.forget(key)
+      options.forget?.(key)
+    },
   })
-  const connect = () => [enqueueOnChange(subjects.informer, controller), ...sources.map((source) => source(controller))]
-  return { controller: withSources(controller, connect), needs: [subjects, ...dependents, ...alsoNeeds] }
-}
-
-function expectedIn(caches: readonly Cache<KubeObject>[]): Record<string, ExpectationCache> {
-  return Object.fromEntries(caches.map(({ type, informer }) => [type.kind, informer]))
+  return { controller, needs: [subjects, ...dependents, ...alsoNeeds] }
 }
 
 interface Pass<T extends KubeObject, Observed> {
@@ -80,15 +79,9 @@ interface Pass<T extends KubeObject, Observed> {
 
 async function pass<T extends KubeObject, Observed>(
   { deps, options, expectations, recorder }: Pass<T, Observed>,
+  subject: T,
   key: string,
 ): Promise<ReconcileResult> {
-  const { namespace, name } = splitKey(key)
-  const subject = options.subjects.get(namespace, name)
-  if (subject === undefined) {
-    expectations.forget(key)
-    options.forget?.(key)
-    return {}
-  }
   const wait = expectations.waitMs(key)
   if (wait !== undefined) return { requeueAfterMs: wait }
   const observed = options.observe(subject)
@@ -112,14 +105,14 @@ async function pass<T extends KubeObject, Observed>(
 }
 
 /** Wakes a controller with the keys that a change in another cache concerns. */
-export function onChange<T extends KubeObject>(cache: Cache<T>, keysOf: KeysOf<T>): Source {
-  return (controller) => enqueueOnChange(cache.informer, controller, keysOf)
+export function onChange<T extends KubeObject>(cache: Informer<T>, keysOf: KeysOf<T>): Source {
+  return (controller) => enqueueOnChange(cache, controller, keysOf)
 }
 
 /** Any change wakes every object in `subjects` that `concerns` picks. */
 export function wakeAll<T extends KubeObject, S extends KubeObject>(
-  cache: Cache<T>,
-  subjects: Cache<S>,
+  cache: Informer<T>,
+  subjects: Informer<S>,
   concerns: (changed: Readonly<T>, subject: S) => boolean,
 ): Source {
   return onChange(cache, (changed) =>

@@ -4,7 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../engine/cache.ts'
+import { BY_NODE } from '../engine/caches.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
@@ -85,7 +85,7 @@ export function createKubelet(deps: WorldDeps): WorldController {
       plan: planPod,
       sources: [
         (controller) =>
-          nodes.informer.on(({ object, old }) => {
+          nodes.on(({ object, old }) => {
             if (!isWorking(object) || (old !== undefined && isWorking(old))) return
             for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
           }),

@@ -3,7 +3,7 @@
 import type { Node } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../engine/cache.ts'
+import { BY_NODE } from '../engine/caches.ts'
 import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
@@ -86,7 +86,7 @@ export function createPodCollector(deps: WorldDeps): WorldController {
       },
       sources: [
         (controller) =>
-          nodes.informer.on(({ type, object }) => {
+          nodes.on(({ type, object }) => {
             if (type !== 'DELETED') return
             for (const pod of pods.byIndex(BY_NODE, object.metadata.name)) controller.enqueue(objectKey(pod))
           }),

@@ -7,7 +7,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { DEFAULT_SCHEDULER } from '../../core/placement/filters.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../engine/cache.ts'
+import { BY_NODE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, type Source, type WorldController } from '../engine/planned-controller.ts'
 import { conditionOf, isFinished } from '../objects/pods.ts'
@@ -41,10 +41,10 @@ export function createScheduler(deps: WorldDeps): WorldController {
     }
     const retryAll = (): void => retry(() => true)
     const ends = [
-      nodes.informer.on(({ object, old }) => {
+      nodes.on(({ object, old }) => {
         if (old === undefined || !isDeepStrictEqual(whatCounts(object), whatCounts(old))) retryAll()
       }),
-      pods.informer.on(({ type, object, old }) => {
+      pods.on(({ type, object, old }) => {
         const left = type === 'DELETED' || (isFinished(object) && old !== undefined && !isFinished(old))
         if (left) retryAll()
         else if (old !== undefined && old.spec.nodeName !== object.spec.nodeName) retry(dependsOnOthers)

@@ -2,7 +2,7 @@
 
 import type { StatefulSet } from '../../api/builtin/apps.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
-import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/cache.ts'
+import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
 import { type ObservedStatefulSet, planStatefulSet } from './plan-stateful-set.ts'

@@ -1,15 +1,14 @@
+import { createControllerDeps } from '../../../src/operator/controllers.ts'
+import { createCaches } from '../../../src/operator/caches.ts'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { NAMESPACES, SECRETS } from '../../../src/api/builtin/core.ts'
 import { NODES } from '../../../src/api/builtin/node.ts'
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
-import type { NodeDeps } from '../../../src/controllers/cluster/deps.ts'
+import type { ControllerDeps } from '../../../src/controllers/deps.ts'
 import { observeMembers } from '../../../src/controllers/cluster/observe-cluster.ts'
 import { systemClock } from '../../../src/kube/clock.ts'
-import { noMetrics } from '../../../src/kube/controller/controller-metrics.ts'
-import { createEventRecorder } from '../../../src/kube/events/event-recorder.ts'
 import { silentLog } from '../../../src/kube/log.ts'
-import { createNodeCaches, createNodeDeps } from '../../../src/operator/nodes.ts'
 import { type CuttingProxy, startCuttingProxy } from '../../support/cutting-proxy.ts'
 import { EMBEDDED_HOST, type HostUnderTest } from '../../support/host-under-test.ts'
 import { eventually } from '../../support/run.ts'
@@ -23,7 +22,7 @@ describe('a cluster with two API servers', () => {
   let first: CuttingProxy
   let second: CuttingProxy
   let cluster: ManagedCluster
-  let deps: NodeDeps
+  let deps: ControllerDeps
   let close: () => Promise<void>
 
   beforeAll(async () => {
@@ -44,16 +43,15 @@ describe('a cluster with two API servers', () => {
       },
     })
     const common = { client, clock: systemClock, log: silentLog }
-    const recorder = createEventRecorder({ ...common, component: 'kobe', instance: 'test' })
-    deps = createNodeDeps({
+    deps = createControllerDeps({
       ...common,
-      caches: createNodeCaches({ ...common, namespace: NAMESPACE }),
-      recorder,
-      metrics: () => noMetrics,
+      caches: createCaches({ ...common, namespace: NAMESPACE }),
+      identity: 'test',
+      backends: [],
       probing: { probeEveryMs: 200, probeTimeoutMs: 1_000 },
     })
     close = async () => {
-      recorder.close()
+      deps.recorder.close()
       await deps.sessions.close()
     }
   })

@@ -1,0 +1,14 @@
+/** Relates NodeOperations to their ManagedCluster. */
+import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
+import { keyOf } from '../../kube/object-key.ts'
+import { BY_CLUSTER, type ControllerDeps } from '../deps.ts'
+
+export function operationsOf(
+  { caches }: Pick<ControllerDeps, 'caches'>,
+  { namespace, name }: { readonly namespace?: string | undefined; readonly name: string },
+): NodeOperation[] {
+  return caches.operations.byIndex(BY_CLUSTER, name).filter(({ metadata }) => metadata.namespace === namespace)
+}
+
+/** The queue key of the operation's cluster. */
+export const clusterKeys = ({ metadata, spec }: NodeOperation): string[] => [keyOf(metadata.namespace, spec.clusterRef.name)]
