@@ -6,7 +6,7 @@ import { CONFIG_MAPS } from '../api/builtin/core.ts'
 import { Label, OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import { parseEntries, RECORD_KEY, RECORD_PREFIX } from '../core/lease/admission/record.ts'
 import { refOf } from '../kube/client/request-path.ts'
-import { isKubeError } from '../kube/errors.ts'
+import { ignoreLostRace } from '../kube/errors.ts'
 import { fenceOf } from '../kube/fenced-patch.ts'
 import type { ControllerDeps } from './deps.ts'
 
@@ -34,8 +34,6 @@ async function deleteIdle({ client, clock }: Deps, namespace: string, signal: Ab
   for (const record of idle) {
     if (signal.aborted) return
     // The fence keeps a record in which a lease has been admitted since.
-    await client.delete(CONFIG_MAPS, refOf(record), fenceOf(record)).catch((error: unknown) => {
-      if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-    })
+    await ignoreLostRace(() => client.delete(CONFIG_MAPS, refOf(record), fenceOf(record)))
   }
 }

@@ -10,7 +10,7 @@ import type { KubeClient } from '../kube/client/client.ts'
 import { refOf } from '../kube/client/request-path.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Reconcile } from '../kube/controller/controller.ts'
-import { isKubeError } from '../kube/errors.ts'
+import { ignoreLostRace, isKubeError } from '../kube/errors.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'
 import { fencedStatusPatch } from '../kube/fenced-patch.ts'
 import { getIfPresent } from '../kube/get-if-present.ts'
@@ -143,14 +143,12 @@ class PrunedWrites implements CrdGuard {
   async #patch(write: PrunedWrite, status: object): Promise<void> {
     const patch = fencedStatusPatch(write.stored, status)
     if (patch === undefined) return
-    try {
+    // A later write wins; the planner repairs the rest.
+    await ignoreLostRace(async () => {
       write.stored = await this.#deps.client.patch(write.error.type, refOf(write.stored), patch, {
         subresource: 'status',
       })
-    } catch (error) {
-      // A later write wins; the planner repairs the rest.
-      if (!isKubeError(error, 'Conflict', 'NotFound')) throw error
-    }
+    })
   }
 }
 

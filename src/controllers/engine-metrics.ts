@@ -7,6 +7,7 @@ import type { OperatorMetrics } from './metrics.ts'
 export function engineMetrics(metrics: OperatorMetrics, controller: string): ControllerMetrics {
   initSeries(metrics.reconciliations, {
     controller: [controller],
+    // No reconcile ends as `terminal`. The series stays because released versions export it.
     result: ['success', 'requeue', 'conflict', 'error', 'terminal'],
   })
   return {

@@ -1,4 +1,4 @@
-/** Metrics of one registry, and the end of a series. */
+/** Creates metrics in one registry, and removes their series. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client'
 import { omitUndefined } from '../base/omit-undefined.ts'
 

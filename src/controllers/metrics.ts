@@ -1,35 +1,10 @@
-/**
- * The operator's metrics. One object, made by `operator.ts` and passed on: two operators in one process never share a series.
- * Names are part of the public contract. Series of a pool go when the pool goes.
- */
-import type { Counter, Gauge, Histogram, Registry } from 'prom-client'
+/** The operator's metrics. Their names are part of the public contract. The series of a pool are removed with the pool. */
+import type { Registry } from 'prom-client'
 import { type MetricMakers, metricMakers, removeSeries } from './metric-makers.ts'
 
-export interface OperatorMetrics {
-  readonly poolSize: Gauge<'profile' | 'dimension'>
-  readonly instanceRecycles: Counter<'profile' | 'reason'>
-  readonly instanceCreates: Counter<'profile' | 'backend' | 'outcome'>
-  readonly instanceCreateDuration: Histogram<'profile' | 'backend' | 'outcome'>
-  readonly queueDepth: Gauge<'profile'>
-  readonly leaseQueueWait: Histogram<'profile' | 'outcome'>
-  readonly claimBindDuration: Histogram<'profile'>
-  readonly leaseHold: Histogram<'profile' | 'outcome'>
-  readonly claims: Counter<'profile' | 'event'>
-  readonly verifiedCleanups: Counter<'profile' | 'outcome'>
-  readonly consecutiveFailures: Gauge<'profile'>
-  readonly upgradeDrifted: Gauge<'profile'>
-  readonly reconciliations: Counter<'controller' | 'result'>
-  readonly reconcileDuration: Histogram<'controller'>
-  readonly workqueueDepth: Gauge<'controller'>
-  readonly invariantViolations: Counter<'invariant'>
-  readonly leading: Gauge
-  /** Drops every series that belongs to a pool. */
-  forgetPool(profile: string): Promise<void>
-  /** Drops the gauges of all pools: one that does not lead does not know them any more. Counters stay. */
-  clearPoolGauges(): void
-}
+export type OperatorMetrics = Readonly<ReturnType<typeof createOperatorMetrics>>
 
-export function createOperatorMetrics(registry: Registry): OperatorMetrics {
+export function createOperatorMetrics(registry: Registry) {
   const { counter, gauge, histogram } = metricMakers(registry)
   const pool = {
     poolSize: gauge('kobe_pool_size', 'Members of a pool by dimension.', ['profile', 'dimension']),
@@ -67,10 +42,12 @@ export function createOperatorMetrics(registry: Registry): OperatorMetrics {
   return {
     ...pool,
     ...processMetrics({ counter, gauge, histogram }),
-    clearPoolGauges: () => {
+    /** For a replica that has stopped leading and no longer knows the values. Counters stay. */
+    clearPoolGauges(): void {
       for (const metric of gauges) metric.reset()
     },
-    forgetPool: async (profile) => {
+    /** Removes every series of the pool. */
+    async forgetPool(profile: string): Promise<void> {
       await Promise.all(Object.values(pool).map((metric) => removeSeries(metric, 'profile', profile)))
     },
   }

@@ -1,6 +1,6 @@
 /**
- * Metrics of managed clusters. Labels are names of ManagedClusters, their groups and checks, and closed sets; never a node. Series
- * of a cluster go when it goes; gauges go when this operator stops leading, as it does not know them any more.
+ * Metrics of managed clusters. Labels are names of ManagedClusters, their groups and checks, and closed sets; never a node. The
+ * series of a cluster are removed with it. Gauges are reset when this replica stops leading, because it no longer knows the values.
  */
 import type { Registry } from 'prom-client'
 import { OPERATION_OUTCOMES, OPERATION_TYPES } from '../api/v1alpha1/node-phases.ts'

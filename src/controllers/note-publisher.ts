@@ -8,7 +8,7 @@ import type { Log } from '../kube/log.ts'
 import { objectKey } from '../kube/object-key.ts'
 
 export interface NotePublisher {
-  /** `resolve` finds the object that a note is about when it is not the planned one. Answers the notes that are new. */
+  /** `resolve` finds the object that a note is about when it is not the planned one. Returns the notes that are new. */
   publish(
     object: KubeObject,
     notes: readonly Note[],

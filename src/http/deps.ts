@@ -1,6 +1,5 @@
 /** Dependencies of the HTTP layer. It writes through `client`, reads `caches`, and never calls a controller. */
 
-import { type Informer } from '../kube/cache/informer.ts'
 import type { Readable } from 'node:stream'
 import type { Registry } from 'prom-client'
 import type { Secret } from '../api/builtin/core.ts'
@@ -13,6 +12,7 @@ import type { NodeOperation } from '../api/v1alpha1/node-operation.ts'
 import type { LeaseObserved } from '../core/lease/observed.ts'
 import type { ClusterInsight } from '../core/nodes/preview/cluster-insight.ts'
 import type { PoolObserved } from '../core/pool/observed.ts'
+import type { Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'

@@ -1,9 +1,17 @@
 /** The OpenAPI document without a running server: for the generated file, its test, and clients that are generated from it. */
-import { CLUSTER_POOLS, CLUSTER_INSTANCES, CLUSTER_LEASES, ACCESS_POLICIES, MANAGED_CLUSTERS, NODE_OPERATIONS } from '../api/v1alpha1/resources.ts'
-import { SECRETS } from '../api/builtin/core.ts'
-import { createInformer } from '../kube/cache/informer.ts'
+
 import { Registry } from 'prom-client'
+import { SECRETS } from '../api/builtin/core.ts'
 import type { KubeObject, ResourceType } from '../api/resource.ts'
+import {
+  ACCESS_POLICIES,
+  CLUSTER_INSTANCES,
+  CLUSTER_LEASES,
+  CLUSTER_POOLS,
+  MANAGED_CLUSTERS,
+  NODE_OPERATIONS,
+} from '../api/v1alpha1/resources.ts'
+import { createInformer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { systemClock } from '../kube/clock.ts'
 import { silentLog } from '../kube/log.ts'

@@ -1,11 +1,11 @@
 /** The only way to read a Secret that a ManagedCluster names. Messages name the Secret, never what it holds. */
+
 import { SECRETS } from '../api/builtin/core.ts'
 import type { AccessPolicy } from '../api/v1alpha1/access-policy.ts'
 import { isUploadOf, reservedFor } from '../api/v1alpha1/reserved-secrets.ts'
 import { ACCESS_POLICIES } from '../api/v1alpha1/resources.ts'
 import type { KubeClient, ObjectRef } from './client/client.ts'
-import { isKubeError } from './errors.ts'
-import { getIfPresent } from './get-if-present.ts'
+import { getIfPresent, ignoreNotFound } from './get-if-present.ts'
 import { secretText } from './secret-data.ts'
 
 export class UnusableSecret extends Error {
@@ -44,11 +44,6 @@ export async function readClusterSecret(client: KubeClient, cluster: ObjectRef, 
 
 /** Reads past the cache, which may not have a new policy yet. */
 async function listPolicies(client: KubeClient, namespace: string): Promise<readonly AccessPolicy[]> {
-  try {
-    return (await client.list(ACCESS_POLICIES, { namespace })).items
-  } catch (error) {
-    // Without the CRD there are no policies.
-    if (isKubeError(error, 'NotFound')) return []
-    throw error
-  }
+  // Without the CRD there are no policies.
+  return (await ignoreNotFound(client.list(ACCESS_POLICIES, { namespace })))?.items ?? []
 }

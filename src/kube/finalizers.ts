@@ -2,11 +2,12 @@
  * Adds and removes our finalizer. The write is fenced, so a concurrent change gives 409 instead of losing someone else's
  * finalizer.
  */
+
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, Patch } from './client/client.ts'
 import { refOf } from './client/request-path.ts'
-import { isKubeError } from './errors.ts'
 import { fencedPatch } from './fenced-patch.ts'
+import { ignoreNotFound } from './get-if-present.ts'
 
 export function hasFinalizer(object: KubeObject, finalizer: string): boolean {
   return object.metadata.finalizers?.includes(finalizer) ?? false
@@ -44,10 +45,5 @@ export async function removeFinalizer<T extends KubeObject>(
   finalizer: string,
 ): Promise<void> {
   const patch = removeFinalizerPatch(object, finalizer)
-  if (patch === undefined) return
-  try {
-    await client.patch(type, refOf(object), patch)
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound')) throw error
-  }
+  if (patch !== undefined) await ignoreNotFound(client.patch(type, refOf(object), patch))
 }

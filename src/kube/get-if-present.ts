@@ -1,18 +1,23 @@
-/** Gets an object that may not exist. */
+/** Requests for an object that may not exist. */
 import type { KubeObject, ResourceType } from '../api/resource.ts'
 import type { KubeClient, ObjectRef } from './client/client.ts'
 import { isKubeError } from './errors.ts'
 
-/** Undefined if not found. @throws KubeError for any other failure */
+/** Returns undefined if the request fails with `NotFound`. */
+export async function ignoreNotFound<T>(request: Promise<T>): Promise<T | undefined> {
+  try {
+    return await request
+  } catch (error) {
+    if (isKubeError(error, 'NotFound')) return undefined
+    throw error
+  }
+}
+
+/** Returns undefined if the object does not exist. @throws KubeError for any other failure */
 export async function getIfPresent<T extends KubeObject>(
   client: Pick<KubeClient, 'get'>,
   type: ResourceType<T>,
   ref: ObjectRef,
 ): Promise<T | undefined> {
-  try {
-    return await client.get(type, ref)
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return undefined
-    throw error
-  }
+  return await ignoreNotFound(client.get(type, ref))
 }

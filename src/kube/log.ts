@@ -12,5 +12,5 @@ export interface Log {
 
 const ignore = (): undefined => undefined
 
-/** Says nothing. */
+/** Discards every line. */
 export const silentLog: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore, child: () => silentLog }

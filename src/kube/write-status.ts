@@ -1,10 +1,11 @@
 /** Every status write of a controller goes through here. The response is recorded in the cache of its kind. */
+
 import type { KubeObject } from '../api/resource.ts'
 import type { Informer } from './cache/informer.ts'
 import type { KubeClient } from './client/client.ts'
 import { refOf } from './client/request-path.ts'
-import { isKubeError } from './errors.ts'
 import { fencedStatusPatch } from './fenced-patch.ts'
+import { ignoreNotFound } from './get-if-present.ts'
 import { assertStatusStored } from './pruned-status.ts'
 
 /**
@@ -31,10 +32,5 @@ export async function patchStatus<Status extends object, T extends KubeObject & 
 export async function writeStatus<Status extends object, T extends KubeObject & { readonly status?: Status }>(
   ...args: Parameters<typeof patchStatus<Status, T>>
 ): Promise<T | undefined> {
-  try {
-    return await patchStatus(...args)
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return undefined
-    throw error
-  }
+  return await ignoreNotFound(patchStatus(...args))
 }

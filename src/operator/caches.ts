@@ -1,9 +1,10 @@
 /** The informers of the operator: one per kind, shared by controllers and HTTP. */
-import { Label } from '../api/v1alpha1/labels.ts'
+
 import { CONFIG_MAPS, SECRETS } from '../api/builtin/core.ts'
 import type { KubeObject } from '../api/resource.ts'
 import type { ClusterInstance } from '../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../api/v1alpha1/cluster-lease.ts'
+import { Label } from '../api/v1alpha1/labels.ts'
 import {
   ACCESS_POLICIES,
   BOOTSTRAP_CONFIGS,
@@ -13,7 +14,15 @@ import {
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from '../api/v1alpha1/resources.ts'
-import { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches, type OwnObjects } from '../controllers/deps.ts'
+import {
+  BY_CLUSTER,
+  BY_INSTANCE,
+  BY_LEASE,
+  BY_NAME,
+  BY_POOL,
+  type ControllerCaches,
+  type OwnObjects,
+} from '../controllers/deps.ts'
 import { createOwnTokens } from '../controllers/lease/own-tokens.ts'
 import { leaseUidOf } from '../core/instance/holder.ts'
 import { createInformer, type Informer } from '../kube/cache/informer.ts'
@@ -69,7 +78,8 @@ export function createCaches({ client, namespace, clock, log }: CacheOptions): C
 }
 
 /** An older Role may not list triggers, which must not keep the operator from serving pools. */
-export const requiredCaches = ({ triggers: _, ...required }: ControllerCaches): Record<string, Informer<KubeObject>> => required
+export const requiredCaches = ({ triggers: _, ...required }: ControllerCaches): Record<string, Informer<KubeObject>> =>
+  required
 
 /** Starts all caches. Resolves when the required ones have synced, or on abort. */
 export async function startCaches(caches: ControllerCaches, signal: AbortSignal): Promise<void> {

@@ -44,13 +44,13 @@ interface BackendEntry {
   readonly needsRealHost: boolean
   /** Hashes stored pools where the backend cannot run (docs/adr/0004-render-before-run.md). */
   readonly renderer?: BackendRenderer
-  /** Absent: not implemented. */
+  /** Undefined if it is not implemented. */
   readonly create?: (context: BackendContext) => Backend | Promise<Backend>
 }
 
 interface ProviderEntry {
   readonly summary: string
-  /** Absent: not implemented. */
+  /** Undefined if it is not implemented. */
   readonly create?: (context: ProviderContext) => Provider
 }
 

@@ -1,25 +1,15 @@
 /** The controllers of the operator: what they share, and the flat list of them. */
 
-import { connectCluster } from './connect-cluster.ts'
-import { createProviders } from './catalog.ts'
-import { type Provider } from '../providers/provider.ts'
-import { environmentProxy } from '../net/request.ts'
-import { objectKey } from '../kube/object-key.ts'
-import { type FallbackOptions } from '../kube/client/fallback-client.ts'
-import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
-import { createRotationController } from '../controllers/rotation/controller.ts'
-import { createNotificationController } from '../controllers/notifications/controller.ts'
-import { createOperationController } from '../controllers/node-operation/controller.ts'
-import { createSessions } from '../controllers/cluster/sessions.ts'
-import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
-import { createNodeMeter } from '../controllers/cluster/meter.ts'
-import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
-import { createClusterController } from '../controllers/cluster/controller.ts'
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
 import { OPERATOR_NAME } from '../api/v1alpha1/labels.ts'
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
 import { omitUndefined } from '../base/omit-undefined.ts'
+import { createClusterController } from '../controllers/cluster/controller.ts'
+import { createHealthMonitor } from '../controllers/cluster/health/monitor.ts'
+import { createNodeMeter } from '../controllers/cluster/meter.ts'
+import { createProviderLinks } from '../controllers/cluster/provider/provider-link.ts'
+import { createSessions } from '../controllers/cluster/sessions.ts'
 import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
 import { engineMetrics } from '../controllers/engine-metrics.ts'
@@ -27,15 +17,25 @@ import { createInstanceController } from '../controllers/instance/controller.ts'
 import { createLeaseController } from '../controllers/lease/controller.ts'
 import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
 import { createOperatorMetrics } from '../controllers/metrics.ts'
+import { createOperationController } from '../controllers/node-operation/controller.ts'
+import { createNotificationController } from '../controllers/notifications/controller.ts'
 import { createPoolController } from '../controllers/pool/controller.ts'
 import { createSpecInputs } from '../controllers/pool/spec-inputs.ts'
+import { createRotationController } from '../controllers/rotation/controller.ts'
+import { createIgnoredTriggerController } from '../controllers/rotation/ignored-triggers.ts'
 import type { KubeClient } from '../kube/client/client.ts'
+import type { FallbackOptions } from '../kube/client/fallback-client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Controller } from '../kube/controller/controller.ts'
 import { createEventRecorder } from '../kube/events/event-recorder.ts'
 import type { Log } from '../kube/log.ts'
+import { objectKey } from '../kube/object-key.ts'
+import { environmentProxy } from '../net/request.ts'
+import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
 import { createOwnObjects } from './caches.ts'
+import { createProviders } from './catalog.ts'
+import { connectCluster } from './connect-cluster.ts'
 
 export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics' | 'ownNode'> {
   readonly client: KubeClient
@@ -90,8 +90,14 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     // A runnable backend overrides the renderer of the same type.
     renderers: byType([...renderers, ...backends]),
     providers: byType(providers),
-    providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.tell }),
-    health: createHealthMonitor({ client, clock, log, tell: sessions.tell, checked: (result) => meter.checked(result) }),
+    providerLinks: createProviderLinks({ providers, clock, log, notify: sessions.notify }),
+    health: createHealthMonitor({
+      client,
+      clock,
+      log,
+      tell: sessions.notify,
+      checked: (result) => meter.checked(result),
+    }),
     specInputs: createSpecInputs(),
     crdGuard: createCrdGuard({ client, clock, log, recorder }),
     nodeCrdGuard: createCrdGuard({ client, clock, log, recorder }),

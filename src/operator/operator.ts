@@ -83,14 +83,12 @@ export interface RunningOperator {
 const SEES_ALL = { satisfied: () => true }
 
 export async function startOperator(options: OperatorOptions): Promise<RunningOperator> {
-  const { client, clock, log } = options
+  const { log } = options
   const stopping = new AbortController()
   const registry = new Registry()
   const caches = createCaches(options)
   const diagnostics = await openDiagnostics(options)
-  const deps = createControllerDeps(
-    omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry }),
-  )
+  const deps = createControllerDeps(omitUndefined({ ...options, diagnostics, renderers: RENDERERS, caches, registry }))
   const { migrate = (install) => install() } = options
   if (options.installCrds) await migrate(() => installCrds(deps))
   const http = await serve(options, deps, { registry, diagnostics })
@@ -158,10 +156,7 @@ async function lead(
           role.isLeader = true
           deps.metrics.leading.set(1)
           await options.onLeading?.()
-          await Promise.all([
-            runControllers(deps, leading),
-            sweepAdmissionRecords(deps, namespace, leading),
-          ])
+          await Promise.all([runControllers(deps, leading), sweepAdmissionRecords(deps, namespace, leading)])
           deps.metrics.clearPoolGauges()
         },
         onStopped: (reason) => {

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { template } from '../../test/support/objects/workloads.ts'
+import { selectorMatches } from '../api/label-selector.ts'
+import { quantityOf, resolveIntOrPercent } from '../api/quantity.ts'
 import { tolerates } from '../core/placement/taints.ts'
 import { durationMs } from './annotations.ts'
 import { resolveTimings } from './engine/timings.ts'
 import { nodeSpecs, renderNode } from './node-spec.ts'
-import { quantityOf, resolveIntOrPercent } from './objects/numbers.ts'
-import { selectorMatches } from './objects/selector.ts'
 import { sameTemplate, templateHash } from './objects/template-hash.ts'
 
 describe('what the simulated world reads', () => {

@@ -4,10 +4,10 @@
  * Knows nothing but a client, so it also runs, as scheduler and kubelet alone, beside real controllers.
  */
 
-import { type Informer } from '../kube/cache/informer.ts'
 import { randomUUID } from 'node:crypto'
 import { NODES } from '../api/builtin/node.ts'
 import type { KubeObject } from '../api/resource.ts'
+import type { Informer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import { type Clock, systemClock } from '../kube/clock.ts'
 import { isKubeError } from '../kube/errors.ts'

@@ -1,6 +1,5 @@
 /** A managed cluster of simulated nodes with its machines, workloads and operator, on one API server. Fast. */
-import { type ControllerDepsOptions, createControllerDeps, runControllers } from '../../src/operator/controllers.ts'
-import { createCaches, startCaches } from '../../src/operator/caches.ts'
+
 import { CONFIG_MAPS, NAMESPACES } from '../../src/api/builtin/core.ts'
 import { NODES, type Node } from '../../src/api/builtin/node.ts'
 import { PODS } from '../../src/api/builtin/pod.ts'
@@ -16,6 +15,8 @@ import type { KubeClient } from '../../src/kube/client/client.ts'
 import { type Clock, systemClock } from '../../src/kube/clock.ts'
 import { installCustomResources } from '../../src/kube/install-custom-resources.ts'
 import type { Log } from '../../src/kube/log.ts'
+import { createCaches, startCaches } from '../../src/operator/caches.ts'
+import { type ControllerDepsOptions, createControllerDeps, runControllers } from '../../src/operator/controllers.ts'
 import { startSimulatedCloud } from '../../src/providers/simulated/cloud.ts'
 import { CLOUD_ANNOTATIONS } from '../../src/providers/simulated/script.ts'
 import { startSimulatedWorld, type Timings } from '../../src/simulated-world/world.ts'
@@ -173,7 +174,15 @@ export async function startNodesOperator(
 ): Promise<NodesOperator & { lead(): void }> {
   const stopping = new AbortController()
   const caches = createCaches({ client, namespace: NAMESPACE, clock: systemClock, log })
-  const deps = createControllerDeps({ client, caches, identity: 'test', backends: [], clock: systemClock, log, ...facts })
+  const deps = createControllerDeps({
+    client,
+    caches,
+    identity: 'test',
+    backends: [],
+    clock: systemClock,
+    log,
+    ...facts,
+  })
   await startCaches(caches, stopping.signal)
   let done: Promise<void> | undefined
   const lead = (): void => {

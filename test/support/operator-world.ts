@@ -3,6 +3,7 @@
  * each world has a namespace of its own in it. The test is the user: it writes with a client of its own and waits for
  * states through informers of its own, so nothing it sees comes from the memory of the operator.
  */
+
 import { Registry } from 'prom-client'
 import { NAMESPACES, SECRETS } from '../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
@@ -13,6 +14,7 @@ import { withClusterLeaseDefaults, withClusterPoolDefaults } from '../../src/api
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../src/api/v1alpha1/resources.ts'
 import type { Backend, BackendRenderer } from '../../src/backends/backend.ts'
 import type { ControllerCaches, ControllerDeps } from '../../src/controllers/deps.ts'
+import type { DiagnosticsStore } from '../../src/controllers/lease/diagnostics/store.ts'
 import { releasedStatus } from '../../src/core/lease/lease-status.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { systemClock } from '../../src/kube/clock.ts'
@@ -109,7 +111,7 @@ export interface LifeConfig {
   readonly openBackend?: (client: KubeClient) => Backend
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
-  readonly diagnostics?: ControllerDeps['diagnostics']
+  readonly diagnostics?: DiagnosticsStore
   /** For backends that this operator cannot run. */
   readonly renderers?: readonly BackendRenderer[]
 }

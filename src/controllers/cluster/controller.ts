@@ -1,32 +1,33 @@
-/** The scanner: counts a managed cluster, and moves it when no operation holds it. It touches nodes only to give them back before a deletion. */
-import { clusterKeys, operationsOf } from './operations-of.ts'
-import { writeStatus } from '../../kube/write-status.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+/** The ManagedCluster controller: updates the counts, and the state while no operation holds the cluster. It changes nodes only to release them before a deletion. */
+
 import type { HealthCheckStatus } from '../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, ManagedClusterStatus } from '../../api/v1alpha1/managed-cluster.ts'
 import { earliest } from '../../base/earliest.ts'
 import { stateOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { type ManagedClusterPlan, planManagedCluster } from '../../core/nodes/cluster/plan-managed-cluster.ts'
 import type { ManagedClusterObserved } from '../../core/nodes/model.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { splitKey } from '../../kube/object-key.ts'
 import { prunedFields, StatusPrunedError } from '../../kube/pruned-status.ts'
-import { createNotePublisher } from '../note-publisher.ts'
+import { writeStatus } from '../../kube/write-status.ts'
 import type { ControllerDeps } from '../deps.ts'
+import { createNotePublisher } from '../note-publisher.ts'
 import { reconcileFinalizer } from './finalizer.ts'
 import { forgetOrphans, trimHistory } from './history.ts'
 import { observeCluster } from './observe-cluster.ts'
+import { clusterKeys, operationsOf } from './operations-of.ts'
 import { createStatusThrottle } from './status-throttle.ts'
 
 /** Longest time between two reconciles of an idle cluster. */
 const SCAN_MS = 30_000
 /** Debounces bursts of node and pod events. */
-const GATHER_MS = 500
+const DEBOUNCE_MS = 500
 /** A deletion waits for things that send no event. */
 const DELETION_MS = 1_000
 /** Minimum interval between status writes that change only counts. */
-const SHOW_MS = 10_000
+const STATUS_INTERVAL_MS = 10_000
 /** A health check that has just begun to fail runs again this soon: after a start, its caches may only have been empty. */
 const RECHECK_MS = 5_000
 /** How long health check results stay out of the status after an older CRD has dropped them. */
@@ -34,7 +35,7 @@ const OLDER_CRD_MS = 60_000
 
 export function createClusterController(deps: ControllerDeps): Controller {
   const notes = createNotePublisher(deps.recorder, deps.log)
-  const pace = createStatusThrottle(deps.clock, SHOW_MS)
+  const throttle = createStatusThrottle(deps.clock, STATUS_INTERVAL_MS)
   let reportsHealthFrom = 0
 
   async function reconcile(cluster: ManagedCluster, key: string): Promise<ReconcileResult> {
@@ -47,11 +48,11 @@ export function createClusterController(deps: ControllerDeps): Controller {
     const plan = await planCluster(deps, observed, deletion?.message)
     notes.publish(cluster, plan.notes)
     await trimHistory(deps, operations)
-    const showIn = await show(key, cluster, plan)
+    const writeInMs = await writeStatusThrottled(key, cluster, plan)
     return {
       requeueAfterMs: earliest(
         deletion ? DELETION_MS : SCAN_MS,
-        showIn,
+        writeInMs,
         hasJustFailed(healthReports, deps.clock.now()) ? RECHECK_MS : undefined,
         plan.requeueAfterMs,
         deps.providerLinks.of(cluster)?.pollInMs,
@@ -59,10 +60,14 @@ export function createClusterController(deps: ControllerDeps): Controller {
     }
   }
 
-  /** Returns when the status has to be shown, if not now. */
-  async function show(key: string, cluster: ManagedCluster, plan: ManagedClusterPlan): Promise<number | undefined> {
+  /** Returns the time until the write is due, if it was postponed. */
+  async function writeStatusThrottled(
+    key: string,
+    cluster: ManagedCluster,
+    plan: ManagedClusterPlan,
+  ): Promise<number | undefined> {
     if (plan.actions.length === 0) return undefined
-    const wait = pace.waitMs(key)
+    const wait = throttle.waitMs(key)
     if (wait > 0 && onlyCounts(cluster, plan.status)) return wait
     try {
       await writeStatus(deps.client, deps.caches.clusters, cluster, plan.status)
@@ -71,7 +76,7 @@ export function createClusterController(deps: ControllerDeps): Controller {
       reportsHealthFrom = deps.clock.monotonic() + OLDER_CRD_MS
       deps.log.warn({ ManagedCluster: cluster.metadata.name }, OLDER_CRD)
     }
-    pace.shown(key)
+    throttle.written(key)
     return undefined
   }
 
@@ -80,12 +85,12 @@ export function createClusterController(deps: ControllerDeps): Controller {
     subjects: deps.caches.clusters,
     sources: (controller) => [
       enqueueOnChange(deps.caches.operations, controller, clusterKeys),
-      deps.sessions.on((cluster) => controller.enqueueAfter(cluster, GATHER_MS)),
+      deps.sessions.on((cluster) => controller.enqueueAfter(cluster, DEBOUNCE_MS)),
     ],
     guard: (guarded) => deps.nodeCrdGuard.suspend(guarded),
     reconcile,
     async forget(key) {
-      for (const memory of [notes, pace, deps.health, deps.providerLinks]) memory.forget(key)
+      for (const memory of [notes, throttle, deps.health, deps.providerLinks]) memory.forget(key)
       await deps.sessions.forget(key)
       return { requeueAfterMs: await forgetOrphans(deps, operationsOf(deps, splitKey(key))) }
     },
@@ -120,7 +125,7 @@ async function planCluster(
   return planManagedCluster({ ...facts, cluster, operations, healthReports }, deps.clock.now(), deletionWaits)
 }
 
-/** Nothing depends on them: who holds the cluster, and in which state it is, stays the same. */
+/** Whether only counts change. No decision depends on them, so their write can wait. */
 function onlyCounts({ status }: ManagedCluster, next: ManagedClusterStatus): boolean {
   const isHeld = status?.operation !== undefined && next.operation !== undefined
   return isHeld && status.state === next.state && status.lastError === next.lastError

@@ -17,16 +17,19 @@ import { note } from '../../core/nodes/run/step.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, hasFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { isProviderError } from '../../providers/provider.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { recordEvent } from '../note-publisher.ts'
 import { getOutboxMap, parseOutbox } from '../notifications/outbox-store.ts'
-import type { ControllerDeps } from '../deps.ts'
 import type { ObservedCluster } from './observe-cluster.ts'
 import { changeOf, patchNode } from './write-node.ts'
 
 /** The outbox is deleted with its cluster, so receivers get this long to hear how the last operation ended. */
 const NOTIFY_MS = 30_000
 
-export async function holdCluster({ client, caches }: ControllerDeps, cluster: ManagedCluster): Promise<ManagedCluster> {
+export async function holdCluster(
+  { client, caches }: ControllerDeps,
+  cluster: ManagedCluster,
+): Promise<ManagedCluster> {
   const held = await addFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
   if (held !== cluster) caches.clusters.record(held)
   return held
@@ -43,11 +46,11 @@ export async function reconcileFinalizer(
   if (cluster.metadata.deletionTimestamp !== undefined) return isHeld ? await finalize(deps, observed, seen) : undefined
   const needed = needsFinalizer(observed, seen.link?.provider.footprint?.(seen.target) !== undefined) ?? isHeld
   if (needed === isHeld) return undefined
-  await (needed ? holdCluster(deps, cluster) : letGo(deps, cluster))
+  await (needed ? holdCluster(deps, cluster) : releaseCluster(deps, cluster))
   return 'changed'
 }
 
-const letGo = ({ client }: ControllerDeps, cluster: ManagedCluster): Promise<void> =>
+const releaseCluster = ({ client }: ControllerDeps, cluster: ManagedCluster): Promise<void> =>
   removeFinalizer(client, MANAGED_CLUSTERS, cluster, Finalizer.managedCluster)
 
 async function finalize(
@@ -62,7 +65,7 @@ async function finalize(
     if (deps.clock.now() < (obstacle.giveUpAt ?? Number.POSITIVE_INFINITY)) return obstacle
     reportLeftovers(deps, observed.cluster, seen)
   }
-  await letGo(deps, observed.cluster)
+  await releaseCluster(deps, observed.cluster)
   return 'changed'
 }
 

@@ -1,13 +1,12 @@
 /**
- * A client that knows which of its watches are open. A cache that has no open watch shows how things were: what it holds must not
- * be taken for how they are.
+ * A client that tracks which of its watches are open. A cache without an open watch may be stale, and must not be trusted.
  */
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 
 /** Servers end watches every few minutes; they are opened again at once. */
-const BETWEEN_TWO_MS = 5_000
+const RECONNECT_GRACE_MS = 5_000
 
 export interface FollowedClient {
   readonly client: KubeClient
@@ -17,7 +16,7 @@ export interface FollowedClient {
 
 interface Followed {
   open: number
-  /** Until when it counts as open although it is not. Monotonic. */
+  /** The monotonic time until which a watch that has ended still counts as open. */
   until: number
 }
 
@@ -47,7 +46,7 @@ export function followClient(inner: KubeClient, clock: Clock, changed: () => voi
       endedWell = true
     } finally {
       if (isOpen) kind.open -= 1
-      kind.until = endedWell && isOpen ? clock.monotonic() + BETWEEN_TWO_MS : Number.NEGATIVE_INFINITY
+      kind.until = endedWell && isOpen ? clock.monotonic() + RECONNECT_GRACE_MS : Number.NEGATIVE_INFINITY
       changed()
     }
   }

@@ -1,6 +1,5 @@
-/** Operations that have ended are kept as the history of their cluster, the newest ones. */
-import { getIfPresent } from '../../kube/get-if-present.ts'
-import { operationsOf } from './operations-of.ts'
+/** Keeps the newest ended operations as the history of their cluster, and deletes the others. */
+
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -8,10 +7,15 @@ import { earliest } from '../../base/earliest.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { deleteExact } from '../../kube/delete-exact.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
 import type { ControllerDeps } from '../deps.ts'
+import { operationsOf } from './operations-of.ts'
 
-/** The cluster is gone: what has ended of its operations goes too, all but this one. */
-export async function forgetHistory(deps: Pick<ControllerDeps, 'client' | 'caches'>, except: NodeOperation): Promise<void> {
+/** Deletes the ended operations of a cluster that is being deleted, except the given one. */
+export async function forgetHistory(
+  deps: Pick<ControllerDeps, 'client' | 'caches'>,
+  except: NodeOperation,
+): Promise<void> {
   const { metadata, spec } = except
   const all = operationsOf(deps, { namespace: metadata.namespace, name: spec.clusterRef.name })
   await remove(deps, endedOf(all.filter((one) => one.metadata.uid !== metadata.uid)))
@@ -47,10 +51,10 @@ async function isClusterGone({ client }: Pick<ControllerDeps, 'client'>, operati
   return (await getIfPresent(client, MANAGED_CLUSTERS, ref)) === undefined
 }
 
-/** For each cluster. */
+/** How many ended operations are kept for each cluster. */
 export const HISTORY_LIMIT = 10
 
-/** Those that go: they have ended, hold nothing any more, and ten newer ones have ended too. */
+/** Returns the operations to delete: those that have ended, have no finalizer, and are beyond the limit. */
 export function outdated(operations: readonly NodeOperation[]): readonly NodeOperation[] {
   const endOf = ({ metadata, status }: NodeOperation): string => status?.finishedAt ?? metadata.creationTimestamp ?? ''
   return endedOf(operations)
@@ -58,7 +62,10 @@ export function outdated(operations: readonly NodeOperation[]): readonly NodeOpe
     .slice(HISTORY_LIMIT)
 }
 
-export async function trimHistory(deps: Pick<ControllerDeps, 'client'>, operations: readonly NodeOperation[]): Promise<void> {
+export async function trimHistory(
+  deps: Pick<ControllerDeps, 'client'>,
+  operations: readonly NodeOperation[],
+): Promise<void> {
   await remove(deps, outdated(operations))
 }
 

@@ -1,5 +1,5 @@
 /** Read-only queries about managed clusters. */
-import { operationsOf } from './operations-of.ts'
+
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { NodeReason } from '../../api/v1alpha1/node-reasons.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -25,37 +25,38 @@ import { imageChanges } from '../../core/nodes/rotation/rotate-request.ts'
 import { groupsToStore, settingsProblems as problemsWith } from '../../core/nodes/settings/store-settings.ts'
 import type { Clock } from '../../kube/clock.ts'
 import { objectKey } from '../../kube/object-key.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { createSharedTrials, type TryEvictions } from '../node-operation/drain/try-evictions.ts'
 import { observeUpgrade } from '../node-operation/observe-upgrade.ts'
 import { previewDrains } from '../node-operation/preview.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
-import type { ControllerDeps } from '../deps.ts'
 import { asLeader } from './leader-node.ts'
 import { nodeRows } from './node-rows.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from './observe-cluster.ts'
+import { operationsOf } from './operations-of.ts'
 import type { ClusterSession } from './sessions.ts'
 import { settingsProblems } from './settings-problems.ts'
 
-/** A session that was just opened needs a moment until its caches are filled. */
-const FILLED_MS = 5_000
+/** A session that was just opened needs a moment to sync its caches. */
+const CACHE_SYNC_MS = 5_000
 /** An HTTP request is waiting for the provider's answers. */
 const PROVIDER_TIMEOUT_MS = 10_000
 
 export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
-  const waitedFor: Deadlines = new WeakMap()
+  const deadlines: Deadlines = new WeakMap()
   const tryAll = createSharedTrials(deps.clock)
   return {
     nodes: async (cluster, options) => {
-      await filled(deps, waitedFor, cluster)
+      await waitForCacheSync(deps, deadlines, cluster)
       return await nodeRows(deps, cluster, { freshMachines: options?.fresh === true, timeoutMs: PROVIDER_TIMEOUT_MS })
     },
     validateSettings: (cluster, asked) => validateSettings(deps, cluster, asked),
     checkRotation: async (cluster, request) => {
-      await filled(deps, waitedFor, cluster)
+      await waitForCacheSync(deps, deadlines, cluster)
       return await checkRotation(deps, cluster, request)
     },
     plan: async (cluster, request) => {
-      await filled(deps, waitedFor, cluster)
+      await waitForCacheSync(deps, deadlines, cluster)
       return await plan({ deps, tryAll }, cluster, request)
     },
   }
@@ -64,16 +65,16 @@ export function createClusterInsight(deps: ControllerDeps): ClusterInsight {
 /** One deadline per session, so that an unreachable cluster does not delay every request. */
 type Deadlines = WeakMap<ClusterSession, number>
 
-/** Resolves when the caches of the cluster are filled, or when there is no use in waiting any longer. */
-async function filled(
+/** Resolves when the cluster's caches have synced, or when the session's deadline has passed. */
+async function waitForCacheSync(
   { sessions, clock, log }: ControllerDeps,
-  waitedFor: Deadlines,
+  deadlines: Deadlines,
   cluster: ManagedCluster,
 ): Promise<void> {
   try {
     const session = await sessions.of(cluster)
-    const until = waitedFor.get(session) ?? clock.monotonic() + FILLED_MS
-    waitedFor.set(session, until)
+    const until = deadlines.get(session) ?? clock.monotonic() + CACHE_SYNC_MS
+    deadlines.set(session, until)
     const left = until - clock.monotonic()
     if (!session.isCurrent() && left > 0)
       await currentWithin(left, { sessions, clock, session, key: objectKey(cluster) })
@@ -82,7 +83,7 @@ async function filled(
   }
 }
 
-interface FilledSoon {
+interface SyncWait {
   readonly sessions: Pick<ControllerDeps['sessions'], 'on'>
   readonly clock: Clock
   readonly session: ClusterSession
@@ -90,7 +91,7 @@ interface FilledSoon {
 }
 
 /** Resolves as soon as the session is current, at the latest after `ms`. */
-function currentWithin(ms: number, { sessions, clock, session, key }: FilledSoon): Promise<void> {
+function currentWithin(ms: number, { sessions, clock, session, key }: SyncWait): Promise<void> {
   return new Promise((resolve) => {
     const finish = (): void => {
       stop()

@@ -1,7 +1,7 @@
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient, ListOptions, ListResult } from '../../kube/client/client.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 
 const PAGE_SIZE = 500
 
@@ -30,10 +30,5 @@ export async function listIfServed<T extends KubeObject, R>(
   type: ResourceType<T>,
   keep: (object: T) => R,
 ): Promise<R[]> {
-  try {
-    return await listInPages(client, type, keep)
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return []
-    throw error
-  }
+  return (await ignoreNotFound(listInPages(client, type, keep))) ?? []
 }

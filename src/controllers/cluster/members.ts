@@ -115,7 +115,7 @@ function groupBeforeJoining(cluster: ManagedCluster, member: UngroupedMember): s
   return group !== undefined && fits({ ...group.selector, matchLabels: {} }, member) ? group.name : undefined
 }
 
-/** The Node overrules its provider, because a worker goes down without a look at the quorum. */
+/** The Node overrules its provider, because a worker goes down without a quorum check. */
 const isWorker = (node: Node, { runsEtcd }: Inventory): boolean =>
   !isControlNode(node) && !runsEtcd?.(node.metadata.name)
 

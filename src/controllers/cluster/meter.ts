@@ -15,18 +15,18 @@ import type { SendResult } from '../../core/notifications/plan-outbox.ts'
 import type { Informer } from '../../kube/cache/informer.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
-import { createNodeMetrics, type NodeMetrics } from '../node-metrics.ts'
 import type { ControllerCaches } from '../deps.ts'
 import { BY_CLUSTER } from '../deps.ts'
+import { createNodeMetrics, type NodeMetrics } from '../node-metrics.ts'
 import type { CheckResult } from './health/monitor.ts'
 import { createStopwatches, type Stopwatches } from './stopwatches.ts'
 
 export interface NodeMeter {
-  /** Measures what the caches tell, until the answer is called: by who leads. */
+  /** Keeps the gauges in step with the caches while this replica leads. Returns the function that stops it. */
   follow(caches: ControllerCaches): () => void
-  /** A pass has planned this. */
+  /** Records the node steps of a planned status. */
   planned(operation: NodeOperation, status: NodeOperationStatus): void
-  /** By the name of the ManagedCluster. */
+  /** `cluster` is the name of the ManagedCluster. */
   evicted(cluster: string, answer: EvictionAnswer['answer']): void
   checked(result: CheckResult): void
   notified(cluster: string, receiver: string, result: SendResult['state']): void
@@ -48,7 +48,7 @@ class Meter implements NodeMeter {
   readonly #metrics: NodeMetrics
   readonly #steps: Stopwatches<NodeStep>
   readonly #batches: Stopwatches<string>
-  /** Since when runs are frozen and not counted, by cluster. Monotonic. */
+  /** The monotonic time up to which each frozen cluster's time has been counted. */
   readonly #frozen = new Map<string, number>()
 
   constructor({ registry, clock, log }: NodeMeterOptions) {
@@ -64,7 +64,7 @@ class Meter implements NodeMeter {
       caches.clusters.on(({ type, object, old }) => {
         if (type === 'DELETED') this.#forget(object)
         else this.#cluster(object, caches.operations)
-        if (type === 'MODIFIED' && old !== undefined) this.#dropGone(old, object)
+        if (type === 'MODIFIED' && old !== undefined) this.#removeStaleSeries(old, object)
       }),
       caches.operations.on(({ type, object, old }) => {
         this.#operations(object, caches.operations)
@@ -85,8 +85,8 @@ class Meter implements NodeMeter {
   planned(operation: NodeOperation, status: NodeOperationStatus): void {
     const { uid } = operation.metadata
     const open = hasEnded({ ...operation, status }) ? [] : (status.nodes ?? [])
-    const present = open.map(({ name, step, since }) => ({ name, is: step, since: parseTimestamp(since) }))
-    for (const { is, next, seconds } of this.#steps.show(uid, present)) this.#stepOver(is, next, seconds)
+    const present = open.map(({ name, step, since }) => ({ name, state: step, since: parseTimestamp(since) }))
+    for (const { state, next, seconds } of this.#steps.update(uid, present)) this.#stepEnded(state, next, seconds)
     const cluster = operation.spec.clusterRef.name
     for (const step of NODE_STEPS) {
       this.#metrics.steps.set({ cluster, step }, open.filter((node) => node.step === step).length)
@@ -132,8 +132,8 @@ class Meter implements NodeMeter {
     }
   }
 
-  /** Groups and checks that the cluster does not have any more. */
-  #dropGone(old: ManagedCluster, { metadata: { name: cluster }, spec, status }: ManagedCluster): void {
+  /** Removes the series of groups and checks that the cluster no longer has. */
+  #removeStaleSeries(old: ManagedCluster, { metadata: { name: cluster }, spec, status }: ManagedCluster): void {
     const groups = new Set(status?.groups?.map(({ name }) => name))
     const checks = new Set(spec.healthChecks.map(({ name }) => name))
     const { nodes, outOfDate, unavailable, budget, checkPassing } = this.#metrics
@@ -148,9 +148,9 @@ class Meter implements NodeMeter {
   #batch({ metadata: { uid }, status }: ManagedCluster): void {
     const { batch, outcome: end } = status?.operation ?? {}
     const open = batch === undefined || end !== undefined ? [] : [batch.startedAt]
-    const present = open.map((startedAt) => ({ name: 'batch', is: startedAt, since: parseTimestamp(startedAt) }))
+    const present = open.map((startedAt) => ({ name: 'batch', state: startedAt, since: parseTimestamp(startedAt) }))
     const outcome = end?.phase === 'Failed' ? 'failed' : 'done'
-    for (const { seconds } of this.#batches.show(uid, present))
+    for (const { seconds } of this.#batches.update(uid, present))
       this.#metrics.batchDuration.observe({ outcome }, seconds)
   }
 
@@ -173,7 +173,7 @@ class Meter implements NodeMeter {
     this.planned(operation, { phase: 'Cancelled' })
   }
 
-  #stepOver(step: NodeStep, next: NodeStep | undefined, seconds: number): void {
+  #stepEnded(step: NodeStep, next: NodeStep | undefined, seconds: number): void {
     if (step === 'Failed' || step === 'Skipped') return
     this.#metrics.stepDuration.observe({ step }, seconds)
     if (step === 'Draining') this.#metrics.drainDuration.observe({ outcome: DRAINS[next ?? ''] ?? 'drained' }, seconds)
@@ -188,7 +188,7 @@ class Meter implements NodeMeter {
   }
 
   #forget({ metadata: { name, uid } }: ManagedCluster): void {
-    this.#batches.show(uid, [])
+    this.#batches.update(uid, [])
     this.#frozen.delete(name)
     this.#metrics
       .forgetCluster(name)

@@ -84,7 +84,10 @@ function withWorkloads(cluster: ManagedCluster, { facts, session }: ObservedMemb
   return facts.members.map((member) =>
     claimed?.has(member.name) === false
       ? member
-      : { ...member, workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name)) },
+      : {
+          ...member,
+          workload: workloadOf(cluster.spec, session.pods.byIndex(BY_NODE, member.name), claimed !== undefined),
+        },
   )
 }
 
@@ -94,7 +97,7 @@ interface ObservedMembers extends Omit<ObservedCluster, 'facts'> {
   readonly nodes: readonly Node[] | undefined
 }
 
-/** Only its nodes and machines. */
+/** Observes only the nodes and machines. */
 export async function observeMembers(
   deps: ControllerDeps,
   cluster: ManagedCluster,

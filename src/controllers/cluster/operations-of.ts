@@ -11,4 +11,6 @@ export function operationsOf(
 }
 
 /** The queue key of the operation's cluster. */
-export const clusterKeys = ({ metadata, spec }: NodeOperation): string[] => [keyOf(metadata.namespace, spec.clusterRef.name)]
+export const clusterKeys = ({ metadata, spec }: NodeOperation): string[] => [
+  keyOf(metadata.namespace, spec.clusterRef.name),
+]

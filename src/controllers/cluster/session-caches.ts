@@ -49,7 +49,7 @@ export interface SessionCaches {
   scheduling(options: SchedulingOptions): Promise<Omit<SchedulingFacts, 'nodes'>>
   /** Watched from the first call on; undefined while those caches are not in sync. */
   workloads(): WorkloadCaches | undefined
-  /** The caches are filled and their watches are open. */
+  /** The caches have synced and their watches are open. */
   isCurrent(): boolean
   /** The last list or watch error of a cache that is not in sync. */
   lastError(): string | undefined
@@ -66,7 +66,7 @@ interface CachesOptions {
 
 interface StartedCache {
   readonly informer: Informer<KubeObject>
-  readonly filled: Promise<void>
+  readonly synced: Promise<void>
 }
 
 const isInSync = (followed: FollowedClient, informer: Informer<KubeObject>): boolean =>
@@ -91,7 +91,7 @@ export function startSessionCaches({
       trim === undefined || untrimmed.includes(type.plural) ? followed.client : trimmingClient(followed.client, trim)
     const hooks = { failed: (error: unknown) => isKubeError(error) && errors.set(type.plural, error.message) }
     const informer = createInformer(client, type, { clock, log, indexes, hooks })
-    started.push({ informer, filled: informer.start(stopping.signal) })
+    started.push({ informer, synced: informer.start(stopping.signal) })
     return informer
   }
   const inSync = (informer: Informer<KubeObject>): boolean => isInSync(followed, informer)
@@ -123,7 +123,7 @@ export function startSessionCaches({
     async stop() {
       stopping.abort()
       await Promise.all(
-        [...started, ...optional.started].flatMap(({ informer, filled }) => [filled, informer.stopped()]),
+        [...started, ...optional.started].flatMap(({ informer, synced }) => [synced, informer.stopped()]),
       )
     },
   }
@@ -139,7 +139,7 @@ function startOptionalCaches(followed: FollowedClient, clock: Clock, stop: Abort
       const refused = new AbortController()
       const hooks = { failed: (error: unknown) => isKubeError(error, 'Forbidden', 'NotFound') && refused.abort() }
       const informer = createInformer(trimmingClient(followed.client, trim), type, { clock, hooks })
-      started.push({ informer, filled: informer.start(AbortSignal.any([stop, refused.signal])) })
+      started.push({ informer, synced: informer.start(AbortSignal.any([stop, refused.signal])) })
       return () => (isInSync(followed, informer) ? informer.list() : undefined)
     },
   })

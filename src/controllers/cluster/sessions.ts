@@ -14,7 +14,7 @@ import type { SessionCaches } from './session-caches.ts'
 import { startSessionCaches } from './session-caches.ts'
 import { untrimmedKinds } from './trim.ts'
 
-/** For Events that are not written yet when a session is closed. */
+/** How long a closing session waits for its queued Events to be written. */
 const FLUSH_MS = 1_000
 
 export interface ClusterSession extends SessionCaches {
@@ -38,10 +38,10 @@ interface SessionsOptions {
 export interface Sessions {
   /** The session of a cluster, opened when there is none. @throws when it cannot be reached at all */
   of(cluster: ManagedCluster): Promise<ClusterSession>
-  /** Tells the `namespace/name` of a cluster whenever one of its nodes, pods or budgets has changed, or `tell` was called. */
+  /** Calls the listener with a cluster's key whenever one of its nodes or pods has changed, or `notify` was called. */
   on(listener: (cluster: string) => void): () => void
-  /** Something else about the cluster has changed. */
-  tell(cluster: string): void
+  /** Reports another change that concerns the cluster. */
+  notify(cluster: string): void
   /** Keys of other open sessions that reach the same Kubernetes cluster. */
   sameClusterAs(cluster: string): string[]
   forget(cluster: string): Promise<void>
@@ -49,10 +49,10 @@ export interface Sessions {
 }
 
 interface OpenSession {
-  readonly reachedBy: string
+  readonly connection: string
   readonly session: ClusterSession
   /** When it was opened, or seen to be current; monotonic. */
-  goodAt: number
+  currentAt: number
   wasCurrent: boolean
   close(): Promise<void>
 }
@@ -61,14 +61,14 @@ interface OpenSession {
  * How long a session may be out of sync before it is reopened, in case its credentials were rotated. The first sync of a large
  * cluster gets longer.
  */
-const PATIENCE_MS = { reading: 300_000, behind: 60_000 }
+const MAX_UNSYNCED_MS = { firstSync: 300_000, later: 60_000 }
 
 export function createSessions(options: SessionsOptions): Sessions {
   const held = new Map<string, OpenSession>()
   /** Serializes access per cluster, so that concurrent reconciles share one session. */
   const turns = new Map<string, Promise<unknown>>()
   const listeners = new Set<(cluster: string) => void>()
-  const tell = (cluster: string): void => {
+  const notify = (cluster: string): void => {
     for (const listener of listeners) listener(cluster)
   }
   const inTurn = <R>(key: string, act: () => Promise<R>): Promise<R> => {
@@ -86,11 +86,11 @@ export function createSessions(options: SessionsOptions): Sessions {
     await open?.close()
   }
   const current = async (key: string, cluster: ManagedCluster): Promise<ClusterSession> => {
-    const reachedBy = JSON.stringify([cluster.metadata.uid, cluster.spec.connection, untrimmedKinds(cluster)])
+    const connection = JSON.stringify([cluster.metadata.uid, cluster.spec.connection, untrimmedKinds(cluster)])
     const present = held.get(key)
-    if (present?.reachedBy === reachedBy && isGood(present, options.clock.monotonic())) return present.session
+    if (present?.connection === connection && isUsable(present, options.clock.monotonic())) return present.session
     await close(key)
-    const opened = await open(options, cluster, { reachedBy, tell: () => tell(key) })
+    const opened = await open(options, cluster, { connection, notify: () => notify(key) })
     held.set(key, opened)
     return opened.session
   }
@@ -104,7 +104,7 @@ export function createSessions(options: SessionsOptions): Sessions {
       listeners.add(listener)
       return () => listeners.delete(listener)
     },
-    tell,
+    notify,
     forget,
     sameClusterAs: (key) => sharingNodes(held, key),
     async close() {
@@ -121,33 +121,33 @@ function sharingNodes(held: ReadonlyMap<string, OpenSession>, key: string): stri
   return [...held].flatMap(([other, open]) => (other !== key && shares(open) ? other : []))
 }
 
-function isGood(held: OpenSession, now: number): boolean {
+function isUsable(held: OpenSession, now: number): boolean {
   if (held.session.isCurrent()) {
-    held.goodAt = now
+    held.currentAt = now
     held.wasCurrent = true
   }
-  return now - held.goodAt < (held.wasCurrent ? PATIENCE_MS.behind : PATIENCE_MS.reading)
+  return now - held.currentAt < (held.wasCurrent ? MAX_UNSYNCED_MS.later : MAX_UNSYNCED_MS.firstSync)
 }
 
 async function open(
   { connect, recorderOf, clock, log }: SessionsOptions,
   cluster: ManagedCluster,
-  { reachedBy, tell }: { reachedBy: string; tell: () => void },
+  { connection, notify }: { connection: string; notify: () => void },
 ): Promise<OpenSession> {
   const closable = await connect(cluster)
-  const followed = followClient(closable, clock, tell)
+  const followed = followClient(closable, clock, notify)
   const { client } = followed
   const caches = startSessionCaches({
     followed,
     untrimmed: untrimmedKinds(cluster),
-    notify: tell,
+    notify,
     clock,
     log: log.child({ cluster: objectKey(cluster) }),
   })
   const recorder = recorderOf(client)
   return {
-    reachedBy,
-    goodAt: clock.monotonic(),
+    connection,
+    currentAt: clock.monotonic(),
     wasCurrent: false,
     session: { ...caches, client, recorder },
     async close() {

@@ -1,23 +1,23 @@
-/** How often a status is shown while nothing but its counts and steps changes: each write goes to everybody who watches. */
+/** Limits how often a status is written while only its counts and steps change, because every write goes to all watchers. */
 import type { Clock } from '../../kube/clock.ts'
 
 export interface StatusThrottle {
-  /** Milliseconds until the status may be shown again, 0 or less when it may be now. */
+  /** Returns the milliseconds until the next write is allowed; 0 or less if it is allowed now. */
   waitMs(key: string): number
-  shown(key: string): void
+  written(key: string): void
   forget(key: string): void
 }
 
-export function createStatusThrottle(clock: Pick<Clock, 'monotonic'>, paceMs: number): StatusThrottle {
+export function createStatusThrottle(clock: Pick<Clock, 'monotonic'>, intervalMs: number): StatusThrottle {
   /** When the status was last written, by key. Milliseconds of the monotonic clock. */
-  const shownAt = new Map<string, number>()
+  const writtenAt = new Map<string, number>()
   return {
-    waitMs: (key) => paceMs - (clock.monotonic() - (shownAt.get(key) ?? Number.NEGATIVE_INFINITY)),
-    shown: (key) => {
-      shownAt.set(key, clock.monotonic())
+    waitMs: (key) => intervalMs - (clock.monotonic() - (writtenAt.get(key) ?? Number.NEGATIVE_INFINITY)),
+    written: (key) => {
+      writtenAt.set(key, clock.monotonic())
     },
     forget: (key) => {
-      shownAt.delete(key)
+      writtenAt.delete(key)
     },
   }
 }

@@ -1,8 +1,8 @@
 /** Addons, readiness gates and bootstraps of one member, as its pool wants them now. */
 import type { GateEvidence } from '../../core/instance/observed.ts'
 import { requiredGates } from '../../core/instance/required-gates.ts'
-import type { InstancePass } from './instance-pass.ts'
 import type { ServedMember } from './member-target.ts'
+import type { InstancePass } from './observe.ts'
 
 export async function checkGates(pass: InstancePass, { target, backend }: ServedMember): Promise<GateEvidence> {
   const { deps, observed, setup } = pass

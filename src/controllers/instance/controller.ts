@@ -1,15 +1,15 @@
 /** The instance controller: its event sources, its reconcile function and its in-memory state. */
 
-import { executeInstance } from './execute.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import { InstancePhase } from '../../api/v1alpha1/phases.ts'
 import { CLUSTER_INSTANCES } from '../../api/v1alpha1/resources.ts'
 import { planInstance } from '../../core/instance/plan-instance.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { keyOf, objectKey } from '../../kube/object-key.ts'
 import { BY_LEASE, BY_NAME, BY_POOL, type ControllerDeps } from '../deps.ts'
 import { createNotePublisher, type NotePublisher } from '../note-publisher.ts'
+import { executeInstance } from './execute.ts'
 import { createInstanceMemories, type InstanceMemories } from './instance-memory.ts'
 import { createInstanceMetrics, type InstanceMetrics } from './instance-metrics.ts'
 import { observeInstance } from './observe.ts'

@@ -3,7 +3,6 @@
  * Returns whether there is something new to plan from.
  */
 
-import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import type { ClusterInstance, InstanceStatus } from '../../api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -22,12 +21,14 @@ import type { Plan } from '../../core/plan.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
+import { getIfPresent, ignoreNotFound } from '../../kube/get-if-present.ts'
+import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { auditReceipt, countReceipt } from '../lease/lease-audit.ts'
 import { checkGates } from './check-gates.ts'
 import { deleteOperatorObjects, inspectMember } from './inspect-member.ts'
 import type { InstanceMemory } from './instance-memory.ts'
-import type { InstancePass } from './instance-pass.ts'
 import { memberOf, type ServedMember } from './member-target.ts'
+import type { InstancePass } from './observe.ts'
 import { publishedKubeconfig, publishKubeconfig } from './publish-kubeconfig.ts'
 
 /** `gone`: the object was deleted. `again`: plan at once, there is new evidence. `done`: wait for an event or the requeue. */
@@ -44,7 +45,10 @@ export async function executeInstance(
   }
   // IMPORTANT: the write is fenced with the object that was planned from, not with a newer one. A lease may have taken the member
   // while it was being probed, and this status would hand it out a second time.
-  const { deps, observed: { instance } } = pass
+  const {
+    deps,
+    observed: { instance },
+  } = pass
   const stored = instanceStatusChanged(instance, plan.status)
     ? await writeStatus(deps.client, deps.caches.instances, instance, plan.status)
     : instance
@@ -88,14 +92,11 @@ async function deleteInstance(
   { deps, observed }: InstancePass,
   { uid, resourceVersion }: { uid: string; resourceVersion: string },
 ): Promise<void> {
-  try {
-    const ref = refOf(observed.instance)
-    const answer = await deps.client.delete(CLUSTER_INSTANCES, ref, { uid, resourceVersion })
-    // With the finalizer on it, it is still there, now with a deletionTimestamp.
-    deps.caches.instances.record(isHeld(answer, uid) ? answer : await deps.client.get(CLUSTER_INSTANCES, ref))
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound')) throw error
-  }
+  const ref = refOf(observed.instance)
+  const answer = await ignoreNotFound(deps.client.delete(CLUSTER_INSTANCES, ref, { uid, resourceVersion }))
+  // Its finalizer keeps the object, now with a deletionTimestamp.
+  const held = isHeld(answer, uid) ? answer : await getIfPresent(deps.client, CLUSTER_INSTANCES, ref)
+  if (held !== undefined) deps.caches.instances.record(held)
 }
 
 function isHeld(answer: unknown, uid: string): answer is ClusterInstance {
@@ -217,6 +218,7 @@ async function issueReceipt(
   { receipt, lease }: Extract<InstanceAction, { kind: 'IssueReceipt' }>,
 ): Promise<void> {
   auditReceipt(deps.log, receipt, lease)
-  if (lease !== undefined) await patchStatus(deps.client, deps.caches.leases, lease, withReceipt(lease, receipt, deps.clock.now()))
+  if (lease !== undefined)
+    await patchStatus(deps.client, deps.caches.leases, lease, withReceipt(lease, receipt, deps.clock.now()))
   countReceipt(deps, receipt, lease)
 }

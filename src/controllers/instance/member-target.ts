@@ -12,18 +12,18 @@ export interface ServedMember {
 
 export interface Member {
   readonly target: MemberTarget
-  /** Undefined: this operator does not have the backend. */
+  /** Undefined if this operator does not have the backend. */
   readonly backend: Backend | undefined
 }
 
-/** Undefined: that is not recorded yet, and nothing was made. */
+/** Returns undefined if the settings are not recorded yet, in which case nothing was created. */
 export function madeWith({ spec, status }: ClusterInstance): Pick<MemberTarget, 'backend' | 'cluster'> | undefined {
   const backend = status?.createdWith?.backend ?? spec.backend
   const cluster = status?.createdWith?.cluster ?? spec.cluster
   return backend === undefined || cluster === undefined ? undefined : { backend, cluster }
 }
 
-/** Undefined: nothing was ever made, as it is not even recorded what with. */
+/** Returns undefined if no backend is recorded, in which case nothing was created. */
 export function memberOf(deps: ControllerDeps, instance: ClusterInstance): Member | undefined {
   const made = madeWith(instance)
   if (made === undefined) return undefined

@@ -2,6 +2,7 @@
  * Everything `planInstance` may know. Caches first; what ends the use of a member (a lease or a pool that seems to be gone) is
  * read from the API, as a cache may lag behind the write that bound it.
  */
+
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -17,6 +18,15 @@ import { getIfPresent } from '../../kube/get-if-present.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import type { InstanceMemory } from './instance-memory.ts'
 import { madeWith } from './member-target.ts'
+import type { MemberSetup } from './setup/member-setup.ts'
+
+/** The context shared by all steps of one instance reconcile. */
+export interface InstancePass {
+  readonly deps: ControllerDeps
+  readonly setup: MemberSetup
+  readonly memory: InstanceMemory
+  readonly observed: InstanceObserved
+}
 
 export async function observeInstance(
   deps: ControllerDeps,

@@ -1,8 +1,5 @@
 /** The NodeOperation controller: what triggers a reconcile, and the reconcile itself. */
 
-import { operationsOf } from '../cluster/operations-of.ts'
-import { writeStatus } from '../../kube/write-status.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { OperationPhase } from '../../api/v1alpha1/node-phases.ts'
@@ -13,30 +10,33 @@ import { holderOf } from '../../core/nodes/cluster/held-cluster.ts'
 import { hasEnded, operationStatus } from '../../core/nodes/run/operation-status.ts'
 import { planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { note } from '../../core/nodes/run/step.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'
-import type { ControllerDeps } from '../deps.ts'
+import { writeStatus } from '../../kube/write-status.ts'
+import { operationsOf } from '../cluster/operations-of.ts'
 import { createStatusThrottle, type StatusThrottle } from '../cluster/status-throttle.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher, recordEvent } from '../note-publisher.ts'
 import { Drains } from './drains.ts'
-import { AT_ONCE_MS, executeOperation, type Execution } from './execute.ts'
+import { AT_ONCE_MS, type Execution, executeOperation } from './execute.ts'
 import { recordNodeEvents } from './node-events.ts'
 import { observeOperation } from './observe.ts'
 import { createPreviews } from './preview.ts'
 
 /** Debounces bursts of node and pod events. */
-const GATHER_MS = 50
+const DEBOUNCE_MS = 50
 
 /** Minimum interval between status writes within a phase, which keeps writes per node low. */
-const SHOW_MS = 2_000
+const STATUS_INTERVAL_MS = 2_000
 
 export function createOperationController(deps: ControllerDeps): Controller {
   const drainsByOperation = new Map<string, Drains>()
   const previews = createPreviews(deps)
   const notes = createNotePublisher(deps.recorder, deps.log)
-  const pace = createStatusThrottle(deps.clock, SHOW_MS)
+  const throttle = createStatusThrottle(deps.clock, STATUS_INTERVAL_MS)
 
   async function reconcile(operation: NodeOperation, key: string, signal: AbortSignal): Promise<ReconcileResult> {
     const cluster = deps.caches.clusters.get(operation.metadata.namespace, operation.spec.clusterRef.name)
@@ -57,8 +57,8 @@ export function createOperationController(deps: ControllerDeps): Controller {
       drainsByOperation.delete(key)
       previews.forget(operation.metadata.uid)
     }
-    const showIn = await show(deps, pace, execution)
-    return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, showIn) }
+    const writeInMs = await writeStatusThrottled(deps, throttle, execution)
+    return { requeueAfterMs: earliest(nextInMs, plan.requeueAfterMs, view.link?.pollInMs, writeInMs) }
   }
 
   return createController(deps, {
@@ -69,27 +69,27 @@ export function createOperationController(deps: ControllerDeps): Controller {
     reconcile,
     forget(key) {
       notes.forget(key)
-      pace.forget(key)
+      throttle.forget(key)
       drainsByOperation.delete(key)
     },
   })
 }
 
-/** Returns when the status has to be shown, if not now. */
-async function show(
+/** Returns the time until the write is due, if it was postponed. */
+async function writeStatusThrottled(
   { client, caches }: ControllerDeps,
-  pace: StatusThrottle,
+  throttle: StatusThrottle,
   { operation, plan: { status } }: Execution,
 ): Promise<number | undefined> {
   const key = objectKey(operation)
-  const wait = pace.waitMs(key)
+  const wait = throttle.waitMs(key)
   if (status.phase === operation.status?.phase && wait > 0) return wait
   const stored = await writeStatus(client, caches.operations, operation, status)
-  if (stored !== undefined && stored !== operation) pace.shown(key)
+  if (stored !== undefined && stored !== operation) throttle.written(key)
   return undefined
 }
 
-/** It cannot take a cluster that is not there; one that has ended holds nothing any more. */
+/** Fails an operation whose cluster does not exist, and removes its finalizer once it has ended. */
 async function withoutCluster(deps: ControllerDeps, operation: NodeOperation): Promise<ReconcileResult> {
   if (hasEnded(operation)) {
     await removeFinalizer(deps.client, NODE_OPERATIONS, operation, Finalizer.nodeOperation)
@@ -99,24 +99,30 @@ async function withoutCluster(deps: ControllerDeps, operation: NodeOperation): P
   const message = `ManagedCluster ${operation.spec.clusterRef.name} does not exist`
   const step = { phase: OperationPhase.Failed, reason: NodeReason.ClusterMissing, message }
   recordEvent(recorder, operation, note(step.reason, message, 'Warning'))
-  await writeStatus(deps.client, deps.caches.operations, operation, operationStatus({ operation, step, now: clock.now() }))
+  await writeStatus(
+    deps.client,
+    deps.caches.operations,
+    operation,
+    operationStatus({ operation, step, now: clock.now() }),
+  )
   return {}
 }
 
 /** An operation is reconciled when it, its cluster, a node, or a pod on a cordoned node changes. */
 function sources(deps: ControllerDeps, controller: Controller): (() => void)[] {
   const { clusters, operations, triggers } = deps.caches
-  const openOf = (cluster: Parameters<typeof operationsOf>[1]): string[] => operationsOf(deps, cluster).filter(isOpen).map(objectKey)
+  const openOf = (cluster: Parameters<typeof operationsOf>[1]): string[] =>
+    operationsOf(deps, cluster).filter(isOpen).map(objectKey)
   return [
     enqueueOnChange(clusters, controller, ({ metadata }) => openOf(metadata)),
     // An edit may move a freeze from one cluster to another.
     enqueueOnChange(triggers, controller, () => operations.list().filter(isOpen).map(objectKey)),
     deps.sessions.on((cluster) => {
-      for (const key of openOf(splitKey(cluster))) controller.enqueueAfter(key, GATHER_MS)
+      for (const key of openOf(splitKey(cluster))) controller.enqueueAfter(key, DEBOUNCE_MS)
     }),
   ]
 }
 
-/** Ended ones too, until they hold nothing any more. */
+/** An operation that has ended stays open until its finalizer is removed. */
 const isOpen = (operation: NodeOperation): boolean =>
   !hasEnded(operation) || (operation.metadata.finalizers ?? []).length > 0

@@ -3,7 +3,6 @@
  * again, and only actions that are in both plans are executed.
  */
 
-import { patchStatus } from '../../kube/write-status.ts'
 import { NODES } from '../../api/builtin/node.ts'
 import { Finalizer } from '../../api/v1alpha1/labels.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -17,16 +16,17 @@ import { Freshness, freshnessFor } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
 import { type NodeOperationPlan, planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { refOf } from '../../kube/client/request-path.ts'
-import { isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { applyTrigger } from '../../kube/triggers.ts'
-import type { ControllerDeps } from '../deps.ts'
+import { patchStatus } from '../../kube/write-status.ts'
 import { holdCluster } from '../cluster/finalizer.ts'
 import { forgetHistory } from '../cluster/history.ts'
 import { renderMark } from '../cluster/node-mark.ts'
 import { requestScope } from '../cluster/provider/machine-requests.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
 import { changeOf, patchNode } from '../cluster/write-node.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { callProvider } from './call-provider.ts'
 import type { Drains } from './drains.ts'
 import type { Reread } from './observe.ts'
@@ -93,7 +93,7 @@ async function finalizer({ deps }: Executor, operation: NodeOperation, { kind }:
   return written
 }
 
-/** What an action is, whatever has become of the fences it carries. */
+/** Identifies an action regardless of its UID and resourceVersion. */
 function nameOf(action: NodeAction): string {
   if ('node' in action) return `${action.kind} ${action.node}`
   return isProviderAction(action) ? `${action.kind} ${requestKey(action)}` : action.kind
@@ -185,7 +185,11 @@ async function setCluster({ deps }: Executor, { observed }: OperationView, actio
 }
 
 /** Also deletes its ended operations, except the Destroy, which stays as a record. */
-async function deleteCluster(deps: ControllerDeps, { observed }: OperationView, action: Of<'DeleteCluster'>): Promise<void> {
+async function deleteCluster(
+  deps: ControllerDeps,
+  { observed }: OperationView,
+  action: Of<'DeleteCluster'>,
+): Promise<void> {
   const { cluster, operation } = observed
   await forgetHistory(deps, operation)
   const { uid } = cluster.metadata
@@ -194,12 +198,8 @@ async function deleteCluster(deps: ControllerDeps, { observed }: OperationView, 
 }
 
 async function deleteNode(view: OperationView, { node, uid, resourceVersion }: Of<'DeleteNode'>): Promise<void> {
-  try {
-    await sessionOf(view).client.delete(NODES, { name: node }, { uid, resourceVersion })
-  } catch (error) {
-    // A cloud controller manager also deletes the Nodes of terminated machines.
-    if (!isKubeError(error, 'NotFound')) throw error
-  }
+  // A cloud controller manager also deletes the Nodes of terminated machines.
+  await ignoreNotFound(sessionOf(view).client.delete(NODES, { name: node }, { uid, resourceVersion }))
 }
 
 function sessionOf({ session, target }: OperationView): ClusterSession {

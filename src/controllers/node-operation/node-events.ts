@@ -15,7 +15,7 @@ export interface NodeEventTargets {
   readonly operation: NodeOperation
   /** Of the host. */
   readonly recorder: EventRecorder
-  /** Absent: the cluster cannot be reached, and its nodes hear nothing. */
+  /** Undefined while the cluster is unreachable; its nodes then get no Events. */
   readonly session: Pick<ClusterSession, 'nodes' | 'recorder'> | undefined
 }
 

@@ -1,4 +1,5 @@
 /** Reads what decides whether an upgrade may start: versions, and objects in API versions that the target no longer serves. */
+
 import { isControlNode } from '../../api/node-facts.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import type { NodeOperationSpec } from '../../api/v1alpha1/node-operation.ts'
@@ -10,6 +11,7 @@ import { raisesControlPlaneMinor } from '../../core/nodes/upgrade/upgrade-refusa
 import { parseVersion } from '../../core/nodes/upgrade/version.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { isKubeError } from '../../kube/errors.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { listInPages } from '../cluster/list-in-pages.ts'
 import type { ObservedCluster } from '../cluster/observe-cluster.ts'
@@ -59,13 +61,9 @@ async function usesOf(client: KubeClient, { group, version, plural }: RemovedApi
   }
   // Reading through the deprecated version would itself show up as a use in the cluster's metrics, so it is the last resort.
   for (const served of [version.replace(/beta\d+$/, ''), version]) {
-    try {
-      return (
-        await listInPages(client, { group, version: served, plural, kind: plural, namespaced: false }, describe)
-      ).flat()
-    } catch (error) {
-      if (!isKubeError(error, 'NotFound')) throw error
-    }
+    const type = { group, version: served, plural, kind: plural, namespaced: false }
+    const uses = await ignoreNotFound(listInPages(client, type, describe))
+    if (uses !== undefined) return uses.flat()
   }
   return []
 }

@@ -1,5 +1,5 @@
 /** Everything `planNodeOperation` may know of one run; nothing here decides. */
-import { refOf } from '../../kube/client/request-path.ts'
+
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
 import { MANAGED_CLUSTERS, NODE_OPERATIONS } from '../../api/v1alpha1/resources.ts'
@@ -8,10 +8,11 @@ import { freezesFor } from '../../core/nodes/rotation/freeze.ts'
 import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { Freshness } from '../../core/nodes/run/freshness.ts'
 import { hasEnded } from '../../core/nodes/run/operation-status.ts'
-import { isKubeError } from '../../kube/errors.ts'
-import type { ControllerDeps } from '../deps.ts'
+import { refOf } from '../../kube/client/request-path.ts'
+import { getIfPresent } from '../../kube/get-if-present.ts'
 import { capabilitiesOf, type ObservedCluster, observeCluster } from '../cluster/observe-cluster.ts'
 import { settingsProblems } from '../cluster/settings-problems.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { readTriggers } from '../rotation/read-triggers.ts'
 import type { Drains } from './drains.ts'
 import { observeUpgrade } from './observe-upgrade.ts'
@@ -30,20 +31,15 @@ export async function freshSubject(
   { client, caches }: ControllerDeps,
   { operation, cluster }: OperationSubject,
 ): Promise<OperationSubject | undefined> {
-  try {
-    const [freshOperation, freshCluster] = await Promise.all([
-      client.get(NODE_OPERATIONS, refOf(operation)),
-      client.get(MANAGED_CLUSTERS, refOf(cluster)),
-    ])
-    if (freshOperation.metadata.uid !== operation.metadata.uid) return undefined
-    if (freshCluster.metadata.uid !== cluster.metadata.uid) return undefined
-    caches.operations.record(freshOperation)
-    caches.clusters.record(freshCluster)
-    return { operation: freshOperation, cluster: freshCluster }
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return undefined
-    throw error
-  }
+  const [freshOperation, freshCluster] = await Promise.all([
+    getIfPresent(client, NODE_OPERATIONS, refOf(operation)),
+    getIfPresent(client, MANAGED_CLUSTERS, refOf(cluster)),
+  ])
+  if (freshOperation?.metadata.uid !== operation.metadata.uid) return undefined
+  if (freshCluster?.metadata.uid !== cluster.metadata.uid) return undefined
+  caches.operations.record(freshOperation)
+  caches.clusters.record(freshCluster)
+  return { operation: freshOperation, cluster: freshCluster }
 }
 
 /** What an observation reads past the caches. */

@@ -15,8 +15,8 @@ import { forcedAfter } from '../../core/nodes/run/drain-overrides.ts'
 import { isStopped, type RunFacts, runFacts } from '../../core/nodes/run/run-facts.ts'
 import { leavingMembers } from '../../core/nodes/scale/scale-down.ts'
 import type { Note } from '../../core/plan.ts'
-import type { ControllerDeps } from '../deps.ts'
 import type { ClusterSession } from '../cluster/sessions.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { namesOf } from './drain/drain-pass.ts'
 import { drainPolicyOf } from './drain/policy.ts'
 import { type TryEvictions, tryEvictions } from './drain/try-evictions.ts'
@@ -135,7 +135,7 @@ async function previewRun(
   return [...(members.length === 0 ? [] : placementNotes(scheduling, placements)), ...notesOf(drains)]
 }
 
-/** Nearly every pod has an emptyDir: that it goes is no news. */
+/** Nearly every pod has an emptyDir, so its loss is not worth reporting. */
 function notesOf({ findings, notes }: DrainsPreview): readonly Note[] {
   const news = findings.filter(({ kind }) => kind !== 'EmptyDir').toSorted(worstFirst)
   return [...news.slice(0, MOST_NOTES).map(noteOf), ...notes]

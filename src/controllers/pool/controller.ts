@@ -1,6 +1,5 @@
 /** The pool controller: its event sources and its reconcile function. */
 
-import { createController } from '../../kube/controller/create-controller.ts'
 import { isDeepStrictEqual } from 'node:util'
 import type { KubeObject } from '../../api/resource.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -9,7 +8,8 @@ import { brokenInvariants, CHECKED_INVARIANTS } from '../../core/pool/invariants
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
 import { createExpectations } from '../../kube/cache/expectations.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'

@@ -1,4 +1,5 @@
 /** The record of a member's creation settings. */
+import { hash } from 'node:crypto'
 import type { CreatedWith } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { canonicalJson } from '../../base/canonical-json.ts'
@@ -6,11 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { OperatorFacts } from '../deps.ts'
 
 /** Access and teardown go by this, so a pool that is edited or deleted later never cuts off a member. */
-export function createdWith(
-  pool: ClusterPool,
-  operator: OperatorFacts,
-  sha256Hex: (text: string) => string,
-): CreatedWith {
+export function createdWith(pool: ClusterPool, operator: OperatorFacts): CreatedWith {
   const { backend, cluster, resources } = pool.spec
   const vkobe = backend.type === 'vkobe' && operator.syncImage !== undefined
   return omitUndefined({
@@ -19,7 +16,7 @@ export function createdWith(
     kobeSyncImage: vkobe ? operator.syncImage : undefined,
     poolUid: pool.metadata.uid,
     backend,
-    configDigest: sha256Hex(canonicalJson(backend)),
+    configDigest: hash('sha256', canonicalJson(backend)),
     cluster,
     resources,
   })

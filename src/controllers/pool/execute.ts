@@ -14,14 +14,13 @@ import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { renderInstance } from '../../core/pool/render-instance.ts'
 import { type PoolWrite, writeOrder } from '../../core/pool/write-order.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { ignoreLostRace, isKubeError } from '../../kube/errors.ts'
 import { addFinalizer, removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { patchStatus, writeStatus } from '../../kube/write-status.ts'
 import { createdWith } from './created-with.ts'
-import type { PoolPass } from './pool-pass.ts'
+import type { PoolPass } from './observe.ts'
 import { stillPlanned } from './recheck.ts'
-import { sha256Hex } from './spec-inputs.ts'
 
 /** @throws KubeError: `Conflict` means that somebody wrote in between; the engine tries again soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
@@ -115,7 +114,7 @@ async function stamp(pass: PoolPass, instance: ClusterInstance, action: Create |
     specHash: action.specHash,
     specHashVersion: action.specHashVersion,
     specHashSources: observed.specHash.state === 'known' ? observed.specHash.sources : undefined,
-    createdWith: createdWith(observed.pool, deps.operator, sha256Hex),
+    createdWith: createdWith(observed.pool, deps.operator),
   })
   await writeInstance(pass, instance, createdStatus(instance, facts, now))
 }
@@ -147,15 +146,4 @@ async function writeInstance(
   status: NonNullable<ClusterInstance['status']>,
 ): Promise<void> {
   await patchStatus(deps.client, deps.caches.instances, instance, status)
-}
-
-/** True when the write landed. The member changed or vanished: the next pass sees it as it is. */
-async function ignoreLostRace(write: () => Promise<void>): Promise<boolean> {
-  try {
-    await write()
-    return true
-  } catch (error) {
-    if (isKubeError(error, 'Conflict', 'NotFound')) return false
-    throw error
-  }
 }

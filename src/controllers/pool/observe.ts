@@ -6,7 +6,16 @@ import type { Expectations } from '../../kube/cache/expectations.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_POOL, type ControllerDeps } from '../deps.ts'
 
-/** A backend that this operator does not have: nothing can be made, everything is said to be unsupported. */
+/** The context shared by all steps of one pool reconcile. */
+export interface PoolPass {
+  readonly deps: ControllerDeps
+  readonly expectations: Expectations
+  readonly observed: PoolObserved
+  /** Epoch milliseconds. */
+  readonly now: number
+}
+
+/** For a backend that this operator does not have: it supports nothing and creates nothing. */
 const NO_CAPABILITIES: PoolCapabilities = { gates: new Set(), runsBootstrapJobs: false, maxConcurrentCreates: 0 }
 
 /** Member names grow with their numbers, so a pool's name is judged with room to spare. */
@@ -40,7 +49,7 @@ export function observePool(
   }
 }
 
-/** A pool of the same name that was deleted and made again does not own the members of the old one. */
+/** A pool of the same name that was recreated does not own the members of the old one. */
 function membersOf(deps: ControllerDeps, pool: ClusterPool): readonly ClusterInstance[] {
   const named = deps.caches.instances.byIndex(BY_POOL, pool.metadata.name)
   return named.filter(({ spec }) => spec.poolRef?.uid === undefined || spec.poolRef.uid === pool.metadata.uid)

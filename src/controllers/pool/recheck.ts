@@ -7,8 +7,7 @@ import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { PoolAction } from '../../core/pool/action.ts'
 import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
-import { observePool } from './observe.ts'
-import type { PoolPass } from './pool-pass.ts'
+import { observePool, type PoolPass } from './observe.ts'
 
 type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
 

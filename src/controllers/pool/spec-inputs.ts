@@ -3,7 +3,7 @@
  * status still identify which source changed.
  */
 
-import { createHash } from 'node:crypto'
+import { hash as digest } from 'node:crypto'
 import type { BootstrapConfig } from '../../api/v1alpha1/bootstrap-config.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -90,4 +90,4 @@ function currentHash(deps: HashSources, pool: ClusterPool, compare: CompareInput
   })
 }
 
-export const sha256Hex = (text: string): string => createHash('sha256').update(text).digest('hex')
+const sha256Hex = (text: string): string => digest('sha256', text)

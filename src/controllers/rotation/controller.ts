@@ -1,21 +1,22 @@
-/** Runs the Freeze/Rotate state machine of each cluster. The caches only tell whether there is work: writes follow fresh reads. */
-import { clusterKeys } from '../cluster/operations-of.ts'
-import { writeStatus } from '../../kube/write-status.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+/** Runs the Freeze/Rotate state machine of each cluster. The caches only show whether there is work: writes follow fresh reads. */
+
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import { triggerCluster } from '../../core/nodes/rotation/freeze.ts'
 import { planRotation, type RotationPlan } from '../../core/nodes/rotation/plan-rotation.ts'
 import { sameStatus } from '../../core/status-equality.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf } from '../../kube/object-key.ts'
+import { writeStatus } from '../../kube/write-status.ts'
+import { clusterKeys } from '../cluster/operations-of.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 import { executeRotation } from './execute.ts'
 import { observeCached, observeFresh, withTriggerCheck } from './observe.ts'
 
 /** Debounces bursts of node events. */
-const GATHER_MS = 1_000
+const DEBOUNCE_MS = 1_000
 
 export function createRotationController(deps: ControllerDeps): Controller {
   const { caches, clock } = deps
@@ -29,8 +30,7 @@ export function createRotationController(deps: ControllerDeps): Controller {
     }
     const observed = await observeCached(deps, cluster)
     const draft = planRotation(observed, clock.now())
-    const isIdle =
-      draft.actions.length + observed.triggers.length === 0 && sameStatus(cluster.status, draft.status)
+    const isIdle = draft.actions.length + observed.triggers.length === 0 && sameStatus(cluster.status, draft.status)
     const plan = isIdle ? draft : await act(deps, cluster)
     notes.publish(cluster, plan?.notes ?? [], (about) => caches.triggers.get(cluster.metadata.namespace, about.name))
     return { requeueAfterMs: plan?.requeueAfterMs }
@@ -44,7 +44,7 @@ export function createRotationController(deps: ControllerDeps): Controller {
       enqueueOnChange(caches.triggers, controller, (trigger) => [
         keyOf(trigger.metadata.namespace, triggerCluster(trigger) ?? ''),
       ]),
-      deps.sessions.on((cluster) => controller.enqueueAfter(cluster, GATHER_MS)),
+      deps.sessions.on((cluster) => controller.enqueueAfter(cluster, DEBOUNCE_MS)),
     ],
     guard: (guarded) => deps.nodeCrdGuard.suspend(guarded),
     reconcile,
@@ -56,7 +56,8 @@ async function act(deps: ControllerDeps, cached: ManagedCluster): Promise<Rotati
   const observed = await observeFresh(deps, cached)
   if (observed === undefined) return undefined
   const plan = planRotation(await withTriggerCheck(deps, observed), deps.clock.now())
-  const cluster = (await writeStatus(deps.client, deps.caches.clusters, observed.cluster, plan.status)) ?? observed.cluster
+  const cluster =
+    (await writeStatus(deps.client, deps.caches.clusters, observed.cluster, plan.status)) ?? observed.cluster
   for (const action of plan.actions) await executeRotation(deps, cluster, action)
   return plan
 }

@@ -10,7 +10,11 @@ import { refOf } from '../../kube/client/request-path.ts'
 import { fencedPatch, fenceOf } from '../../kube/fenced-patch.ts'
 import type { ControllerDeps } from '../deps.ts'
 
-export async function executeRotation(deps: ControllerDeps, cluster: ManagedCluster, action: RotationAction): Promise<void> {
+export async function executeRotation(
+  deps: ControllerDeps,
+  cluster: ManagedCluster,
+  action: RotationAction,
+): Promise<void> {
   const { client, caches } = deps
   switch (action.kind) {
     case 'CreateOperation':

@@ -1,7 +1,8 @@
 /** Records an Event on each trigger that no cluster will act on. */
-import { createController } from '../../kube/controller/create-controller.ts'
+
 import { ignoredTrigger } from '../../core/nodes/rotation/plan-triggers.ts'
-import { type Controller } from '../../kube/controller/controller.ts'
+import type { Controller } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 

@@ -1,5 +1,5 @@
 /** Gathers the input of `planRotation`. */
-import { operationsOf } from '../cluster/operations-of.ts'
+
 import type { ConfigMap } from '../../api/builtin/core.ts'
 import type { ManagedCluster } from '../../api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../api/v1alpha1/node-operation.ts'
@@ -12,9 +12,10 @@ import { pendingTriggers } from '../../core/nodes/rotation/plan-triggers.ts'
 import { earlierWaves } from '../../core/nodes/rotation/waves.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
-import type { ControllerDeps } from '../deps.ts'
 import { checkRotation } from '../cluster/insight.ts'
 import { capabilitiesOf, observeCluster } from '../cluster/observe-cluster.ts'
+import { operationsOf } from '../cluster/operations-of.ts'
+import type { ControllerDeps } from '../deps.ts'
 import { readTriggers } from './read-triggers.ts'
 
 /** Without a policy nothing here depends on nodes or machines, and a hanging provider must not delay a freeze's status. */
@@ -33,7 +34,10 @@ export const observeCached = async (deps: ControllerDeps, cluster: ManagedCluste
   observe(deps, cluster, operationsOf(deps, cluster.metadata), await readTriggers(deps, cluster))
 
 /** Reads the cluster, its operations and its triggers from the API server. Undefined if the cluster is gone. */
-export async function observeFresh(deps: ControllerDeps, cached: ManagedCluster): Promise<RotationObserved | undefined> {
+export async function observeFresh(
+  deps: ControllerDeps,
+  cached: ManagedCluster,
+): Promise<RotationObserved | undefined> {
   const { client } = deps
   const { name, namespace = '' } = cached.metadata
   const cluster = await getIfPresent(client, MANAGED_CLUSTERS, refOf(cached))

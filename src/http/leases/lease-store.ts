@@ -1,9 +1,9 @@
 /** This replica's view of leases, indexed by requester and by pool. */
 
-import { type Clock } from '../../kube/clock.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { ownerOf } from '../../core/access/owner.ts'
 import { isOver, usableUntil } from '../../core/lease/lease-state.ts'
+import type { Clock } from '../../kube/clock.ts'
 import { createObjectStore, type ObjectStore, type ObjectStoreDeps } from '../server/object-store.ts'
 
 export interface LeaseStore extends ObjectStore<ClusterLease> {

@@ -1,6 +1,7 @@
 /** The cached objects of one kind by name, with a fallback to the API server and change subscriptions. */
-import { type Informer } from '../../kube/cache/informer.ts'
+
 import type { KubeObject } from '../../api/resource.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import { createNameSignals } from './name-signals.ts'
 import { readObject } from './read-object.ts'
@@ -30,7 +31,11 @@ export interface ObjectStoreDeps<T extends KubeObject> {
   readonly namespace: string
 }
 
-export function createObjectStore<T extends KubeObject>({ cache, client, namespace }: ObjectStoreDeps<T>): ObjectStore<T> {
+export function createObjectStore<T extends KubeObject>({
+  cache,
+  client,
+  namespace,
+}: ObjectStoreDeps<T>): ObjectStore<T> {
   const signals = createNameSignals()
   const peek = (name: string): Readonly<T> | undefined => cache.get(namespace, name)
   const read = (name: string): Promise<T | undefined> => readObject(client, cache.type, { name, namespace })

@@ -51,15 +51,20 @@ class Index<T> {
 
   update(key: string, before: T | undefined, after: T | undefined): void {
     const values = after === undefined ? [] : this.#valuesOf(after)
-    for (const value of before === undefined ? [] : this.#valuesOf(before)) {
-      if (values.includes(value)) continue
-      const objects = this.#objects.get(value)
-      objects?.delete(key)
-      if (objects?.size === 0) this.#objects.delete(value)
-    }
+    if (before !== undefined) this.#remove(key, before, values)
     if (after === undefined) return
     for (const value of values) {
       this.#objects.set(value, (this.#objects.get(value) ?? new Map<string, T>()).set(key, after))
+    }
+  }
+
+  /** An object keeps its place under the values that it still has. */
+  #remove(key: string, object: T, except: readonly string[]): void {
+    for (const value of this.#valuesOf(object)) {
+      if (except.includes(value)) continue
+      const objects = this.#objects.get(value)
+      objects?.delete(key)
+      if (objects?.size === 0) this.#objects.delete(value)
     }
   }
 

@@ -3,7 +3,6 @@ import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
 import { type ControllerOptions, createController, type Reconcile } from './controller.ts'
-import { TerminalError } from './terminal-error.ts'
 
 const stops: (() => Promise<void>)[] = []
 afterEach(async () => {
@@ -60,7 +59,7 @@ function start(reconcile: Reconcile, options: Partial<ControllerOptions> = {}) {
 }
 
 describe('a controller', () => {
-  it('passes over each enqueued key once', async () => {
+  it('reconciles each enqueued key once', async () => {
     const { clock, controller, passes, results, lines } = start(async () => undefined)
     for (const key of ['a', 'b', 'a']) controller.enqueue(key)
     await clock.settle()
@@ -69,7 +68,7 @@ describe('a controller', () => {
     expect(lines).toEqual([])
   })
 
-  it('looks again after the time that a pass asks for', async () => {
+  it('reconciles again after the requested delay', async () => {
     const { clock, controller, passes, results } = start(async () => ({ requeueAfterMs: 5_000 }))
     controller.enqueue('a')
     await clock.advance(10_000)
@@ -77,7 +76,7 @@ describe('a controller', () => {
     expect(results[0]).toBe('requeue')
   })
 
-  it('never passes over one key twice at a time, and once more when it changed meanwhile', async () => {
+  it('never reconciles one key concurrently, and once more when it changed meanwhile', async () => {
     const gates: (() => void)[] = []
     const { clock, controller, passes } = start(() => new Promise<void>((resolve) => gates.push(resolve)))
     controller.enqueue('a')
@@ -93,7 +92,7 @@ describe('a controller', () => {
     for (const open of gates) open()
   })
 
-  it('passes over no more keys at once than its concurrency', async () => {
+  it('reconciles no more keys at once than its concurrency', async () => {
     const gates: (() => void)[] = []
     const { clock, controller, passes } = start(() => new Promise<void>((resolve) => gates.push(resolve)), {
       concurrency: 2,
@@ -136,7 +135,7 @@ describe('a controller', () => {
     expect(results).toEqual(['error', 'success'])
   })
 
-  it('tries again soon after a conflict, without a line that anybody has to read', async () => {
+  it('tries again soon after a conflict, and logs it only at debug level', async () => {
     let conflicts = 1
     const { clock, controller, passes, lines, results } = start(async () => {
       if (conflicts-- > 0) throw new KubeError('Conflict', 'modified')
@@ -167,17 +166,6 @@ describe('a controller', () => {
     controller.enqueue('a')
     await clock.advance(100)
     expect(passes).toHaveLength(11)
-  })
-
-  it('does not try again after a TerminalError, until the object changes', async () => {
-    const { clock, controller, passes, lines, results } = start(() => Promise.reject(new TerminalError('bad spec')))
-    controller.enqueue('a')
-    await clock.advance(3_600_000)
-    expect(passes).toHaveLength(1)
-    expect(lines).toEqual(['error a -: reconcile failed permanently; not retrying until the object changes'])
-    controller.enqueue('a')
-    await clock.settle()
-    expect(results).toEqual(['terminal', 'terminal'])
   })
 
   it('a reconcile function that throws before it returns a promise is a failed pass', async () => {

@@ -1,9 +1,8 @@
 /**
  * Runs a reconcile function over keys: level-based, one pass per key at a time, several keys at once.
  *
- *   pass ends well          -> failures forgotten; looks again after `requeueAfterMs`, if given
+ *   pass ends well          -> failures forgotten; reconciles again after `requeueAfterMs`, if given
  *   409 Conflict            -> again soon (10 ms growing to 1 s, jittered): the cache is about to show what changed
- *   TerminalError           -> reported, not tried again until an event
  *   anything else           -> reported, again with growing waits
  *
  * This loop is the only place that reports a failed pass, with one line.
@@ -12,11 +11,16 @@ import { backoffMs, type Random } from '../../base/backoff.ts'
 import type { Clock } from '../clock.ts'
 import { isKubeError, type KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { type ControllerMetrics, noMetrics, type PassResult } from './controller-metrics.ts'
-import { isTerminalError } from './terminal-error.ts'
 import { createWorkQueue, type WorkQueue } from './workqueue.ts'
 
-export type { ControllerMetrics, PassResult } from './controller-metrics.ts'
+type PassResult = 'success' | 'requeue' | 'conflict' | 'error'
+
+export interface ControllerMetrics {
+  /** Counts a finished reconcile and its duration. */
+  reconciled(result: PassResult, seconds: number): void
+  /** Sets the number of keys that wait for a worker. */
+  queueDepth(keys: number): void
+}
 
 export interface ReconcileResult {
   /** Reconcile again after this many milliseconds, even without an event. */
@@ -61,7 +65,6 @@ const DEFAULT_SLOW_AFTER_MS = 60_000
 
 class QueueController {
   readonly #options: ControllerOptions
-  readonly #metrics: ControllerMetrics
   readonly #log: Log
   readonly #queue: WorkQueue
   /** Conflicts in a row, by key. */
@@ -70,11 +73,10 @@ class QueueController {
   constructor(options: ControllerOptions) {
     this.#options = options
     this.#log = options.log.child({ controller: options.name })
-    this.#metrics = options.metrics ?? noMetrics
     this.#queue = createWorkQueue({
       clock: options.clock,
       random: options.random ?? Math.random,
-      hooks: { depth: (ready) => this.#metrics.queueDepth(ready) },
+      hooks: { depth: (ready) => this.#options.metrics?.queueDepth(ready) },
     })
   }
 
@@ -120,7 +122,7 @@ class QueueController {
     } finally {
       cancelWarning()
     }
-    this.#metrics.reconciled(result, (clock.monotonic() - startedAt) / 1000)
+    this.#options.metrics?.reconciled(result, (clock.monotonic() - startedAt) / 1000)
   }
 
   #succeeded(key: string, outcome: Awaited<ReturnType<Reconcile>>): PassResult {
@@ -134,11 +136,6 @@ class QueueController {
   #failed(key: string, error: unknown, signal: AbortSignal): PassResult {
     if (isKubeError(error, 'Conflict')) return this.#conflicted(key, error)
     this.#conflicts.delete(key)
-    if (isTerminalError(error)) {
-      this.#queue.forget(key)
-      this.#log.error({ key, err: error }, 'reconcile failed permanently; not retrying until the object changes')
-      return 'terminal'
-    }
     this.#queue.addRateLimited(key)
     const code = isKubeError(error) ? error.code : undefined
     const fields = { key, code, failures: this.#queue.failures(key), err: error }

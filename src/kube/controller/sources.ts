@@ -9,7 +9,7 @@ export type KeysOf<T> = (object: Readonly<T>) => readonly string[]
 
 /**
  * Enqueues the keys of the new state and of the old one: an object that moved from one owner to another concerns both.
- * Present objects count as changes too. The answer ends it.
+ * Present objects count as changes too. Returns the function that unsubscribes.
  */
 export function enqueueOnChange<T extends KubeObject>(
   informer: Informer<T>,

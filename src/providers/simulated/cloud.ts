@@ -10,11 +10,12 @@
  * The Node is changed before the record: a crash in between repeats a change that is made already. Machines without a Node,
  * such as those of an external etcd, only have their record. All state is in the ConfigMap and the Nodes.
  */
-import { createController } from '../../kube/controller/create-controller.ts'
+
 import { CONFIG_MAPS, type ConfigMap } from '../../api/builtin/core.ts'
 import { createInformer } from '../../kube/cache/informer.ts'
 import type { KubeClient, ObjectRef } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { type Log, silentLog } from '../../kube/log.ts'
 import { advance, dueAt, isListed, type MachineRecord } from './machine-life.ts'
 import { recordsOf, stateOf, updateMachineMap } from './machine-map.ts'
@@ -51,12 +52,15 @@ export async function startSimulatedCloud(options: SimulatedCloudOptions): Promi
     log,
   })
   const power = createNodePower(options.nodeClient ?? client)
-  const controller = createController({ clock, log }, {
-    name: 'simulated-cloud',
-    concurrency: 1,
-    subjects: maps,
-    reconcile: async (present) => ({ requeueAfterMs: await pass({ client, ref, power, clock }, present) }),
-  })
+  const controller = createController(
+    { clock, log },
+    {
+      name: 'simulated-cloud',
+      concurrency: 1,
+      subjects: maps,
+      reconcile: async (present) => ({ requeueAfterMs: await pass({ client, ref, power, clock }, present) }),
+    },
+  )
   await maps.start(signal)
   const running = controller.run(signal)
   return {

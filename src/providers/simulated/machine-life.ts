@@ -37,7 +37,7 @@ export interface MachineRecord {
   readonly memoryMiB?: number
   readonly version?: string
   readonly upgradingTo?: string
-  /** Absent: a voter, if the machine hosts etcd. */
+  /** By default, a machine that hosts etcd is a voter. */
   readonly etcd?: 'learner' | 'removed'
   readonly failure?: { readonly code: ProviderErrorCode; readonly message: string }
 }
@@ -52,7 +52,7 @@ export interface LifeTimes {
   readonly learnerMs?: number
 }
 
-/** What goes wrong, and for whom. */
+/** The scripted faults and the machines that they affect. */
 export interface LifeTroubles {
   /** The job of this machine never ends. */
   isStuck(name: string): boolean
@@ -91,7 +91,7 @@ function into(record: MachineRecord, state: MachineState, now: number): MachineR
   return { ...rest, state, since: now }
 }
 
-/** The same record: nothing has to be written. @throws ProviderError Conflict while it is being made or terminated */
+/** Returns the same record if nothing changes. @throws ProviderError Conflict while the machine is being created or terminated */
 export function requestStop(record: MachineRecord, now: number): MachineRecord {
   if (record.state === 'Stopped' || record.state === 'Stopping') return record
   refuseWhile(record, ['Creating', 'Terminating', 'Error'], 'stopped')

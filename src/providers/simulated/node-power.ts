@@ -3,7 +3,7 @@
 import { NODES } from '../../api/builtin/node.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
-import { isKubeError } from '../../kube/errors.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { annotationOf, NODE_ANNOTATIONS } from '../../simulated-world/annotations.ts'
 import { type NodeSpec, renderNode } from '../../simulated-world/node-spec.ts'
 import type { MachineRecord } from './machine-life.ts'
@@ -35,17 +35,17 @@ export function createNodePower(client: KubeClient): NodePower {
       }),
     async on(node, { neverReady, machine }) {
       const annotations = { [NODE_ANNOTATIONS.power]: 'on', [NODE_ANNOTATIONS.neverReady]: neverReady ? 'true' : null }
-      const present = await unlessGone(() => annotate(node, annotations))
+      const present = await ignoreNotFound(annotate(node, annotations))
       if (present !== undefined) return
       const script = neverReady ? { [NODE_ANNOTATIONS.neverReady]: 'true' } : {}
       await client.create(NODES, renderNode({ ...nodeSpecOf(node, machine), annotations: script }))
     },
     async upgrade(node, kubeletVersion) {
       const body = { status: { nodeInfo: { kubeletVersion } } }
-      await unlessGone(() => client.patch(NODES, { name: node }, { type: 'merge', body }, { subresource: 'status' }))
+      await ignoreNotFound(client.patch(NODES, { name: node }, { type: 'merge', body }, { subresource: 'status' }))
     },
     async remove(node) {
-      await unlessGone(() => client.delete(NODES, { name: node }))
+      await ignoreNotFound(client.delete(NODES, { name: node }))
     },
   }
 }
@@ -59,11 +59,4 @@ export function nodeSpecOf(name: string, { type, zone, version }: MachineRecord)
   return { ...spec, labels: { [CONTROL_PLANE]: '' }, taints: [{ key: CONTROL_PLANE, effect: 'NoSchedule' }] }
 }
 
-async function unlessGone<T>(call: () => Promise<T>): Promise<T | undefined> {
-  try {
-    return await call()
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return undefined
-    throw error
-  }
-}
+const unlessGone = <T>(calls: () => Promise<T>): Promise<T | undefined> => ignoreNotFound(calls())

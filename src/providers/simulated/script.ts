@@ -31,7 +31,7 @@ export const CLOUD_ANNOTATIONS = {
   neverReturns: `${PREFIX}/never-returns`,
   /** Offerings whose disks cannot be resized. */
   fixedDisks: `${PREFIX}/fixed-disks`,
-  /** Offering that the cluster as a whole was made with: that of groups which never had settings of their own. */
+  /** The offering that the cluster was created with. Groups without their own settings use it. */
   clusterOffering: `${PREFIX}/cluster-offering`,
   /** Names: their etcd member does not answer. */
   etcdDown: `${PREFIX}/etcd-down`,

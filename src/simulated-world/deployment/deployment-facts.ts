@@ -1,6 +1,6 @@
 /** Numeric values derived from a Deployment's spec. */
 import type { Deployment, ReplicaSet } from '../../api/builtin/apps.ts'
-import { resolveIntOrPercent } from '../objects/numbers.ts'
+import { resolveIntOrPercent } from '../../api/quantity.ts'
 
 export const REVISION = 'deployment.kubernetes.io/revision'
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas'

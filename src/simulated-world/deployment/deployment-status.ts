@@ -63,7 +63,7 @@ interface Progress extends Input {
   readonly isComplete: boolean
 }
 
-/** First hit wins. Undefined: the condition stays as it is. */
+/** The first matching rule wins. Returns undefined if the condition stays as it is. */
 function progressCondition(progress: Progress, now: number): CoreCondition | undefined {
   const { deployment, current, counts, isComplete } = progress
   const old = conditionOf(deployment.status?.conditions, 'Progressing')

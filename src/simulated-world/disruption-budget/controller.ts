@@ -1,15 +1,15 @@
 /** Keeps the status of PodDisruptionBudgets, from which the API server decides evictions. */
 
-import { type Informer } from '../../kube/cache/informer.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { selectorMatches } from '../../api/label-selector.ts'
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type Source, type WorldController } from '../engine/planned-controller.ts'
 import { controllerRef } from '../objects/pods.ts'
-import { selectorMatches } from '../objects/selector.ts'
 import { type ObservedBudget, planDisruptionBudget } from './plan-disruption-budget.ts'
 
 type Scaled = KubeObject & { readonly spec: { readonly replicas?: number } }

@@ -11,10 +11,10 @@
 
 import type { Pod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
+import { resolveIntOrPercent } from '../../api/quantity.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import type { Plan } from '../engine/plan.ts'
 import { withCondition } from '../objects/conditions.ts'
-import { resolveIntOrPercent } from '../objects/numbers.ts'
 import { isFinished, isReady, isTerminating } from '../objects/pods.ts'
 
 export interface ObservedBudget {
@@ -74,7 +74,7 @@ function isHealthy(pod: Pod): boolean {
   return isReady(pod) && !isTerminating(pod)
 }
 
-/** Both moments are told in whole seconds: within the same one either may have been first, and a look tells soon. */
+/** Both timestamps are whole seconds, so their order within one second is unknown until a later reconcile. */
 const SAME_SECOND_MS = 2_000
 
 /**

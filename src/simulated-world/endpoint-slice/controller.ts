@@ -2,12 +2,12 @@
 
 import type { Service } from '../../api/builtin/core.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
+import { labelsMatch } from '../../api/label-selector.ts'
 import { ownerKeys } from '../../kube/controller/sources.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_CONTROLLER, BY_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
-import { labelsMatch } from '../objects/selector.ts'
 import { type ObservedService, planEndpointSlices } from './plan-endpoint-slices.ts'
 
 export function createEndpointSliceController(deps: WorldDeps): WorldController {

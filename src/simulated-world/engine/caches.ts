@@ -1,32 +1,16 @@
 /** The caches of the simulated world; only those that a running controller needs are started. */
 
-import { createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
-import {
-  CONTROLLER_REVISIONS,
-  type ControllerRevision,
-  DAEMON_SETS,
-  type DaemonSet,
-  DEPLOYMENTS,
-  type Deployment,
-  REPLICA_SETS,
-  type ReplicaSet,
-  STATEFUL_SETS,
-  type StatefulSet,
-} from '../../api/builtin/apps.ts'
-import { CRON_JOBS, type CronJob, JOBS, type Job } from '../../api/builtin/batch.ts'
-import { type CoordinationLease, LEASES } from '../../api/builtin/coordination.ts'
-import { SERVICES, type Service } from '../../api/builtin/core.ts'
-import { ENDPOINT_SLICES, type EndpointSlice } from '../../api/builtin/networking.ts'
-import { NODES, type Node } from '../../api/builtin/node.ts'
+import { CONTROLLER_REVISIONS, DAEMON_SETS, DEPLOYMENTS, REPLICA_SETS, STATEFUL_SETS } from '../../api/builtin/apps.ts'
+import { CRON_JOBS, JOBS } from '../../api/builtin/batch.ts'
+import { LEASES } from '../../api/builtin/coordination.ts'
+import { SERVICES } from '../../api/builtin/core.ts'
+import { ENDPOINT_SLICES } from '../../api/builtin/networking.ts'
+import { NODES } from '../../api/builtin/node.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
-import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../../api/builtin/policy.ts'
-import {
-  PERSISTENT_VOLUMES,
-  type PersistentVolume,
-  type PersistentVolumeClaim,
-  VOLUME_CLAIMS,
-} from '../../api/builtin/storage.ts'
+import { DISRUPTION_BUDGETS } from '../../api/builtin/policy.ts'
+import { PERSISTENT_VOLUMES, VOLUME_CLAIMS } from '../../api/builtin/storage.ts'
 import type { KubeObject, ResourceType } from '../../api/resource.ts'
+import { createInformer, type Informer, type InformerOptions } from '../../kube/cache/informer.ts'
 import type { KubeClient } from '../../kube/client/client.ts'
 import type { Clock } from '../../kube/clock.ts'
 import type { Log } from '../../kube/log.ts'
@@ -37,38 +21,21 @@ export const BY_NAMESPACE = 'namespace'
 /** Index of pods by their node; pods without a node are under the empty name. */
 export const BY_NODE = 'node'
 
-export interface Caches {
-  /** Indexed `BY_NODE`. */
-  readonly pods: Informer<Pod>
-  readonly nodes: Informer<Node>
-  readonly nodeLeases: Informer<CoordinationLease>
-  readonly deployments: Informer<Deployment>
-  readonly replicaSets: Informer<ReplicaSet>
-  readonly statefulSets: Informer<StatefulSet>
-  readonly daemonSets: Informer<DaemonSet>
-  readonly revisions: Informer<ControllerRevision>
-  readonly jobs: Informer<Job>
-  readonly cronJobs: Informer<CronJob>
-  readonly budgets: Informer<DisruptionBudget>
-  readonly services: Informer<Service>
-  readonly slices: Informer<EndpointSlice>
-  readonly claims: Informer<PersistentVolumeClaim>
-  readonly volumes: Informer<PersistentVolume>
-}
+export type Caches = Readonly<ReturnType<typeof createCaches>>
 
-export interface CachesOptions {
+interface CachesOptions {
   readonly client: KubeClient
   readonly clock: Clock
   readonly log: Log
 }
 
 const COMMON_INDEXES = {
-  [BY_CONTROLLER]: ({ metadata }: KubeObject) =>
+  [BY_CONTROLLER]: ({ metadata }: Pick<KubeObject, 'metadata'>) =>
     (metadata.ownerReferences ?? []).filter(({ controller }) => controller === true).map(({ uid }) => uid),
-  [BY_NAMESPACE]: ({ metadata }: KubeObject) => [metadata.namespace ?? ''],
+  [BY_NAMESPACE]: ({ metadata }: Pick<KubeObject, 'metadata'>) => [metadata.namespace ?? ''],
 }
 
-export function createCaches({ client, clock, log }: CachesOptions): Caches {
+export function createCaches({ client, clock, log }: CachesOptions) {
   const cache = <T extends KubeObject>(type: ResourceType<T>, options: InformerOptions<T> = {}): Informer<T> =>
     createInformer(client, type, { ...options, clock, log, indexes: { ...COMMON_INDEXES, ...options.indexes } })
   const indexes = { [BY_NODE]: ({ spec }: Readonly<Pod>) => [spec.nodeName ?? ''] }

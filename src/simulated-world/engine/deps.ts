@@ -6,7 +6,7 @@ import type { Log } from '../../kube/log.ts'
 import type { Caches } from './caches.ts'
 import type { Timings } from './timings.ts'
 
-/** Answers a number in [0, 1), as `Math.random` does. */
+/** Returns a number in [0, 1), as `Math.random` does. */
 export type Random = () => number
 
 export interface WorldDeps {

@@ -2,6 +2,7 @@
  * Carries out a plan, in order. Every write is fenced by what was observed; a write whose object has gone, or whose
  * namespace is going, is done.
  */
+
 import type { DraftObject, KubeObject, ResourceType } from '../../api/resource.ts'
 import { assertNever } from '../../base/assert-never.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -9,6 +10,7 @@ import type { Expectations } from '../../kube/cache/expectations.ts'
 import { refOf } from '../../kube/client/request-path.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import { fencedPatch, fencedStatusPatch, fenceOf } from '../../kube/fenced-patch.ts'
+import { ignoreNotFound } from '../../kube/get-if-present.ts'
 import { cacheOf } from './caches.ts'
 import type { Random, WorldDeps } from './deps.ts'
 import type { Action, BindPod, CreateObject, DeleteObject, PatchObject, PatchStatus, ReplaceObject } from './plan.ts'
@@ -99,19 +101,14 @@ async function patchOne(execution: Execution, action: PatchObject): Promise<void
   const { type, object, metadata, spec, subresource } = action
   const patch = fencedPatch<KubeObject & { spec?: object }>(
     latestOf(execution, object),
-    omitUndefined({
-      metadata,
-      spec,
-    }),
+    omitUndefined({ metadata, spec }),
   )
   if (patch === undefined) return
-  await ignoringGone(async () => {
-    record(
-      execution,
-      type,
-      await deps.client.patch(type, refOf(object), patch, omitUndefined({ fieldManager, subresource })),
-    )
-  })
+  await record(
+    execution,
+    type,
+    deps.client.patch(type, refOf(object), patch, omitUndefined({ fieldManager, subresource })),
+  )
 }
 
 async function patchStatus(execution: Execution, action: PatchStatus): Promise<void> {
@@ -119,33 +116,30 @@ async function patchStatus(execution: Execution, action: PatchStatus): Promise<v
   const { type, object, status } = action
   const patch = fencedStatusPatch<object>(latestOf(execution, object), status)
   if (patch === undefined) return
-  await ignoringGone(async () => {
-    const options = { subresource: 'status', fieldManager } as const
-    record(execution, type, await deps.client.patch(type, refOf(object), patch, options))
-  })
+  await record(execution, type, deps.client.patch(type, refOf(object), patch, { subresource: 'status', fieldManager }))
 }
 
-/** What an action before this one, of the same pass, made of the object: that write was ours and is no conflict. */
+/** Returns the object as an earlier action of this reconcile left it, so that the two writes do not conflict. */
 function latestOf({ written }: Execution, object: KubeObject): KubeObject {
   return written.get(object.metadata.uid) ?? object
 }
 
-function record({ deps, written }: Execution, type: ResourceType, answer: KubeObject): void {
+async function record({ deps, written }: Execution, type: ResourceType, write: Promise<KubeObject>): Promise<void> {
+  const answer = await ignoreNotFound(write)
+  if (answer === undefined) return
   written.set(answer.metadata.uid, answer)
   cacheOf(deps.caches, type.kind)?.record(answer)
 }
 
 async function replaceOne(execution: Execution, { type, object }: ReplaceObject): Promise<void> {
   const { deps, fieldManager } = execution
-  await ignoringGone(async () => {
-    record(execution, type, await deps.client.replace(type, object, { fieldManager }))
-  })
+  await record(execution, type, deps.client.replace(type, object, { fieldManager }))
 }
 
 async function bindOne({ deps }: Execution, { pod, node }: BindPod): Promise<void> {
   const { namespace = '', name, uid } = pod.metadata
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}/binding`
-  await ignoringGone(() =>
+  await ignoreNotFound(
     deps.client.raw('POST', path, {
       apiVersion: 'v1',
       kind: 'Binding',
@@ -153,12 +147,4 @@ async function bindOne({ deps }: Execution, { pod, node }: BindPod): Promise<voi
       target: { apiVersion: 'v1', kind: 'Node', name: node },
     }),
   )
-}
-
-async function ignoringGone(write: () => Promise<unknown>): Promise<void> {
-  try {
-    await write()
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound')) throw error
-  }
 }

@@ -16,7 +16,7 @@ export interface DeleteObject {
   readonly type: ResourceType
   /** Only the very object that was observed is deleted, by its UID. */
   readonly object: KubeObject
-  /** Absent: the object's own. 0: at once, what a kubelet says when the containers are gone. */
+  /** Defaults to the object's own. A kubelet sends 0 once the containers have stopped. */
   readonly gracePeriodSeconds?: number
 }
 

@@ -3,12 +3,12 @@
  * A pass waits until the caches show what the pass before has created and deleted.
  */
 
-import { createController } from '../../kube/controller/create-controller.ts'
-import { type Informer } from '../../kube/cache/informer.ts'
 import type { KubeObject } from '../../api/resource.ts'
 import { earliest } from '../../base/earliest.ts'
 import { createExpectations, type Expectations } from '../../kube/cache/expectations.ts'
-import { type Controller, type ReconcileResult } from '../../kube/controller/controller.ts'
+import type { Informer } from '../../kube/cache/informer.ts'
+import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
+import { createController } from '../../kube/controller/create-controller.ts'
 import { enqueueOnChange, type KeysOf } from '../../kube/controller/sources.ts'
 import { isKubeError } from '../../kube/errors.ts'
 import type { EventRecorder } from '../../kube/events/event-recorder.ts'
@@ -18,7 +18,7 @@ import { executeActions } from './execute.ts'
 import type { Plan } from './plan.ts'
 import { withinPodLimit } from './pod-limit.ts'
 
-/** Subscribes a controller to whatever wakes it; answers how to end that. */
+/** Subscribes a controller to a trigger. Returns the function that unsubscribes. */
 export type Source = (controller: Pick<Controller, 'enqueue' | 'enqueueAfter'>) => () => void
 
 interface PlannedControllerOptions<T extends KubeObject, Observed> {
@@ -26,7 +26,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
   /** Who reports its events, such as `deployment-controller`. */
   readonly component: string
   readonly subjects: Informer<T>
-  /** Everything that the plan looks at, in one value; undefined: there is nothing to do for this object. */
+  /** Returns the input of the planner, or undefined if there is nothing to do for this object. */
   readonly observe: (subject: T) => Observed | undefined
   readonly plan: (observed: Observed, now: number) => Plan
   /** Kinds that it creates or deletes. */
@@ -43,7 +43,7 @@ interface PlannedControllerOptions<T extends KubeObject, Observed> {
 
 export interface WorldController {
   readonly controller: Controller
-  /** Caches that have to be filled before it runs. */
+  /** Caches that have to sync before it runs. */
   readonly needs: readonly Informer<KubeObject>[]
 }
 
@@ -56,17 +56,20 @@ export function createPlannedController<T extends KubeObject, Observed>(
   const caches = Object.fromEntries([...dependents, subjects].map((cache) => [cache.type.kind, cache]))
   const expectations = createExpectations({ caches, clock: deps.clock })
   const recorder = deps.recorder(options.component)
-  const controller = createController({ clock: deps.clock, log: deps.log, jitter: deps.random }, {
-    name,
-    concurrency,
-    subjects,
-    sources: (queue) => sources.map((source) => source(queue)),
-    reconcile: (subject, key) => pass({ deps, options, expectations, recorder }, subject, key),
-    forget(key) {
-      expectations.forget(key)
-      options.forget?.(key)
+  const controller = createController(
+    { clock: deps.clock, log: deps.log, jitter: deps.random },
+    {
+      name,
+      concurrency,
+      subjects,
+      sources: (queue) => sources.map((source) => source(queue)),
+      reconcile: (subject, key) => pass({ deps, options, expectations, recorder }, subject, key),
+      forget(key) {
+        expectations.forget(key)
+        options.forget?.(key)
+      },
     },
-  })
+  )
   return { controller, needs: [subjects, ...dependents, ...alsoNeeds] }
 }
 
@@ -119,6 +122,6 @@ export function wakeAll<T extends KubeObject, S extends KubeObject>(
     subjects
       .list()
       .filter((subject) => concerns(changed, subject))
-      .map((subject) => objectKey(subject)),
+      .map((subject) => objectKey(subject as S)),
   )
 }

@@ -10,8 +10,7 @@ const createsPod = (action: Action): boolean => action.kind === 'Create' && acti
 
 /** Keeps `replicas: 1000000` from using up the memory of the process. Passes that have already begun may overshoot. */
 export function withinPodLimit(plan: Plan, { maxPods, caches }: WorldDeps): Plan {
-  if (maxPods === undefined || !plan.actions.some(createsPod) || caches.pods.list().length < maxPods)
-    return plan
+  if (maxPods === undefined || !plan.actions.some(createsPod) || caches.pods.list().length < maxPods) return plan
   const message = `the simulation creates no more pods once the cluster has ${maxPods}: delete some, or lower the replicas`
   return {
     ...plan,

@@ -14,6 +14,7 @@ import { JOBS, type Job } from '../../api/builtin/batch.ts'
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
+import { backoffMs } from '../../base/backoff.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
 import { withCondition } from '../objects/conditions.ts'
@@ -183,7 +184,7 @@ function retryInMs({ pods, failed, now }: Situation): number {
   if (failed === 0) return 0
   const ends = pods.filter(({ status }) => status?.phase === 'Failed').map(endOf)
   const last = Math.max(0, ...ends)
-  const wait = Math.min(LONGEST_WAIT_MS, FIRST_WAIT_MS * 2 ** Math.min(20, failed - 1))
+  const wait = backoffMs(failed, { baseMs: FIRST_WAIT_MS, maxMs: LONGEST_WAIT_MS })
   return Math.max(0, last + wait - now)
 }
 

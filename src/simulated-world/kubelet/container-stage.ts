@@ -32,7 +32,7 @@ function isInitDone(statuses: readonly ContainerStatus[] = [], name: string): bo
   return state?.terminated !== undefined || state?.running !== undefined
 }
 
-/** Tells one stay in a stage from the next. */
+/** Distinguishes repeated visits to the same stage. */
 export function stageKey(pod: Pod): string {
   if (pod.metadata.deletionTimestamp !== undefined) return 'terminating'
   const stage = stageOf(pod)

@@ -4,8 +4,7 @@ import type { Node } from '../../api/builtin/node.ts'
 import type { Pod } from '../../api/builtin/pod.ts'
 import { parseTimestamp } from '../../api/timestamp.ts'
 import { objectKey } from '../../kube/object-key.ts'
-import { BY_NODE } from '../engine/caches.ts'
-import { NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
+import { BY_NODE, NODE_LEASE_NAMESPACE } from '../engine/caches.ts'
 import type { WorldDeps } from '../engine/deps.ts'
 import { createPlannedController, onChange, type WorldController } from '../engine/planned-controller.ts'
 import { stageKey, stageOf } from './container-stage.ts'
@@ -47,7 +46,7 @@ export function createMachineController(deps: KubeletDeps): WorldController {
 
 export function createKubelet(deps: WorldDeps): WorldController {
   const { nodes, pods } = deps.caches
-  /** When each pod came into its present stage, by key; objects tell whole seconds only. */
+  /** When each pod entered its current stage, by key. Timestamps in objects are only whole seconds. */
   const stages = new Map<string, { readonly stage: string; readonly since: number }>()
 
   function sinceOf(pod: Pod): number {

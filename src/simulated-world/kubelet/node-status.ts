@@ -1,5 +1,5 @@
 /** A kubelet's updates to its Node and Lease. */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import type { CoreCondition } from '../../api/builtin/common.ts'
 import type { CoordinationLease } from '../../api/builtin/coordination.ts'
 import { NODES, type Node, type NodeStatus } from '../../api/builtin/node.ts'
@@ -47,10 +47,7 @@ function given(facts: Readonly<Record<string, string>> = {}): Record<string, str
 }
 
 function nodeFacts({ metadata }: Node): Record<string, string> {
-  const id = createHash('sha256')
-    .update(metadata.uid ?? metadata.name)
-    .digest('hex')
-    .slice(0, 32)
+  const id = hash('sha256', metadata.uid ?? metadata.name).slice(0, 32)
   return {
     architecture: 'amd64',
     containerRuntimeVersion: 'simulated://1',
@@ -66,7 +63,7 @@ function nodeFacts({ metadata }: Node): Record<string, string> {
 
 /** An address of 10.96.0.0/12 that belongs to the name. */
 export function nodeAddress({ metadata }: Node): string {
-  const [a = 0, b = 0, c = 0] = createHash('sha256').update(metadata.name).digest()
+  const [a = 0, b = 0, c = 0] = hash('sha256', metadata.name, 'buffer')
   return `10.${96 + (a % 16)}.${b}.${1 + (c % 254)}`
 }
 

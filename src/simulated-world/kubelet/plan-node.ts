@@ -32,7 +32,7 @@ export interface ObservedMachine {
 export const MACHINE_STATES = { running: 'running', stopped: 'stopped', booting: 'booting' } as const
 export type MachineState = keyof typeof MACHINE_STATES
 
-/** Undefined: a Node that the simulation has not touched yet. */
+/** Undefined for a Node that the simulation has not touched yet. */
 export function machineOf(node: Node): { readonly state: MachineState; readonly since: number } | undefined {
   const state = annotationOf(node, NODE_ANNOTATIONS.machine)
   const since = Date.parse(annotationOf(node, NODE_ANNOTATIONS.machineSince) ?? '')

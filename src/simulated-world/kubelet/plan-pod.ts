@@ -14,6 +14,7 @@
 import { type ContainerState, PODS, type Pod } from '../../api/builtin/pod.ts'
 import { formatTimestamp, parseTimestamp } from '../../api/timestamp.ts'
 import { assertNever } from '../../base/assert-never.ts'
+import { backoffMs } from '../../base/backoff.ts'
 import { earliest } from '../../base/earliest.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import type { Timings } from '../engine/timings.ts'
@@ -56,7 +57,7 @@ export function planPod(observed: ObservedPod, now: number): Plan {
     case 'running':
       return isOfFormerBoot(stage, bootedAt) ? restartAfterBoot(situation, stage) : keepRunning(situation, stage)
     case 'backoff':
-      return after(situation, backoffMs(situation), () => start(situation, restarts(pod) + 1))
+      return after(situation, restartDelayMs(situation), () => start(situation, restarts(pod) + 1))
     default:
       return assertNever(stage)
   }
@@ -163,9 +164,9 @@ function terminatedState(exitCode: number, startedAt: string, now: number): Cont
 
 const LONGEST_BACKOFF = 30
 
-function backoffMs({ pod, timings }: Situation): number {
-  const count = restarts(pod)
-  return count === 0 ? 0 : timings.restartBackoffMs * Math.min(LONGEST_BACKOFF, 2 ** (count - 1))
+function restartDelayMs({ pod, timings }: Situation): number {
+  const baseMs = timings.restartBackoffMs
+  return backoffMs(restarts(pod), { baseMs, maxMs: baseMs * LONGEST_BACKOFF })
 }
 
 function planEnd(situation: Situation): Plan {

@@ -105,7 +105,7 @@ function retaint(node: Node, taints: readonly Taint[]): Action[] {
 
 const OURS: ReadonlySet<string> = new Set([NOT_READY_TAINT, UNREACHABLE_TAINT, UNSCHEDULABLE_TAINT])
 
-/** Taints of others stay. Those of ours that stay keep the time at which they were added. */
+/** Keeps other controllers' taints, and the `timeAdded` of its own taints that still apply. */
 function taintsFor({ spec }: Node, ready: string | undefined, now: number): Taint[] {
   const wanted: Taint[] = [
     ...(spec?.unschedulable ? [{ key: UNSCHEDULABLE_TAINT, effect: NO_SCHEDULE }] : []),
@@ -143,7 +143,7 @@ function planTaintEvictions(taints: readonly Taint[], pods: readonly Pod[], now:
   }
 }
 
-/** Undefined: it may stay. */
+/** Returns undefined if the pod may stay. */
 function evictedInMs({ spec }: Pod, taints: readonly Taint[], now: number): number | undefined {
   const waits = taints.flatMap((taint) => {
     const matching = (spec.tolerations ?? []).filter((toleration) => tolerates(toleration, taint))

@@ -2,10 +2,10 @@
 
 import { REPLICA_SETS, type ReplicaSet } from '../../api/builtin/apps.ts'
 import { PODS, type Pod } from '../../api/builtin/pod.ts'
+import { labelsMatch } from '../../api/label-selector.ts'
 import type { Action, Note, Plan } from '../engine/plan.ts'
 import { CREATE_BURST } from '../engine/pod-limit.ts'
 import { isActive, isTerminating, ownerReferenceTo, podFromTemplate, readinessOf } from '../objects/pods.ts'
-import { labelsMatch } from '../objects/selector.ts'
 import { byDisposability } from './disposability.ts'
 
 export interface ObservedReplicaSet {

@@ -2,6 +2,7 @@
  * Requests of people, answered by the real admission and the real writes of the HTTP API. Every ask is answered by a replica
  * that has just started and whose cache is empty: what it knows it has read.
  */
+
 import type { AccessPolicy } from '../../../src/api/v1alpha1/access-policy.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -10,9 +11,9 @@ import type { LeaseRequest } from '../../../src/core/lease/admission/request.ts'
 import { createAdmission } from '../../../src/http/leases/admission/admission.ts'
 import { createLeaseStore } from '../../../src/http/leases/lease-store.ts'
 import { createLeaseWrites, type LeaseWrites } from '../../../src/http/leases/lease-writes.ts'
+import { createInformer } from '../../../src/kube/cache/informer.ts'
 import { silentLog } from '../../../src/kube/log.ts'
 import { create } from './api-server.ts'
-import { cacheOf } from './cache.ts'
 import type { Ask } from './config.ts'
 import type { Begin, Ran } from './operator-pass.ts'
 import { openSession, type Session } from './session.ts'
@@ -77,7 +78,7 @@ function depsOf(world: World, { client }: Session, serial: number) {
     setTimer: () => () => undefined,
   }
   const store = createLeaseStore({
-    cache: cacheOf(new Map(), CLUSTER_LEASES),
+    cache: createInformer(client, CLUSTER_LEASES),
     client,
     clock,
     namespace: NAMESPACE,

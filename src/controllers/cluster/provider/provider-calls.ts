@@ -1,5 +1,6 @@
 /** Runs the calls to one cluster's provider: each has a deadline, and a failure becomes a value. */
 
+import { backoffMs } from '../../../base/backoff.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { Log } from '../../../kube/log.ts'
 import { isProviderError, ProviderError } from '../../../providers/provider.ts'
@@ -16,7 +17,7 @@ const DEFAULT_THROTTLE_MS = 5_000
 export const noAnswer = (ms: number): ProviderError =>
   new ProviderError('Transient', `no answer from the provider within ${ms / 1000} s`)
 
-export const retryDelayMs = (attempts: number, maxMs: number): number => Math.min(1_000 * 2 ** (attempts - 1), maxMs)
+export const retryDelayMs = (attempts: number, maxMs: number): number => backoffMs(attempts, { baseMs: 1_000, maxMs })
 
 export class ProviderCalls {
   readonly clock: Clock

@@ -1,7 +1,7 @@
 /** Addons in order, each whole before the next. */
+import { hash } from 'node:crypto'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
 import { shownUrl } from '../../../net/request.ts'
-import { contentHash } from './content-hash.ts'
 import type { FetchResult } from './fetch/fetch-public.ts'
 import { applyManifest } from './manifest/apply-manifest.ts'
 import type { SetupContext } from './setup-context.ts'
@@ -17,7 +17,7 @@ export async function applyAddons(context: SetupContext): Promise<StepResult> {
 
 async function applyAddon(context: SetupContext, addon: Addon): Promise<StepResult> {
   const { done, downloads } = context.guest
-  const key = `addon/${addon.name}/${contentHash(addon.manifest ?? addon.url ?? '')}`
+  const key = `addon/${addon.name}/${hash('sha256', addon.manifest ?? addon.url ?? '')}`
   if (done.has(key)) return DONE
   const source = await manifestOf(context, addon)
   if (source.state !== 'read') return source

@@ -21,7 +21,7 @@ import type { SetupContext } from './setup-context.ts'
 import type { SetupRequest } from './setup-request.ts'
 import type { UnfinishedStep } from './step-result.ts'
 
-export type { BootstrapRequest, SetupRequest } from './setup-request.ts'
+export type { SetupRequest } from './setup-request.ts'
 
 export interface MemberSetup {
   /**

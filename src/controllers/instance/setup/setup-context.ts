@@ -15,6 +15,6 @@ export interface SetupContext {
   readonly fetch: PublicFetch
   readonly parse: ManifestParser
   readonly runJob: RunBootstrapJob | undefined
-  /** `clock.monotonic()` after which no further object is begun: the next check goes on. */
+  /** The monotonic time after which no further object is applied; the next check continues. */
   readonly deadline: number
 }

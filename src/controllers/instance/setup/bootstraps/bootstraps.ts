@@ -1,6 +1,6 @@
 /** Bootstraps strictly in order: the files of one, then its job, then the next. */
 
-import { contentHash } from '../content-hash.ts'
+import { hash } from 'node:crypto'
 import { applyManifest } from '../manifest/apply-manifest.ts'
 import type { SetupContext } from '../setup-context.ts'
 import type { BootstrapRequest } from '../setup-request.ts'
@@ -35,7 +35,7 @@ export async function runBootstraps(context: SetupContext): Promise<BootstrapsRe
 
 async function runBootstrap(context: SetupContext, bootstrap: BootstrapRequest): Promise<StepResult> {
   const { done } = context.guest
-  const key = `bootstrap/${bootstrap.name}/${contentHash(JSON.stringify([bootstrap.config?.spec, bootstrap.params]))}`
+  const key = `bootstrap/${bootstrap.name}/${hash('sha256', JSON.stringify([bootstrap.config?.spec, bootstrap.params]))}`
   if (done.has(key)) return DONE
   const applied = await applyFiles(context, bootstrap)
   if (applied.state !== 'done') return applied

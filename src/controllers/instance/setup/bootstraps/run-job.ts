@@ -1,6 +1,6 @@
 /** The seam to where bootstrap jobs run: on the host cluster, which a member's setup does not see. */
+import { hash } from 'node:crypto'
 import type { BootstrapJob } from '../../../../api/v1alpha1/bootstrap-config.ts'
-import { contentHash } from '../content-hash.ts'
 import type { StepResult } from '../step-result.ts'
 
 export interface BootstrapJobRun {
@@ -16,7 +16,7 @@ export interface BootstrapJobRun {
 }
 
 /**
- * Starts the Job unless there is one of this name, and answers how it stands; called again until it is done. `waiting` while it
+ * Starts the Job unless there is one of this name, and returns its progress; called again until it is done. `waiting` while it
  * runs, `failed` when it ended badly: it is never tried twice.
  */
 export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
@@ -25,7 +25,7 @@ export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
 const LONGEST_NAME = 63
 const HASH_LENGTH = 8
 
-/** `<instance>-bootstrap-<bootstrap>` [C] */
+/** `<instance>-bootstrap-<bootstrap>` */
 export function bootstrapJobName(instance: string, bootstrap: string): string {
   return fitLabel(`${instance}-bootstrap-${bootstrap}`)
 }
@@ -34,5 +34,5 @@ export function bootstrapJobName(instance: string, bootstrap: string): string {
 export function fitLabel(name: string): string {
   if (name.length <= LONGEST_NAME) return name
   const head = name.slice(0, LONGEST_NAME - HASH_LENGTH - 1).replace(/[-.]+$/, '')
-  return `${head}-${contentHash(name).slice(0, HASH_LENGTH)}`
+  return `${head}-${hash('sha256', name).slice(0, HASH_LENGTH)}`
 }

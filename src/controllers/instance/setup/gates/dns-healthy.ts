@@ -1,6 +1,5 @@
 import { DEPLOYMENTS } from '../../../../api/builtin/apps.ts'
 import { ENDPOINTS } from '../../../../api/builtin/core.ts'
-import { isKubeError } from '../../../../kube/errors.ts'
 import { getIfPresent } from '../../../../kube/get-if-present.ts'
 import { DONE, waiting } from '../step-result.ts'
 import { because, workloadTrouble } from '../workload-trouble.ts'
@@ -11,15 +10,11 @@ const DNS_SERVICE = 'kube-dns'
 
 /** Passes when the DNS service has at least one ready address. */
 export const dnsHealthy: Gate = async ({ client }, { namespace = DEFAULT_NAMESPACE }) => {
-  try {
-    const { subsets } = await client.get(ENDPOINTS, { name: DNS_SERVICE, namespace })
-    const ready = (subsets ?? []).reduce((sum, { addresses }) => sum + (addresses?.length ?? 0), 0)
-    if (ready > 0) return DONE
-    const server = await getIfPresent(client, DEPLOYMENTS, { name: 'coredns', namespace })
-    const cause = server && (await workloadTrouble(client, server))
-    return waiting(because(`Endpoints ${namespace}/${DNS_SERVICE} has 0 ready addresses, 1 is wanted`, cause))
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound')) throw error
-    return waiting(`Endpoints ${namespace}/${DNS_SERVICE} does not exist`)
-  }
+  const endpoints = await getIfPresent(client, ENDPOINTS, { name: DNS_SERVICE, namespace })
+  if (endpoints === undefined) return waiting(`Endpoints ${namespace}/${DNS_SERVICE} does not exist`)
+  const ready = (endpoints.subsets ?? []).reduce((sum, { addresses }) => sum + (addresses?.length ?? 0), 0)
+  if (ready > 0) return DONE
+  const server = await getIfPresent(client, DEPLOYMENTS, { name: 'coredns', namespace })
+  const cause = server && (await workloadTrouble(client, server))
+  return waiting(because(`Endpoints ${namespace}/${DNS_SERVICE} has 0 ready addresses, 1 is wanted`, cause))
 }

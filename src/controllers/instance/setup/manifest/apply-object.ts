@@ -33,7 +33,7 @@ function nameOf({ metadata: { name, namespace } }: DraftObject): string {
   return namespace === undefined ? `${name}` : `${namespace}/${name}`
 }
 
-/** Where the object goes. Exported objects carry what only their first server may set: that is left out. */
+/** Places the object in its namespace, and drops the server-set fields that an exported object carries. */
 function placed(manifest: ManifestObject, type: ResourceType): DraftObject {
   const {
     managedFields: _fields,

@@ -1,7 +1,8 @@
 /** Which kinds a member serves, by its discovery documents. */
+
 import type { ResourceType } from '../../../../api/resource.ts'
 import type { KubeClient } from '../../../../kube/client/client.ts'
-import { isKubeError } from '../../../../kube/errors.ts'
+import { ignoreNotFound } from '../../../../kube/get-if-present.ts'
 
 export interface GuestKinds {
   /** `undefined`: the member does not serve it now. Asks again each time for a kind that was missing. */
@@ -34,11 +35,6 @@ async function discover(client: KubeClient, apiVersion: string, kind: string): P
 }
 
 async function read(client: KubeClient, path: string): Promise<ResourceList> {
-  try {
-    const answer = await client.raw('GET', path)
-    return typeof answer === 'object' && answer !== null ? answer : {}
-  } catch (error) {
-    if (isKubeError(error, 'NotFound')) return {}
-    throw error
-  }
+  const answer = await ignoreNotFound(client.raw('GET', path))
+  return typeof answer === 'object' && answer !== null ? answer : {}
 }

@@ -1,6 +1,7 @@
+import { hash } from 'node:crypto'
+import { LRUCache } from 'lru-cache'
 import type { DraftObject } from '../../../../api/resource.ts'
 import { omitUndefined } from '../../../../base/omit-undefined.ts'
-import { contentHash } from '../content-hash.ts'
 import { MAX_BODY_BYTES } from '../fetch/fetch-public.ts'
 import { readYaml } from './manifest-yaml.ts'
 
@@ -79,7 +80,7 @@ function objectOf(fields: Record<string, unknown>, kind: string, position: strin
     name,
     namespace: typeof namespace === 'string' && namespace !== '' ? namespace : undefined,
     object: { ...fields, metadata },
-    hash: contentHash(`${position}\n${JSON.stringify(fields)}`),
+    hash: hash('sha256', `${position}\n${JSON.stringify(fields)}`),
   })
 }
 
@@ -98,15 +99,11 @@ function textOf(fields: Record<string, unknown>, field: string, where: string): 
 const KEPT_MANIFESTS = 16
 
 export function createManifestParser(): ManifestParser {
-  const kept = new Map<string, Promise<Manifest>>()
+  const kept = new LRUCache<string, Promise<Manifest>>({ max: KEPT_MANIFESTS })
   return (text) => {
-    const hash = contentHash(text)
-    const manifest = kept.get(hash) ?? parseManifest(text)
-    // Deleted and set again: the order of a Map is then that of use.
-    kept.delete(hash)
-    kept.set(hash, manifest)
-    const [oldest] = kept.keys()
-    if (kept.size > KEPT_MANIFESTS && oldest !== undefined) kept.delete(oldest)
+    const key = hash('sha256', text)
+    const manifest = kept.get(key) ?? parseManifest(text)
+    kept.set(key, manifest)
     return manifest
   }
 }

@@ -1,2 +1,0 @@
-/** Whole numbers or percentages, and quantities. */
-export { quantityOf, resolveIntOrPercent } from '../../api/quantity.ts'

@@ -1,2 +1,0 @@
-/** Label selectors embedded in objects. */
-export { labelsMatch, selectorMatches } from '../../api/label-selector.ts'
