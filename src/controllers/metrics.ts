@@ -1,5 +1,8 @@
 /** The operator's metrics. Their names are part of the public contract. The series of a pool are removed with the pool. */
+
 import type { Registry } from 'prom-client'
+import { initSeries } from '../base/init-series.ts'
+import type { ControllerMetrics } from '../kube/controller/controller.ts'
 import { type MetricMakers, metricMakers, removeSeries } from './metric-makers.ts'
 
 export type OperatorMetrics = Readonly<ReturnType<typeof createOperatorMetrics>>
@@ -63,5 +66,18 @@ function processMetrics({ counter, gauge, histogram }: MetricMakers) {
     workqueueDepth: gauge('kobe_workqueue_depth', 'Keys that wait for a worker.', ['controller']),
     invariantViolations: counter('kobe_invariant_violations_total', 'Broken invariants; always 0.', ['invariant']),
     leading: gauge('kobe_leading', '1 while this operator leads.', []),
+  }
+}
+
+export function controllerMetrics(metrics: OperatorMetrics, controller: string): ControllerMetrics {
+  // No reconcile ends as `terminal`. The series stays because released versions export it.
+  const results = ['success', 'requeue', 'conflict', 'error', 'terminal']
+  initSeries(metrics.reconciliations, { controller: [controller], result: results })
+  return {
+    reconciled(result, seconds) {
+      metrics.reconciliations.inc({ controller, result })
+      metrics.reconcileDuration.observe({ controller }, seconds)
+    },
+    queueDepth: (depth) => metrics.workqueueDepth.set({ controller }, depth),
   }
 }

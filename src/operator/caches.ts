@@ -14,19 +14,9 @@ import {
   MANAGED_CLUSTERS,
   NODE_OPERATIONS,
 } from '../api/v1alpha1/resources.ts'
-import {
-  BY_CLUSTER,
-  BY_INSTANCE,
-  BY_LEASE,
-  BY_NAME,
-  BY_POOL,
-  type ControllerCaches,
-  type OwnObjects,
-} from '../controllers/deps.ts'
-import { createOwnTokens } from '../controllers/lease/own-tokens.ts'
+import { BY_CLUSTER, BY_INSTANCE, BY_LEASE, BY_NAME, BY_POOL, type ControllerCaches } from '../controllers/deps.ts'
 import { leaseUidOf } from '../core/instance/holder.ts'
 import { createInformer, type Informer } from '../kube/cache/informer.ts'
-import type { OwnWrites } from '../kube/cache/own-writes.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { Clock } from '../kube/clock.ts'
 import type { Log } from '../kube/log.ts'
@@ -93,26 +83,4 @@ export function unsyncedCaches(
 ): string | undefined {
   const missing = Object.entries(caches).filter(([, informer]) => !informer.hasSynced())
   return missing.length === 0 ? undefined : `waiting for the caches of ${missing.map(([name]) => name).join(', ')}`
-}
-
-export function createOwnObjects(caches: ControllerCaches): OwnObjects {
-  return {
-    pools: viewOf(caches.pools),
-    instances: viewOf(caches.instances),
-    leases: viewOf(caches.leases),
-    tokens: createOwnTokens(caches.secrets, caches.leases),
-  }
-}
-
-function viewOf<T extends KubeObject>(informer: Informer<T>): OwnWrites<T> {
-  return {
-    record: (written) => informer.record(written),
-    latest(object) {
-      const newest = informer.get(object.metadata.namespace, object.metadata.name)
-      return newest?.metadata.uid === object.metadata.uid ? newest : object
-    },
-    recorded: () => informer.ownWrites(),
-    forget: () => undefined,
-    isGone: (uid) => informer.isGone(uid),
-  }
 }

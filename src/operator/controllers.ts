@@ -12,11 +12,10 @@ import { createProviderLinks } from '../controllers/cluster/provider/provider-li
 import { createSessions } from '../controllers/cluster/sessions.ts'
 import { createCrdGuard } from '../controllers/crd-guard.ts'
 import type { ControllerCaches, ControllerDeps } from '../controllers/deps.ts'
-import { engineMetrics } from '../controllers/engine-metrics.ts'
 import { createInstanceController } from '../controllers/instance/controller.ts'
 import { createLeaseController } from '../controllers/lease/controller.ts'
 import { followLeaseActivity } from '../controllers/lease/lease-activity.ts'
-import { createOperatorMetrics } from '../controllers/metrics.ts'
+import { controllerMetrics, createOperatorMetrics } from '../controllers/metrics.ts'
 import { createOperationController } from '../controllers/node-operation/controller.ts'
 import { createNotificationController } from '../controllers/notifications/controller.ts'
 import { createPoolController } from '../controllers/pool/controller.ts'
@@ -33,7 +32,6 @@ import { objectKey } from '../kube/object-key.ts'
 import { environmentProxy } from '../net/request.ts'
 import type { Provider } from '../providers/provider.ts'
 import { KOBE_VERSION } from '../version.ts'
-import { createOwnObjects } from './caches.ts'
 import { createProviders } from './catalog.ts'
 import { connectCluster } from './connect-cluster.ts'
 
@@ -80,12 +78,11 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
     metrics,
     meter,
     sessions,
-    controllerMetrics: (name) => engineMetrics(metrics, name),
+    controllerMetrics: (name) => controllerMetrics(metrics, name),
     random: { uuid: () => randomUUID(), hex: (bytes) => randomBytes(bytes).toString('hex') },
     jitter: Math.random,
-    own: createOwnObjects(caches),
     probes: new Map(),
-    signs: followLeaseActivity(caches.leases, clock),
+    activity: followLeaseActivity(caches.leases, clock),
     backends: byType(backends),
     // A runnable backend overrides the renderer of the same type.
     renderers: byType([...renderers, ...backends]),

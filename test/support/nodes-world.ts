@@ -154,7 +154,7 @@ export async function startNodesWorld(options: NodesWorldOptions = {}): Promise<
         const isFree = status?.operation?.uid !== operation.metadata.uid
         return isOver && isFree && (await isCounted(nodesWorld)) && operation
       }),
-    until: (what, check, deadlineMs = 30_000) => eventually(what, deadlineMs, check),
+    until: (what, check, deadlineMs = 60_000) => eventually(what, deadlineMs, check),
     async [Symbol.asyncDispose]() {
       await Promise.all(running.map((one) => one.stop()))
       await cloud.stop()

@@ -7,7 +7,7 @@ import { ownerOf } from '../../core/access/owner.ts'
 import { isActive, isPending } from '../../core/lease/lease-state.ts'
 import { planLease } from '../../core/lease/plan-lease.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import { objectKey } from '../../kube/object-key.ts'
 import { BY_INSTANCE, type ControllerDeps } from '../deps.ts'
 import { createNotePublisher, type NotePublisher } from '../note-publisher.ts'
@@ -50,8 +50,8 @@ export function createLeaseController(deps: ControllerDeps): Controller {
     forget: (key) => parts.notes.forget(key),
     sources(controller) {
       // The API server may have been unreachable while there was no leader.
-      deps.signs.interrupted()
-      deps.signs.resumed()
+      deps.activity.interrupted()
+      deps.activity.resumed()
       return [...createQueueSources(deps, parts, controller), ...sources(parts, controller)]
     },
   })

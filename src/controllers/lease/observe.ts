@@ -60,7 +60,7 @@ export async function observeLease(
     connectTokenExists: token !== undefined && isTokenOf(token, lease),
     bindingId: deps.random.uuid(),
     queue,
-    heardAt: deps.signs.heardAt(lease),
+    heardAt: deps.activity.heardAt(lease),
     diagnostics: captures?.seen(lease),
     refusal,
     policy,
@@ -70,17 +70,17 @@ export async function observeLease(
 
 /** A replica may have stored a use that the cache does not show yet. The release is fenced with what is read here. */
 async function rereadIfIdle(deps: ControllerDeps, lease: ClusterLease): Promise<ClusterLease> {
-  const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.signs.heardAt(lease) }))
+  const idleAt = idleDeadline(omitUndefined({ lease, heardAt: deps.activity.heardAt(lease) }))
   if (lease.status?.phase !== 'Bound' || idleAt === undefined || deps.clock.now() < idleAt) return lease
   try {
     const read = await getIfPresent(deps.client, CLUSTER_LEASES, refOf(lease))
-    deps.signs.resumed()
+    deps.activity.resumed()
     if (read?.metadata.uid !== lease.metadata.uid || read === undefined) return lease
     deps.caches.leases.record(read)
     return read
   } catch (error) {
     // The API server is unreachable, so no use could be recorded either.
-    deps.signs.interrupted()
+    deps.activity.interrupted()
     throw error
   }
 }

@@ -11,7 +11,7 @@ import { hasEnded, operationStatus } from '../../core/nodes/run/operation-status
 import { planNodeOperation } from '../../core/nodes/run/plan-node-operation.ts'
 import { note } from '../../core/nodes/run/step.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { removeFinalizer } from '../../kube/finalizers.ts'
 import { objectKey, splitKey } from '../../kube/object-key.ts'

@@ -8,7 +8,7 @@ import { type Attempt, type Outbox, planOutbox, type Send } from '../../core/not
 import { findTransitions } from '../../core/notifications/transitions.ts'
 import type { Plan } from '../../core/plan.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { getIfPresent } from '../../kube/get-if-present.ts'
 import { keyOf } from '../../kube/object-key.ts'

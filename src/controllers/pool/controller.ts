@@ -9,7 +9,7 @@ import type { PoolObserved } from '../../core/pool/observed.ts'
 import { planPool } from '../../core/pool/plan-pool.ts'
 import { createExpectations } from '../../kube/cache/expectations.ts'
 import type { Controller, ReconcileResult } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import { enqueueOnChange } from '../../kube/controller/sources.ts'
 import { keyOf, objectKey, splitKey } from '../../kube/object-key.ts'
 import type { ControllerDeps } from '../deps.ts'
@@ -93,8 +93,8 @@ function sources(
     }),
     caches.pools.on(({ type, object, old }) => {
       const mayWait = type === 'MODIFIED' && old !== undefined && isOnlyStatus(object, old)
-      const { enqueue } = mayWait ? inBurst : controller
-      enqueue(objectKey(object))
+      const target = mayWait ? inBurst : controller
+      target.enqueue(objectKey(object))
     }),
     enqueueOnChange(caches.instances, inBurst, ({ metadata, spec }) =>
       spec.poolRef === undefined ? [] : [keyOf(metadata.namespace, spec.poolRef.name)],

@@ -2,7 +2,7 @@
 
 import { ignoredTrigger } from '../../core/nodes/rotation/plan-triggers.ts'
 import type { Controller } from '../../kube/controller/controller.ts'
-import { createController } from '../../kube/controller/create-controller.ts'
+import { createController } from '../../kube/controller/controller.ts'
 import type { ControllerDeps } from '../deps.ts'
 import { createNotePublisher } from '../note-publisher.ts'
 

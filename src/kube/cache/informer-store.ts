@@ -80,7 +80,7 @@ export class InformerStore<T extends KubeObject> {
   #lists = 0
 
   get(key: string): T | undefined {
-    const own = this.#own.get(key)
+    const own = this.#own.size === 0 ? undefined : this.#own.get(key)
     if (own === undefined) return this.#watched.get(key)
     return own.isDeleted ? undefined : own.object
   }

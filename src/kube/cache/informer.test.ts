@@ -84,6 +84,8 @@ describe('an informer', () => {
     for (const name of ['a', 'b']) collection.remove(name)
     await inStep()
     expect(uids.map((uid) => informer.isGone(uid))).toEqual([false, true, false])
+    informer.recordDeletion(informer.get('n', 'c')!)
+    expect([informer.isGone(uids[2]), informer.list()]).toEqual([true, []])
   })
 
   it('tells what changes after that, once each and in order', async () => {

@@ -58,9 +58,7 @@ export interface Informer<T extends KubeObject> {
   record(written: T): void
   /** Records that the object no longer exists. Reads hide it until the watch has caught up. */
   recordDeletion(deleted: KubeObject): void
-  /** The recorded objects that the watch has not delivered yet. */
-  ownWrites(): Readonly<T>[]
-  /** Whether the watch has reported the deletion. False does not imply that the object exists. Needs `tombstones`. */
+  /** Whether the deletion was recorded or watched. False does not imply that the object exists. Needs `tombstones`. */
   isGone(uid: string | undefined): boolean
   /** Every change up to this version is in the cache. Empty before the first list. */
   lastResourceVersion(): string
@@ -147,10 +145,7 @@ class CachingInformer<T extends KubeObject> implements Informer<T> {
 
   recordDeletion(deleted: KubeObject): void {
     this.#store.recordDeletion(deleted)
-  }
-
-  ownWrites(): Readonly<T>[] {
-    return this.#store.ownWrites()
+    this.#tombstones?.set(deleted.metadata.uid, true)
   }
 
   isGone(uid = ''): boolean {

@@ -1,167 +1,57 @@
-/**
- * Runs a reconcile function over keys: level-based, one pass per key at a time, several keys at once.
- *
- *   pass ends well          -> failures forgotten; reconciles again after `requeueAfterMs`, if given
- *   409 Conflict            -> again soon (10 ms growing to 1 s, jittered): the cache is about to show what changed
- *   anything else           -> reported, again with growing waits
- *
- * This loop is the only place that reports a failed pass, with one line.
- */
-import { backoffMs, type Random } from '../../base/backoff.ts'
+/** The shell of every controller: it subscribes to what triggers a reconcile, reads the subject from its cache, and reports metrics. */
+import type { KubeObject } from '../../api/resource.ts'
+import { omitUndefined } from '../../base/omit-undefined.ts'
+import type { Informer } from '../cache/informer.ts'
 import type { Clock } from '../clock.ts'
-import { isKubeError, type KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { createWorkQueue, type WorkQueue } from './workqueue.ts'
+import { splitKey } from '../object-key.ts'
+import { type Controller, type ControllerMetrics, type Reconcile, ReconcileLoop } from './reconcile-loop.ts'
+import { enqueueOnChange } from './sources.ts'
 
-type PassResult = 'success' | 'requeue' | 'conflict' | 'error'
+export type { Controller, ControllerMetrics, Reconcile, ReconcileResult } from './reconcile-loop.ts'
 
-export interface ControllerMetrics {
-  /** Counts a finished reconcile and its duration. */
-  reconciled(result: PassResult, seconds: number): void
-  /** Sets the number of keys that wait for a worker. */
-  queueDepth(keys: number): void
+export interface ControllerRuntime {
+  readonly clock: Clock
+  readonly log: Log
+  /** Returns a number in [0, 1) that spreads retries. Default: `Math.random`. */
+  readonly jitter?: () => number
+  /** Returns the metrics of the controller with this name. Default: none are kept. */
+  readonly controllerMetrics?: (name: string) => ControllerMetrics
 }
 
-export interface ReconcileResult {
-  /** Reconcile again after this many milliseconds, even without an event. */
-  readonly requeueAfterMs?: number | undefined
-}
+type Outcome = Awaited<ReturnType<Reconcile>>
 
-/** Reconciles the object with this key from scratch. The signal aborts on shutdown. */
-// biome-ignore lint/suspicious/noConfusingVoidType: a pass that has nothing to say returns nothing
-export type Reconcile = (key: string, signal: AbortSignal) => Promise<ReconcileResult | void>
-
-export interface ControllerOptions {
+export interface ControllerSpec<T extends KubeObject> {
   /** Label of its metrics and log lines. */
   readonly name: string
-  readonly reconcile: Reconcile
+  /** The objects that it reconciles. Their keys are the keys of its queue. */
+  readonly subjects: Informer<T>
   /** Concurrent reconciles, each of a different key. Default 4. */
   readonly concurrency?: number
-  readonly clock: Clock
-  readonly random?: Random
-  readonly log: Log
-  readonly metrics?: ControllerMetrics
-  /** Slower reconciles are logged, because a reconcile must not block. Milliseconds, default 60 000. */
-  readonly slowAfterMs?: number
+  /** Set it if `sources` decides which changes of a subject trigger a reconcile. By default every change does. */
+  readonly filtersSubjects?: boolean
+  /** Subscribes when the controller starts to run. The returned functions are called when it has stopped. */
+  readonly sources?: (controller: Controller) => readonly (() => void)[]
+  /** Wraps every reconcile, for example to pause it while a CRD is outdated. */
+  readonly guard?: (reconcile: Reconcile) => Reconcile
+  readonly reconcile: (subject: T, key: string, signal: AbortSignal) => Outcome | Promise<Outcome>
+  /** Called instead of `reconcile` if the subject does not exist. */
+  readonly forget?: (key: string) => Outcome | Promise<Outcome>
 }
 
-export interface Controller {
-  readonly name: string
-  /** Schedules a reconcile. May be called before `run`. */
-  enqueue(key: string): void
-  /** Like `enqueue`, but at the front of the queue. */
-  enqueueFirst(key: string): void
-  enqueueAfter(key: string, ms: number): void
-  /** Works until the signal aborts; resolves when the passes under way have ended. Called once. */
-  run(signal: AbortSignal): Promise<void>
-}
-
-const DEFAULT_CONCURRENCY = 4
-/** Keeps a reconciler that always requeues at once from spinning. */
-const SHORTEST_REQUEUE_MS = 10
-/** Jittered so that conflicting writers do not collide again; separate from the backoff for failures. */
-const CONFLICT_WAIT = { baseMs: 20, maxMs: 1_000 }
-const DEFAULT_SLOW_AFTER_MS = 60_000
-
-class QueueController {
-  readonly #options: ControllerOptions
-  readonly #log: Log
-  readonly #queue: WorkQueue
-  /** Conflicts in a row, by key. */
-  readonly #conflicts = new Map<string, number>()
-
-  constructor(options: ControllerOptions) {
-    this.#options = options
-    this.#log = options.log.child({ controller: options.name })
-    this.#queue = createWorkQueue({
-      clock: options.clock,
-      random: options.random ?? Math.random,
-      hooks: { depth: (ready) => this.#options.metrics?.queueDepth(ready) },
-    })
-  }
-
-  enqueue(key: string): void {
-    this.#queue.add(key)
-  }
-
-  enqueueFirst(key: string): void {
-    this.#queue.addFirst(key)
-  }
-
-  enqueueAfter(key: string, ms: number): void {
-    this.#queue.addAfter(key, ms)
-  }
-
-  async run(signal: AbortSignal): Promise<void> {
-    const concurrency = this.#options.concurrency ?? DEFAULT_CONCURRENCY
-    await Promise.all(Array.from({ length: concurrency }, () => this.#work(signal)))
-    this.#queue.close()
-  }
-
-  async #work(signal: AbortSignal): Promise<void> {
-    for (let key = await this.#queue.get(signal); key !== undefined; key = await this.#queue.get(signal)) {
-      try {
-        await this.#pass(key, signal)
-      } finally {
-        this.#queue.done(key)
-      }
-    }
-  }
-
-  async #pass(key: string, signal: AbortSignal): Promise<void> {
-    const { clock, reconcile, slowAfterMs = DEFAULT_SLOW_AFTER_MS } = this.#options
-    const startedAt = clock.monotonic()
-    const cancelWarning = clock.setTimer(slowAfterMs, () => {
-      this.#log.warn({ key, seconds: slowAfterMs / 1000 }, 'reconcile is slow; it may be blocked on I/O')
-    })
-    let result: PassResult
-    try {
-      result = this.#succeeded(key, await reconcile(key, signal))
-    } catch (error) {
-      result = this.#failed(key, error, signal)
-    } finally {
-      cancelWarning()
-    }
-    this.#options.metrics?.reconciled(result, (clock.monotonic() - startedAt) / 1000)
-  }
-
-  #succeeded(key: string, outcome: Awaited<ReturnType<Reconcile>>): PassResult {
-    this.#queue.forget(key)
-    this.#conflicts.delete(key)
-    if (outcome?.requeueAfterMs === undefined) return 'success'
-    this.#queue.addAfter(key, Math.max(SHORTEST_REQUEUE_MS, outcome.requeueAfterMs))
-    return 'requeue'
-  }
-
-  #failed(key: string, error: unknown, signal: AbortSignal): PassResult {
-    if (isKubeError(error, 'Conflict')) return this.#conflicted(key, error)
-    this.#conflicts.delete(key)
-    this.#queue.addRateLimited(key)
-    const code = isKubeError(error) ? error.code : undefined
-    const fields = { key, code, failures: this.#queue.failures(key), err: error }
-    // A pass that is interrupted by the stop is no failure.
-    if (signal.aborted) this.#log.debug(fields, 'reconcile interrupted by shutdown')
-    else this.#log.error(fields, 'reconcile failed; retrying')
-    return 'error'
-  }
-
-  #conflicted(key: string, error: KubeError): PassResult {
-    const before = this.#conflicts.get(key) ?? 0
-    this.#conflicts.set(key, before + 1)
-    const random = this.#options.random ?? Math.random
-    this.#queue.addAfter(key, backoffMs(before + 1, { ...CONFLICT_WAIT, random }))
-    this.#log.debug({ key, code: error.code, conflicts: before + 1 }, 'write conflict; retrying')
-    return 'conflict'
-  }
-}
-
-export function createController(options: ControllerOptions): Controller {
-  const controller = new QueueController(options)
-  return {
-    name: options.name,
-    enqueue: (key) => controller.enqueue(key),
-    enqueueFirst: (key) => controller.enqueueFirst(key),
-    enqueueAfter: (key, ms) => controller.enqueueAfter(key, ms),
-    run: (signal) => controller.run(signal),
-  }
+export function createController<T extends KubeObject>(
+  { clock, log, jitter: random, controllerMetrics }: ControllerRuntime,
+  { name, subjects, concurrency, guard = (reconcile) => reconcile, ...spec }: ControllerSpec<T>,
+): Controller {
+  const reconcile = guard(async (key, signal) => {
+    const ref = splitKey(key)
+    const subject = subjects.get(ref.namespace, ref.name)
+    return await (subject === undefined ? spec.forget?.(key) : spec.reconcile(subject, key, signal))
+  })
+  const sources = (controller: Controller) => [
+    ...(spec.filtersSubjects ? [] : [enqueueOnChange(subjects, controller)]),
+    ...(spec.sources?.(controller) ?? []),
+  ]
+  const metrics = controllerMetrics?.(name)
+  return new ReconcileLoop(omitUndefined({ name, concurrency, clock, log, random, metrics, reconcile, sources }))
 }

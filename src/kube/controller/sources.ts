@@ -2,7 +2,7 @@
 import type { KubeObject, OwnerReference } from '../../api/resource.ts'
 import type { Informer } from '../cache/informer.ts'
 import { keyOf, objectKey } from '../object-key.ts'
-import type { Controller } from './controller.ts'
+import type { Controller } from './reconcile-loop.ts'
 
 /** The keys that a change of the object concerns. */
 export type KeysOf<T> = (object: Readonly<T>) => readonly string[]

@@ -32,7 +32,7 @@ describe('a work queue', () => {
     expect(queue.depth()).toBe(0)
   })
 
-  it('hands out first what is in haste, also when it was ready, or a worker had it, before', async () => {
+  it('hands out priority keys first, even those that were already ready or in progress', async () => {
     const { queue } = make()
     queue.add('busy')
     await queue.get(forever)
@@ -58,7 +58,7 @@ describe('a work queue', () => {
     expect(await second).toBe('b')
   })
 
-  it('answers undefined to waiting and later workers once the signal has aborted', async () => {
+  it('returns undefined to waiting and later workers once the signal has aborted', async () => {
     const { queue } = make()
     const controller = new AbortController()
     const waiting = queue.get(controller.signal)
@@ -127,21 +127,16 @@ describe('a work queue', () => {
     })
   })
 
-  it('tells depth, additions, retries and how long keys were ready', async () => {
+  it('reports how many keys are ready', async () => {
     const told: string[] = []
     const { clock, queue } = make({
-      hooks: {
-        depth: (ready) => told.push(`depth ${ready}`),
-        added: () => told.push('added'),
-        retried: () => told.push('retried'),
-        latency: (ms) => told.push(`latency ${ms}`),
-      },
+      onDepth: (ready) => told.push(`depth ${ready}`),
     })
     queue.add('a')
     await clock.advance(30)
     await queue.get(forever)
     queue.addRateLimited('b')
-    expect(told).toEqual(['added', 'depth 1', 'latency 30', 'depth 0', 'retried'])
+    expect(told).toEqual(['depth 1', 'depth 0'])
   })
 
   it('drops everything when it is closed, timers too', async () => {

@@ -42,17 +42,8 @@ export interface WorkQueueOptions {
   readonly retriesPerSecond?: number
   /** Retries that may come at once, default 200. */
   readonly retryBurst?: number
-  readonly hooks?: WorkQueueHooks
-}
-
-interface WorkQueueHooks {
-  /** The number of ready keys changed. */
-  depth?(ready: number): void
-  /** A key became ready. */
-  added?(): void
-  retried?(): void
-  /** How long a key was ready before a worker took it, milliseconds. */
-  latency?(ms: number): void
+  /** Called when the number of ready keys changes. */
+  readonly onDepth?: (ready: number) => void
 }
 
 /** A delayed key. */
@@ -63,24 +54,27 @@ interface DelayedKey {
 
 class KeyedQueue implements WorkQueue {
   readonly #clock: Clock
-  readonly #hooks: WorkQueueHooks
+  readonly #onDepth: WorkQueueOptions['onDepth']
   readonly #delayOf: (failures: number) => number
   readonly #globalDelay: () => number
-  /** Ready keys in order, with the time they became ready. */
-  readonly #ready = new Map<string, number>()
+  /** Ready keys in order. */
+  readonly #ready = new Set<string>()
   /** The same for priority keys. */
-  readonly #first = new Map<string, number>()
+  readonly #first = new Set<string>()
   readonly #processing = new Set<string>()
   /** Added again while a worker has them, and whether they go first. */
   readonly #again = new Map<string, boolean>()
   readonly #delayed = new Map<string, DelayedKey>()
   readonly #failures = new Map<string, number>()
-  readonly #waiting = new Set<() => void>()
+  /** How to wake each waiting worker, with the signal that ends its wait. */
+  readonly #waiting = new Map<() => void, AbortSignal>()
+  /** Signals that have an abort listener. Workers wait often, so it is added only once. */
+  readonly #signals = new WeakSet<AbortSignal>()
   #closed = false
 
   constructor(options: WorkQueueOptions) {
     this.#clock = options.clock ?? systemClock
-    this.#hooks = options.hooks ?? {}
+    this.#onDepth = options.onDepth
     const backoff = {
       baseMs: options.baseDelayMs ?? 5,
       maxMs: options.maxDelayMs ?? 60_000,
@@ -96,25 +90,19 @@ class KeyedQueue implements WorkQueue {
   }
 
   addFirst(key: string): void {
-    const since = this.#ready.get(key)
-    if (since === undefined) {
-      this.#add(key, this.#first)
-      return
-    }
-    this.#ready.delete(key)
-    this.#first.set(key, since)
+    if (this.#ready.delete(key)) this.#first.add(key)
+    else this.#add(key, this.#first)
   }
 
-  #add(key: string, where: Map<string, number>): void {
+  #add(key: string, where: Set<string>): void {
     if (this.#closed) return
     if (this.#processing.has(key)) {
       this.#again.set(key, where === this.#first || this.#again.get(key) === true)
       return
     }
     if (this.#ready.has(key) || this.#first.has(key)) return
-    where.set(key, this.#clock.monotonic())
-    this.#hooks.added?.()
-    this.#hooks.depth?.(this.depth())
+    where.add(key)
+    this.#onDepth?.(this.depth())
     this.#wakeOne()
   }
 
@@ -138,7 +126,6 @@ class KeyedQueue implements WorkQueue {
   addRateLimited(key: string): void {
     const failures = this.failures(key)
     this.#failures.set(key, failures + 1)
-    this.#hooks.retried?.()
     this.addAfter(key, Math.max(this.#delayOf(failures), this.#globalDelay()))
   }
 
@@ -177,16 +164,15 @@ class KeyedQueue implements WorkQueue {
     this.#closed = true
     for (const { cancel } of this.#delayed.values()) cancel()
     for (const keys of [this.#delayed, this.#ready, this.#first, this.#again, this.#failures]) keys.clear()
-    this.#hooks.depth?.(0)
+    this.#onDepth?.(0)
   }
 
   #take(): string | undefined {
     const from = this.#first.size > 0 ? this.#first : this.#ready
-    for (const [key, since] of from) {
+    for (const key of from) {
       from.delete(key)
       this.#processing.add(key)
-      this.#hooks.latency?.(this.#clock.monotonic() - since)
-      this.#hooks.depth?.(this.depth())
+      this.#onDepth?.(this.depth())
       return key
     }
     return undefined
@@ -194,22 +180,22 @@ class KeyedQueue implements WorkQueue {
 
   /** Resolves when a key became ready for this waiter, or at abort. */
   #wake(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const finish = (): void => {
-        this.#waiting.delete(finish)
-        signal.removeEventListener('abort', finish)
-        resolve()
-      }
-      this.#waiting.add(finish)
-      signal.addEventListener('abort', finish, { once: true })
-    })
+    if (!this.#signals.has(signal)) {
+      this.#signals.add(signal)
+      signal.addEventListener(
+        'abort',
+        () => {
+          for (const [wake, of] of this.#waiting) if (of === signal && this.#waiting.delete(wake)) wake()
+        },
+        { once: true },
+      )
+    }
+    return new Promise((resolve) => this.#waiting.set(resolve, signal))
   }
 
   #wakeOne(): void {
-    for (const finish of this.#waiting) {
-      finish()
-      return
-    }
+    const [wake] = this.#waiting.keys()
+    if (wake !== undefined && this.#waiting.delete(wake)) wake()
   }
 }
 

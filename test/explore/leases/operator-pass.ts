@@ -245,7 +245,7 @@ function depsOf(world: World, { client }: Session, seen: Objects, id: string): C
     // Every member answers its probes.
     probes: new Map(members.map(({ metadata }) => [metadata.uid ?? '', { healthy: true, at: now }])),
     // One clock for all, and nobody begins to listen: what a lease says of its last use is true.
-    signs: { heardAt: noRequest, interrupted: noRequest, resumed: noRequest },
+    activity: { heardAt: noRequest, interrupted: noRequest, resumed: noRequest },
     crdGuard: { problem: () => crdProblemOf(world.pruning) },
     backends: new Map(),
     clock: { now: () => now, monotonic: () => 0, after: () => Promise.resolve(), setTimer: () => noRequest },

@@ -78,7 +78,7 @@ class Cache {
 }
 
 const FIXED = {
-  signs: { heardAt: nothing, interrupted: nothing, resumed: nothing },
+  activity: { heardAt: nothing, interrupted: nothing, resumed: nothing },
   renderers: EMPTY,
   createRefusals: new Map(),
   specInputs: {
@@ -109,7 +109,6 @@ export function controllerDeps(session: Session, name: string): ControllerDeps {
     __proto__: FIXED,
     client: new ApiClient(session),
     caches: { pools, instances, leases, secrets, bootstraps: EMPTY, policies: EMPTY },
-    own: { pools, instances, leases },
     crdGuard: { problem: () => crdProblemOf(session.world.pruning) },
     probes: {
       get: (uid: string) => session.world.memory.probes.get(uid),

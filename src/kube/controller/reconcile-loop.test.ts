@@ -2,7 +2,7 @@ import { afterEach, describe, expect, it } from 'vitest'
 import { FakeClock } from '../../../test/support/fake-clock.ts'
 import { KubeError } from '../errors.ts'
 import type { Log } from '../log.ts'
-import { type ControllerOptions, createController, type Reconcile } from './controller.ts'
+import { type LoopOptions, type Reconcile, ReconcileLoop } from './reconcile-loop.ts'
 
 const stops: (() => Promise<void>)[] = []
 afterEach(async () => {
@@ -23,14 +23,14 @@ function collectingLog(lines: string[], bound: object = {}): Log {
   }
 }
 
-function start(reconcile: Reconcile, options: Partial<ControllerOptions> = {}) {
+function start(reconcile: Reconcile, options: Partial<LoopOptions> = {}) {
   const clock = new FakeClock()
   const lines: string[] = []
   const results: string[] = []
   const durations: number[] = []
   const depths: number[] = []
   const passes: string[] = []
-  const controller = createController({
+  const controller = new ReconcileLoop({
     name: 'pool',
     clock,
     random: () => 0,
@@ -186,6 +186,33 @@ describe('a controller', () => {
     await clock.advance(300_000)
     expect(lines).toEqual(['warn a -: reconcile is slow; it may be blocked on I/O'])
     gate.resolve()
+  })
+
+  it('measures each slow reconcile from its own start', async () => {
+    const gate = Promise.withResolvers<void>()
+    const { clock, controller, lines } = start(async (key) => (key === 'slow' ? await gate.promise : undefined))
+    controller.enqueue('quick')
+    await clock.advance(30_000)
+    controller.enqueue('slow')
+    await clock.advance(59_999)
+    expect(lines).toEqual([])
+    await clock.advance(1)
+    expect(lines).toEqual(['warn slow -: reconcile is slow; it may be blocked on I/O'])
+    gate.resolve()
+  })
+
+  it('is subscribed to its sources only while it runs', async () => {
+    const listeners = new Set<object>()
+    const { stopping, running } = start(async () => undefined, {
+      sources(controller) {
+        listeners.add(controller)
+        return [() => listeners.delete(controller)]
+      },
+    })
+    expect(listeners.size).toBe(1)
+    stopping.abort()
+    await running
+    expect(listeners.size).toBe(0)
   })
 
   it('at the stop waits for the passes under way, starts no other, and leaves no timer', async () => {
