@@ -87,7 +87,7 @@ async function pass(parts: LeaseParts, cached: ClusterLease): Promise<ReconcileR
 }
 
 /** A lease is also reconciled when its instance or its token changes. */
-function sources({ deps, binder, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
+function sources({ deps, captures, throttle }: LeaseParts, controller: Controller): (() => void)[] {
   const { caches, metrics, clock, log } = deps
   return [
     captures.onDone((key) => controller.enqueue(key)),
@@ -101,9 +101,9 @@ function sources({ deps, binder, captures, throttle }: LeaseParts, controller: C
     }),
     caches.instances.on(({ object: { metadata, status } }) => {
       for (const lease of caches.leases.byIndex(BY_INSTANCE, metadata.name)) controller.enqueue(objectKey(lease))
-      // A lease names its member only after the reservation, which an earlier leader may have made.
+      // A lease names its member only after it has reserved it.
       const reserving = status?.leaseRef && caches.leases.get(metadata.namespace, status.leaseRef.name)
-      if (reserving && isPending(reserving) && !binder.assumedFor(reserving)) controller.enqueue(objectKey(reserving))
+      if (reserving && isPending(reserving)) controller.enqueue(objectKey(reserving))
     }),
     caches.secrets.on(({ type, object: { metadata } }) => {
       const owner = metadata.ownerReferences?.find(({ kind }) => kind === CLUSTER_LEASES.kind)

@@ -45,7 +45,7 @@ export function createQueueSources(
       refreshes.delete(pool)
       binder.invalidate(pool)
       // The reconciles are spread over the interval, so that they do not delay bindings.
-      const waiting = caches.leases.byIndex(PENDING, pool).filter((lease) => !binder.assumedFor(lease))
+      const waiting = caches.leases.byIndex(PENDING, pool)
       for (const [at, lease] of waiting.entries()) controller.enqueueAfter(objectKey(lease), (at * ms) / waiting.length)
     }
     refreshes.set(pool, clock.setTimer(ms, refresh))
