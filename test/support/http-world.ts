@@ -8,7 +8,8 @@ import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
 import { type AccessPolicy, type AccessRule, CLUSTER_VERBS } from '../../src/api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
-import type { ClusterLease, LeaseBinding, LeaseStatus } from '../../src/api/v1alpha1/cluster-lease.ts'
+import type { ClusterLease, LeaseStatus } from '../../src/api/v1alpha1/cluster-lease.ts'
+import type { LeaseBinding } from '../../src/api/v1alpha1/lease-binding.ts'
 import type { ClusterPool, PoolStatus } from '../../src/api/v1alpha1/cluster-pool.ts'
 import {
   ACCESS_POLICIES,

@@ -5,7 +5,7 @@
  */
 
 import { Registry } from 'prom-client'
-import { NAMESPACES, SECRETS } from '../../src/api/builtin/core.ts'
+import { NAMESPACES } from '../../src/api/builtin/core.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, ClusterLeaseInput } from '../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, ClusterPoolInput } from '../../src/api/v1alpha1/cluster-pool.ts'
@@ -28,7 +28,7 @@ import { HOST_KINDS, type HostUnderTest } from './host-under-test.ts'
 import { createPoolHistory, type PoolHistory } from './pool-history.ts'
 import { SkippingClock } from './skipping-clock.ts'
 
-export const BACKEND_TYPE = 'k3s'
+const BACKEND_TYPE = 'k3s'
 
 export interface WorldHost {
   readonly client: KubeClient
@@ -346,5 +346,4 @@ function recordingLog(lines: LogLine[], tell: () => void, always: object = {}): 
 export const secretsOf = ({ caches }: OperatorWorld, owner: string) =>
   caches.secrets.list().filter(({ metadata }) => metadata.ownerReferences?.some(({ name }) => name === owner))
 
-export const SECRET_TYPE = SECRETS
 export { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS }

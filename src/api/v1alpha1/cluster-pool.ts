@@ -18,7 +18,7 @@ import { PoolStatusSchema } from './pool-status.ts'
 export type { Backend } from './backend.ts'
 export type { ClusterTemplate, Resources } from './cluster-template.ts'
 
-export type { FailureBackoff, Scaling } from './pool-policy.ts'
+export type { FailureBackoff } from './pool-policy.ts'
 export type { CreationFailure, PoolStatus, SpecHashSources, UpgradeStatus } from './pool-status.ts'
 
 const PoolSpecSchema = object('Desired state of the pool.', {

@@ -156,4 +156,3 @@ export const SnapshotSchema = object('Restores new members from a Velero backup 
 
 export type ReadinessGate = Static<typeof ReadinessGateSchema>
 export type FailureBackoff = Static<typeof FailureBackoffSchema>
-export type Scaling = Static<typeof ScalingSchema>

@@ -19,7 +19,7 @@ import type { Begin, Ran } from './operator-pass.ts'
 import { openSession, type Session } from './session.ts'
 import { blame, keyOf, leasesOf, NAMESPACE, ofKind, type World } from './world.ts'
 
-export const TTL_MS = 600_000
+const TTL_MS = 600_000
 const LASTING_MS = 8_760 * 3_600_000
 
 const policiesOf = ({ objects }: World): readonly AccessPolicy[] => ofKind(objects, 'accesspolicies')

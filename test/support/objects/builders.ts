@@ -2,7 +2,7 @@
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterInstance, InstanceStatus } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../../src/api/v1alpha1/cluster-lease.ts'
-import type { ClusterPool, PoolSpec, Scaling } from '../../../src/api/v1alpha1/cluster-pool.ts'
+import type { ClusterPool, PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { Finalizer, instanceName } from '../../../src/api/v1alpha1/labels.ts'
 import { createdStatus, NEW_STATUS, settle } from '../../../src/core/instance/instance-status.ts'
 import { NEW_LEASE_STATUS } from '../../../src/core/lease/lease-status.ts'
@@ -50,7 +50,7 @@ export function aPool(spec: Partial<PoolSpec> = {}, over: Partial<ClusterPool> =
   }
 }
 
-export const scaling = (over: Partial<Scaling> = {}): Scaling => ({
+export const scaling = (over: Partial<NonNullable<PoolSpec['scaling']>> = {}): NonNullable<PoolSpec['scaling']> => ({
   minReady: 1,
   maxClusters: 8,
   scaleUpThreshold: 0,
