@@ -10,6 +10,8 @@ const STATIC_CHECKS: Readonly<Record<string, readonly string[]>> = {
   'format and lint': ['biome', 'ci', '--colors=off', '--error-on-warnings', '.'],
   types: ['tsc', '-p', '.'],
   layers: ['depcruise', '--no-progress', 'src'],
+  'unused code': ['knip', '--no-progress'],
+  'code that only tests use': ['knip', '--no-progress', '--production'],
 }
 
 /** `npm test` leaves this out, because its smoke test builds the package. */

@@ -9,8 +9,8 @@ import { formatTimestamp } from '../../src/api/timestamp.ts'
 import { type AccessPolicy, type AccessRule, CLUSTER_VERBS } from '../../src/api/v1alpha1/access-policy.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease, LeaseStatus } from '../../src/api/v1alpha1/cluster-lease.ts'
-import type { LeaseBinding } from '../../src/api/v1alpha1/lease-binding.ts'
 import type { ClusterPool, PoolStatus } from '../../src/api/v1alpha1/cluster-pool.ts'
+import type { LeaseBinding } from '../../src/api/v1alpha1/lease-binding.ts'
 import {
   ACCESS_POLICIES,
   CLUSTER_INSTANCES,

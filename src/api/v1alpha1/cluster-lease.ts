@@ -24,7 +24,6 @@ import { ConditionsSchema } from './conditions.ts'
 import { LeaseBindingSchema, TeardownReceiptSchema } from './lease-binding.ts'
 import { LEASE_PHASES } from './phases.ts'
 
-
 export const CLEANUP_MODES = ['Standard', 'VerifiedDestroy'] as const
 export type CleanupMode = (typeof CLEANUP_MODES)[number]
 
