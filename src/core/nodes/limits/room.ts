@@ -12,6 +12,8 @@ import { isReplace } from '../replace/strategy.ts'
 import { isSpareMember, surges } from '../replace/surge.ts'
 import { overridesOf } from '../run/overrides.ts'
 import { isCordonedInAdvance, isServing, type RunFacts } from '../run/run-facts.ts'
+import { isWork } from '../run/work.ts'
+import { inheritanceOf } from '../successors/inheritance.ts'
 import { podsGivenUp } from './local-data.ts'
 import type { Problem } from './problem.ts'
 
@@ -37,8 +39,26 @@ function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRe
       member.node?.cordon === 'foreign' ? cordonedNode(restartedNode(node)) : restartedNode(node),
     )
   if (!isReplace(observed)) return { afterwards: going.flatMap(restarted) }
-  const successors = nodesOf(going.filter((member) => !isSpareMember(facts, member))).map((node) => successorOf(node))
+  const successors = going
+    .filter((member) => !isSpareMember(facts, member))
+    .flatMap((member) => nodesOf([member]).map((node) => successorOf(node, withoutLostLabels(facts, member, node))))
   return batch === undefined && surges(facts, going) ? { coming: successors } : { afterwards: successors }
+}
+
+/**
+ * Kobe carries no labels over in a scaling group, and cannot read which ones its launch settings give. The nodes that joined
+ * during this operation show it: a label that none of them has is lost.
+ */
+function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode): { labels?: Record<string, string> } {
+  const { labels: atRisk } = facts.observed.capabilities.scalingGroups ? inheritanceOf(member) : {}
+  if (atRisk === undefined) return {}
+  const launched = (facts.byGroup.get(member.group) ?? []).filter(
+    (one) => (one.node?.createdAt ?? '') >= facts.holder.startedAt && isServing(one) && !isWork(facts, one),
+  )
+  if (launched.length === 0) return {}
+  const stays = ([key, value]: [string, string]): boolean =>
+    !Object.hasOwn(atRisk, key) || launched.some((one) => one.node?.labels?.[key] === value)
+  return { labels: Object.fromEntries(Object.entries(node.metadata.labels ?? {}).filter(stays)) }
 }
 
 /** Placing pods is expensive in a large cluster, so a drain that only waits does not ask. A node that is down runs no pods. */
