@@ -8,7 +8,7 @@ import type { Draft } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
-import { isKubeError } from '../../../kube/errors.ts'
+import { deleteExact } from '../../../kube/delete-exact.ts'
 import type { AsyncCheck, Attempt, CheckFailure } from './check.ts'
 
 const POLL_MS = 1_000
@@ -110,10 +110,5 @@ async function removeEarlier(client: KubeClient, namespace: string, labels: Reco
   await Promise.all(items.map(({ metadata: { name, uid } }) => remove(client, { name, namespace, uid })))
 }
 
-async function remove(client: KubeClient, { name, namespace, uid }: JobRef): Promise<void> {
-  try {
-    await client.delete(JOBS, { name, namespace }, { uid, propagationPolicy: 'Background' })
-  } catch (error) {
-    if (!isKubeError(error, 'NotFound', 'Conflict')) throw error
-  }
-}
+const remove = (client: KubeClient, { name, namespace, uid }: JobRef): Promise<void> =>
+  deleteExact(client, JOBS, { name, namespace }, uid)
