@@ -167,4 +167,10 @@ export interface TrimmedPod extends KubeObject {
 /** `T` with optional fields, where the given lists hold `Item`. */
 type Trimmed<T, Lists, Item> = { readonly [K in keyof T]?: K extends Lists ? readonly Item[] : T[K] }
 
+/** Init containers come first. */
+export const containerStatusesOf = ({ status }: TrimmedPod): Partial<ContainerStatus>[] => [
+  ...(status?.initContainerStatuses ?? []),
+  ...(status?.containerStatuses ?? []),
+]
+
 export const PODS = kindsOf('')<Pod>('Pod', 'pods')

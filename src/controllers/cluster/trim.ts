@@ -32,7 +32,8 @@ const CONTAINER = {
   ports: { hostPort: true, hostIP: true, protocol: true },
 } as const
 const VOLUME_SOURCES: Fields = { ...each(['emptyDir', 'ephemeral', ...INLINE_DISKS], {}), persistentVolumeClaim: true }
-const CONTAINER_STATUS = { state: { waiting: { reason: true } } } as const
+const EXIT = { terminated: { exitCode: true } } as const
+const CONTAINER_STATUS = { ready: true, state: { waiting: { reason: true }, ...EXIT }, lastState: EXIT } as const
 
 const POD_FIELDS: Record<'metadata' | 'spec' | 'status', Fields> = {
   metadata: {

@@ -41,6 +41,27 @@ export const PODS_AND_DATA_DEFECTS: readonly PlantedDefect[] = [
       'rotation-unknown',
     ],
     [
+      'the next batch does not wait for evicted pods that crash',
+      'limits/preflight',
+      '(pendingProblem(facts) ?? failingProblem(facts))',
+      'pendingProblem(facts)',
+      'nodes-crashing',
+    ],
+    [
+      'the end does not wait for evicted pods that crash',
+      'limits/evicted-pods',
+      'leaving)) ?? failingProblem(facts)',
+      'leaving))',
+      'nodes-crashing-last',
+    ],
+    [
+      'a crash loop counts only during its back-off',
+      'limits/evicted-pods',
+      'ready || exitCode === 0 ?',
+      'true ?',
+      'nodes-crashing',
+    ],
+    [
       'the end does not wait for evicted pods',
       'run/plan-next',
       'if (pending !== undefined)',

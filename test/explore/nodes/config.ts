@@ -82,6 +82,8 @@ export interface NodesConfig {
   readonly blockedForEver?: readonly string[]
   /** Each runs on its home at first. With this, even if it is empty, `pods.ts` applies. */
   readonly apps?: readonly App[]
+  /** The pod of an app crashes on every node but its home. */
+  readonly crashElsewhere?: true
   /** Nodes that have long been NotReady, and that a restart cures. */
   readonly hung?: readonly string[]
   readonly doNotDisrupt?: readonly string[]

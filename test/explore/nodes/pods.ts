@@ -15,8 +15,17 @@ const placesOf = ({ members }: World): Place[] =>
   )
 
 export function withPods(world: World, observed: NodesObserved): NodesObserved {
-  return world.apps === undefined ? observed : withApps(observed, { apps: world.apps, places: placesOf(world) })
+  if (world.apps === undefined) return observed
+  const seen = withApps(observed, { apps: world.apps, places: placesOf(world) })
+  const crashing = new Set(crashingApps(world).map(({ name }) => name))
+  if (seen.scheduling === undefined || crashing.size === 0) return seen
+  const status = { phase: 'Running', containerStatuses: [{ state: { terminated: { exitCode: 1 } } }] }
+  const pods = seen.scheduling.pods.map((pod) => (crashing.has(pod.metadata.name) ? { ...pod, status } : pod))
+  return { ...seen, scheduling: { ...seen.scheduling, pods } }
 }
+
+const crashingApps = ({ config, apps = [] }: World): App[] =>
+  apps.filter(({ node, home }) => config.crashElsewhere && node !== undefined && node !== home)
 
 export function* scheduling(world: World): Generator<Step<World>> {
   for (const [label, apps] of bindings(world.apps ?? [], placesOf(world))) {
@@ -72,7 +81,17 @@ function checkStatus(before: World, after: World): World {
   const claimed = before.members.filter((one) => !old.batch && next.batch?.nodes.some(({ name }) => name === one.name))
   const goesOn = claimed.some(serves) || (old.outcome === undefined && next.outcome?.phase === 'Succeeded')
   const waiting = before.apps?.find((app) => app.evictedBy === old.name && !isBehindForeignCordon(before, app))
-  return blame(after, !goesOn || waiting === undefined, `N10: the operation goes on while ${waiting?.name} has no node`)
+  const [crashing] = crashingApps(before)
+  const checked = blame(
+    after,
+    !goesOn || crashing === undefined,
+    `N10: the operation goes on while ${crashing?.name} crashes`,
+  )
+  return blame(
+    checked,
+    !goesOn || waiting === undefined,
+    `N10: the operation goes on while ${waiting?.name} has no node`,
+  )
 }
 
 const isBehindForeignCordon = (world: World, { need, home }: App): boolean =>

@@ -166,6 +166,8 @@ const WITH_PODS: readonly NodesConfig[] = [
   { name: 'nodes-huge', workers: 2, apps: [app('huge', 'w2')], budget: { crashes: 1, cancels: 1 } },
   { name: 'nodes-unknown', workers: 2, apps: [app('unmodelled')], ...CRASH },
   { name: 'nodes-unknown-last', workers: 2, apps: [app('unmodelled', 'w2')], ...CRASH },
+  { name: 'nodes-crashing', workers: 2, apps: [app('large')], crashElsewhere: true, ...CRASH },
+  { name: 'nodes-crashing-last', workers: 2, apps: [app('large', 'w2')], crashElsewhere: true, ...CRASH },
   { name: 'nodes-dead-two', succeeds: true, workers: 3, apps: [], hung: ['w2', 'w3'], ...CRASH },
   { name: 'nodes-stopped-first', succeeds: true, control: 3, workers: 1, apps: [], stopped: ['w1'], ...CRASH },
 ]

@@ -11,7 +11,7 @@
  */
 
 import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/apps.ts'
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { KubeObject } from '../../../api/resource.ts'
 import { Label, OPERATOR_NAME } from '../../../api/v1alpha1/labels.ts'
 import type { NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
@@ -88,14 +88,14 @@ function troubleOf({ facts }: CheckInput, pods: readonly TrimmedPod[]): Readonly
   return counts
 }
 
-function isInTrouble({ metadata, spec, status }: TrimmedPod, serving: ReadonlySet<string>): boolean {
+function isInTrouble(pod: TrimmedPod, serving: ReadonlySet<string>): boolean {
+  const { metadata, spec, status } = pod
   if (metadata.deletionTimestamp !== undefined || metadata.labels?.[Label.healthCheck] !== undefined) return false
   // Such as the pods that restart nodes.
   if (metadata.labels?.[Label.managedBy] === OPERATOR_NAME) return false
   if (spec?.nodeName !== undefined && !serving.has(spec.nodeName)) return false
   if (status?.phase === 'Pending') return true
-  const containers = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
-  return containers.some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
+  return containerStatusesOf(pod).some(({ state }) => state?.waiting?.reason === 'CrashLoopBackOff')
 }
 
 /** A name that survives recreating the pods: the Deployment's rather than its ReplicaSet's. */

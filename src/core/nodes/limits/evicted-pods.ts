@@ -3,7 +3,7 @@
  * controller, which is stored in the claim before the eviction, so an operator that takes over knows them too.
  */
 
-import type { TrimmedPod } from '../../../api/builtin/pod.ts'
+import { type ContainerStatus, containerStatusesOf, type TrimmedPod } from '../../../api/builtin/pod.ts'
 import { hasReadyCondition } from '../../../api/node-facts.ts'
 import { MAX_EVICTED, type OperationHolder } from '../../../api/v1alpha1/managed-cluster-status.ts'
 import { NodeReason } from '../../../api/v1alpha1/node-reasons.ts'
@@ -42,10 +42,17 @@ const FAILURES: ReadonlySet<unknown> = new Set([
   'RunContainerError',
 ])
 
-const failureOf = ({ status }: TrimmedPod): string | undefined =>
-  [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
-    .map(({ state }) => state?.waiting?.reason)
-    .find((reason) => FAILURES.has(reason))
+/** A container in a crash loop waits only part of the time: in between, it runs again and exits again. */
+function containerFailure({ ready, state, lastState }: Partial<ContainerStatus>): string | undefined {
+  if (FAILURES.has(state?.waiting?.reason)) return state?.waiting?.reason
+  const { exitCode = 0 } = state?.terminated ?? lastState?.terminated ?? {}
+  return ready || exitCode === 0 ? undefined : `exit code ${exitCode}`
+}
+
+const failureOf = (pod: TrimmedPod): string | undefined =>
+  containerStatusesOf(pod)
+    .map(containerFailure)
+    .find((failure) => failure !== undefined)
 
 /** The rules below concern only pods that are not simply Ready on a node. One scan of each observation finds them. */
 const unsettledIn = memoize(({ pods }: SchedulingFacts) =>

@@ -26,6 +26,7 @@ import { lastAction } from '../run/release.ts'
 import { runFacts } from '../run/run-facts.ts'
 import { pickBatch, workOf } from './pick-batch.ts'
 import { preflight } from './preflight.ts'
+import { roomProblem } from './room.ts'
 import { workloadOf } from './workload.ts'
 
 const HOST = 'kubernetes.io/hostname'
@@ -101,6 +102,23 @@ describe('a place first', () => {
     expect(nextBatch(held(objects, { operation }))).toMatchObject({ nodes: ['w1'], reasons })
   })
 
+  test.each([
+    ['has not launched a node yet', undefined, []],
+    ['launches nodes with the label', { disk: 'ssd' }, []],
+    ['launches nodes without the label', {}, ['NoRoom']],
+  ])('a pod that needs a label of its node, in a scaling group that %s', (_title, launchedWith, reasons) => {
+    const labels = { disk: 'ssd' }
+    const launched = aMember('w2', { ...upToDate, node: { createdAt: NOW, labels: launchedWith ?? {} } })
+    const members = [aMember('w1', { node: { labels } }), launchedWith ? launched : aMember('w2'), aMember('w3')]
+    const nodes = [placementNode('w1', { labels }), placementNode('w2'), placementNode('w3')]
+    const pods = [placementPod('app', 'w1', { nodeSelector: labels })]
+    const options = { operation: { ...REPLACE, maxSurge: 0 }, holder: { startedAt: NOW } }
+    const observed = held({ nodes, pods }, options, members)
+    const inGroup = { ...observed, capabilities: { ...observed.capabilities, scalingGroups: true } }
+    const facts = runFacts(inGroup, observed.cluster.status!.operation!, T0)
+    expect([roomProblem(facts, [members[0]!])?.reason ?? []].flat()).toEqual(reasons)
+  })
+
   test('a scale-down has no exception', () => {
     const { batch: _none, ...options } = removing()
     expect(pass(held(full, options)).message).toMatch(/default\/big-w1 of w1 would have no place.*Insufficient cpu/)
@@ -155,6 +173,17 @@ describe('evicted pods', () => {
     ['or are allowed to', 'CrashLoopBackOff', { holder, operation: { overrides: { allowPendingPods: true } } }, []],
   ])('%s', (_title, reason, options, reasons) => {
     expect(nextBatch(held(waitingFor(reason), options)).reasons).toEqual(reasons)
+  })
+
+  const exited = (exitCode: number) => ({ terminated: { exitCode } })
+  test.each([
+    ['that have just crashed hold the next batch', { state: exited(1) }, ['PodsFailing']],
+    ['as do those that run again after a crash', { state: { running: {} }, lastState: exited(137) }, ['PodsFailing']],
+    ['but not a container that has recovered', { ready: true, lastState: exited(1) }, []],
+    ['or an init container that has succeeded since', { state: exited(0), lastState: exited(1) }, []],
+  ])('%s', (_title, container, reasons) => {
+    const pods = [{ ...placementPod('app', 'w2'), status: { containerStatuses: [container] } }]
+    expect(nextBatch(held({ pods }, { holder })).reasons).toEqual(reasons)
   })
 
   test('that crash keep the operation from succeeding', () => {
