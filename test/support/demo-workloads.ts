@@ -1,14 +1,19 @@
 /** Workloads and damage that tests add to the demo of nodes. */
 import { PODS } from '../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../src/api/node-facts.ts'
+import type { KubeClient } from '../../src/kube/client/client.ts'
 import { NODE_ANNOTATIONS } from '../../src/simulated-world/annotations.ts'
 import { type BriskDemo, until } from './brisk-demo.ts'
+
+interface Host {
+  readonly client: KubeClient
+}
 
 const STATEFUL_SETS = '/apis/apps/v1/namespaces/default/statefulsets'
 export const HOSTNAME = 'kubernetes.io/hostname'
 
 /** A StatefulSet of one pod. Resolves with a function that deletes it, once the pod is Ready. */
-export async function runApp(demo: BriskDemo, name: string, spec: object, annotations: object = {}) {
+export async function runApp(demo: Host, name: string, spec: object, annotations: object = {}) {
   const labels = { app: name }
   const template = { metadata: { labels, annotations }, spec: { containers: [{ name: 'main', image: name }], ...spec } }
   await demo.client.raw('POST', STATEFUL_SETS, {
@@ -22,17 +27,17 @@ export async function runApp(demo: BriskDemo, name: string, spec: object, annota
   }
 }
 
-export const podOf = async ({ client }: BriskDemo, app: string) =>
+export const podOf = async ({ client }: Host, app: string) =>
   (await client.list(PODS, { namespace: 'default', labelSelector: `app=${app}` })).items[0]
 
-export const untilReady = (demo: BriskDemo, app: string) =>
+export const untilReady = (demo: Host, app: string) =>
   until(`${app} is Ready`, async () => {
     const pod = await podOf(demo, app)
     return pod !== undefined && hasReadyCondition(pod)
   })
 
 /** A `local` volume that is bound to a claim of the same name. The simulation binds nothing by itself. */
-export async function bindLocalVolume({ client }: BriskDemo, name: string, node: string): Promise<void> {
+export async function bindLocalVolume({ client }: Host, name: string, node: string): Promise<void> {
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' }
   const claim = { ...common, volumeName: name, resources: { requests: { storage: '1Gi' } } }
   await client.raw('POST', '/api/v1/namespaces/default/persistentvolumeclaims', { metadata: { name }, spec: claim })

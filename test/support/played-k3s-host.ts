@@ -139,7 +139,11 @@ async function createPod(client: KubeClient, name: string): Promise<PlayedMember
   const { metadata } = await client.get(STATEFUL_SETS, { namespace, name })
   const ref = { namespace, name: `${name}-0` }
   const pod = await client.create(PODS, {
-    metadata: { ...ref, labels: metadata.labels ?? {}, ownerReferences: [ownerReference(STATEFUL_SETS, metadata)] },
+    metadata: {
+      ...ref,
+      labels: metadata.labels ?? {},
+      ownerReferences: [{ ...ownerReference(STATEFUL_SETS, metadata), controller: true }],
+    },
     spec: { nodeName: 'node1', containers: [{ name: 'k3s', image: 'k3s' }] },
   })
   return { ...ref, uid: pod.metadata.uid }
