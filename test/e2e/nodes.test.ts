@@ -1,6 +1,6 @@
 /**
  * Rollouts of node settings, end to end: simulated nodes on the host API, the operator's own controllers, the real eviction API,
- * and kubectl. `npm run e2e -- nodes` runs them; the share of every test run is test/integration/nodes.
+ * and kubectl. `npm test` has shorter ones in test/integration/nodes.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

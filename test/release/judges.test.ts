@@ -1,4 +1,4 @@
-/** Clients that others wrote, with their default settings, each on a lease of the default pool. Runs only when named. */
+/** Clients that others wrote, with their default settings, each on a lease of the default pool. */
 import { dirname, join } from 'node:path'
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import { type JudgeName, judgeCommand } from '../../scripts/assets/judges.ts'
