@@ -3078,7 +3078,7 @@ export interface Operations {
          */
         group: string
         /**
-         * Operation type.
+         * Node type.
          */
         type: 'control' | 'worker' | 'etcd'
         /**

@@ -208,7 +208,7 @@ const clusterFields = {
 const NodeView = object('One node.', {
   name: text('Node name, or the machine name if it has no Node.'),
   group: text('Name of its group.'),
-  type: choice(NODE_TYPES, 'Operation type.'),
+  type: choice(NODE_TYPES, 'Node type.'),
   zone: optional(text('Zone of its machine.')),
   machine: optional(
     text(
