@@ -3,7 +3,7 @@
  * rename them or reuse their names. What a later release must know is kept in an extension of the lease's cluster entry,
  * which kubectl preserves.
  */
-import { createHash } from 'node:crypto'
+import { hash } from 'node:crypto'
 import { omitUndefined } from '../base/omit-undefined.ts'
 
 interface Memo {
@@ -41,8 +41,7 @@ const EXTENSION = 'kobe'
 
 export const shortId = (id: string): string => id.replace(/^lease-/, '').slice(0, 8)
 
-const hashOf = (entry: Entry | undefined): string =>
-  createHash('sha256').update(String(entry?.user?.token)).digest('hex')
+const hashOf = (entry: Entry | undefined): string => hash('sha256', String(entry?.user?.token))
 
 export const tokenHashOf = (lease: Kubeconfig): string => hashOf(lease.users?.[0])
 

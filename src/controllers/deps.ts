@@ -1,7 +1,7 @@
 /** Dependencies shared by all controllers, built once by the composition root. */
 
 import type { Backend, BackendRenderer } from '../backends/backend.ts'
-import type { LastProbe } from '../core/lease/last-probe.ts'
+import type { LastProbe } from '../core/lease/queue-view.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 import type { ControllerRuntime } from '../kube/controller/controller.ts'
 import type { EventRecorder } from '../kube/events/event-recorder.ts'

@@ -92,7 +92,7 @@ export function createControllerDeps(options: ControllerDepsOptions): Controller
       client,
       clock,
       log,
-      tell: sessions.notify,
+      notify: sessions.notify,
       checked: (result) => meter.checked(result),
     }),
     specInputs: createSpecInputs(),

@@ -7,7 +7,7 @@ import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts
 import type { ClusterLease } from '../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
 import type { Evidence } from '../../src/core/instance/observed.ts'
-import type { LastProbe } from '../../src/core/lease/last-probe.ts'
+import type { LastProbe } from '../../src/core/lease/queue-view.ts'
 import type { Note } from '../../src/core/plan.ts'
 import type { PoolCapabilities } from '../../src/core/pool/observed.ts'
 import { type ClusterBehaviour, type Clusters, createClusters } from './clusters.ts'

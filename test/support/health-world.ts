@@ -39,7 +39,7 @@ export interface HealthWorld {
   members: readonly Member[]
   facts: Partial<CheckInput['facts']>
   holder: OperationHolder | undefined
-  sight(check: CheckSpec): CheckInput
+  input(check: CheckSpec): CheckInput
   /** What is known now. */
   look(check: CheckSpec): HealthFacts
   /** What is known after the try that this look began. */
@@ -65,7 +65,7 @@ export function createHealthWorld(): HealthWorld {
     client: kube,
     clock,
     log: silentLog,
-    tell: (cluster) => told.push(cluster),
+    notify: (cluster) => told.push(cluster),
     checked: (result) => checked.push(result),
   })
   monitor.start()
@@ -94,8 +94,8 @@ export function createHealthWorld(): HealthWorld {
     members: [aMember('w1'), aMember('w2')],
     facts: {},
     holder: undefined,
-    sight: (check) => sightOf(world, check),
-    look: (check) => monitor.results(world.sight(check))[0]!,
+    input: (check) => sightOf(world, check),
+    look: (check) => monitor.results(world.input(check))[0]!,
     async settled(check) {
       const before = checked.length
       world.look(check)

@@ -1,5 +1,6 @@
 /** Reduces objects to the fields that Kobe reads, before they are cached. Most of a pod is of no interest to a drain. */
 
+import { LRUCache } from 'lru-cache'
 import type { Service } from '../../api/builtin/core.ts'
 import type { Node } from '../../api/builtin/node.ts'
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
@@ -144,12 +145,11 @@ const MAX_SHARED = 20_000
 
 /** Replicas have equal labels, owners, tolerations and requests. Cached objects are frozen, so they can share one copy. */
 function createSharing(): Share {
-  const shared = new Map<string, unknown>()
+  const shared = new LRUCache<string, object>({ max: MAX_SHARED })
   return (value) => {
-    if (typeof value !== 'object') return value
+    if (typeof value !== 'object' || value === null) return value
     const key = JSON.stringify(value)
     if (shared.has(key)) return shared.get(key)
-    if (shared.size >= MAX_SHARED) shared.clear()
     shared.set(key, value)
     return value
   }

@@ -16,13 +16,13 @@ function world() {
       return () => undefined
     },
   }
-  const signs = followLeaseActivity(cache, clock)
+  const activity = followLeaseActivity(cache, clock)
   return {
     clock,
-    signs,
+    activity,
     changed: (object: ClusterLease) => tell({ type: 'MODIFIED', object }),
     /** Seconds from the start. */
-    heard: (lease: ClusterLease) => (signs.heardAt(lease)! - start) / SECOND,
+    heard: (lease: ClusterLease) => (activity.heardAt(lease)! - start) / SECOND,
   }
 }
 
@@ -55,23 +55,23 @@ describe('the activity of a lease', () => {
     ['set', undefined],
     ['changed', '1h'],
   ])('counts anew when the idle timeout is %s: nobody knew that it mattered', async (_, before) => {
-    const { clock, changed, signs, heard } = world()
+    const { clock, changed, activity, heard } = world()
     changed(lease(before))
     await clock.advance(600 * SECOND)
-    expect(signs.heardAt(lease(before)) === undefined).toBe(before === undefined)
+    expect(activity.heardAt(lease(before)) === undefined).toBe(before === undefined)
     changed(lease('20s'))
     expect(heard(lease('20s'))).toBe(600)
   })
 
   it('restarts for every lease after an interruption', async () => {
-    const { clock, changed, signs, heard } = world()
+    const { clock, changed, activity, heard } = world()
     changed(lease('20s'))
-    signs.resumed()
+    activity.resumed()
     await clock.advance(30 * SECOND)
     expect(heard(lease('20s'))).toBe(0)
-    signs.interrupted()
+    activity.interrupted()
     await clock.advance(SECOND)
-    signs.resumed()
+    activity.resumed()
     await clock.advance(SECOND)
     expect(heard(lease('20s'))).toBe(31)
   })

@@ -5,9 +5,8 @@ import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 import type { LeasePolicy } from '../access/lease-grant.ts'
 import type { Inspection } from '../cleanup/inspection.ts'
 import type { CaptureState } from './diagnostics.ts'
-import type { LastProbe } from './last-probe.ts'
 import type { LastServed } from './queue.ts'
-import type { QueueView } from './queue-view.ts'
+import type { LastProbe, QueueView } from './queue-view.ts'
 
 /**
  * The instance that `status.binding` names, by UID. A cached one is good when `instanceCarries` or `isFree` is true of it;

@@ -11,11 +11,17 @@ import { type Member, toMember } from '../pool/member.ts'
 import { SPEC_HASH_VERSION } from '../pool/spec-hash.ts'
 import { type Allowance, assign } from './assign.ts'
 import { type Candidate, candidatesOf } from './candidates.ts'
-import type { LastProbe } from './last-probe.ts'
 import { type LastServed, queueOrder } from './queue.ts'
 
 /** A member whose probe passed so recently is handed out without another. */
 export const PROBE_FRESH_MS = 2_000
+
+/** The last probe of a member, by any controller. */
+export interface LastProbe {
+  readonly healthy: boolean
+  /** Epoch milliseconds. */
+  readonly at: number
+}
 
 export interface QueueView {
   /** Place of the lease with that UID, 1 is next; 0 when it is not in the queue. */

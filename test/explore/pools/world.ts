@@ -11,7 +11,7 @@ import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { Evidence } from '../../../src/core/instance/observed.ts'
-import type { LastProbe } from '../../../src/core/lease/last-probe.ts'
+import type { LastProbe } from '../../../src/core/lease/queue-view.ts'
 import type { Expectation } from '../../../src/kube/cache/expectations.ts'
 import { T0 } from '../../support/objects/builders.ts'
 import type { WorldConfig } from './config.ts'

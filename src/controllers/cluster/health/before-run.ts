@@ -7,18 +7,18 @@ import { NODE_OPERATIONS } from '../../../api/v1alpha1/resources.ts'
 import type { KubeClient } from '../../../kube/client/client.ts'
 import type { CheckInput } from './check.ts'
 
-/** An annotation must stay small; what is left out counts as new. */
+/** An annotation must stay small. Problems beyond this limit count as new. */
 const MOST_WORKLOADS = 500
 
 type Counts = ReadonlyMap<string, number>
 
 interface BeforeRuns {
-  /** Without a run: what is wrong now. @throws KubeError */
-  of(sight: CheckInput, now: Counts): Promise<Counts>
+  /** Returns the current problems if no operation is running. @throws KubeError */
+  of(input: CheckInput, now: Counts): Promise<Counts>
 }
 
 export function createBeforeRuns(client: KubeClient): BeforeRuns {
-  /** By UID of the ManagedCluster: of its last run only. */
+  /** The problems before the last operation, by ManagedCluster UID. */
   const known = new Map<string, { readonly run: string; readonly counts: Counts }>()
   return {
     async of({ cluster }, now) {
@@ -45,7 +45,7 @@ export function createBeforeRuns(client: KubeClient): BeforeRuns {
   }
 }
 
-/** Undefined for what nobody of ours has written. */
+/** Returns undefined for a value that Kobe did not write. */
 function parsed(text: string | undefined): Counts | undefined {
   if (text === undefined) return undefined
   try {

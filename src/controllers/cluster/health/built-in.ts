@@ -1,4 +1,4 @@
-/** Checks of what is gathered in every pass anyway. */
+/** Checks that need only what every reconcile already observes. */
 
 import type { DisruptionBudget } from '../../../api/builtin/policy.ts'
 import { budgetName, budgetState } from '../../../core/drain/budgets.ts'
@@ -8,21 +8,21 @@ import { type CheckInput, isWorkOfRun, listed, type SyncCheck } from './check.ts
 
 const namesOf = (members: readonly { readonly name: string }[]): string[] => members.map(({ name }) => name)
 
-/** Every node that the run itself does not work on. */
-export const nodesReady: SyncCheck = (_, sight) => {
-  const { nodesKnown, members } = sight.facts
+/** Every node must be Ready, except those that the operation is working on. */
+export const nodesReady: SyncCheck = (_, input) => {
+  const { nodesKnown, members } = input.facts
   if (!nodesKnown) return 'the nodes could not be read'
   const notReady = members.filter(
-    (member) => hasNode(member) && member.node?.ready !== true && !isWorkOfRun(sight, member),
+    (member) => hasNode(member) && member.node?.ready !== true && !isWorkOfRun(input, member),
   )
   return listed(namesOf(notReady), 'not Ready')
 }
 
-/** Every machine that the run itself does not work on. */
-export const machinesRunning: SyncCheck = (_, sight) => {
-  const { machinesKnown, members } = sight.facts
+/** Every machine must be running, except those that the operation is working on. */
+export const machinesRunning: SyncCheck = (_, input) => {
+  const { machinesKnown, members } = input.facts
   if (!machinesKnown) return 'the machines could not be read'
-  const down = members.filter((member) => !isRunning(member) && !isWorkOfRun(sight, member))
+  const down = members.filter((member) => !isRunning(member) && !isWorkOfRun(input, member))
   return listed(namesOf(down), 'not running')
 }
 
@@ -40,12 +40,12 @@ export const etcdQuorum: SyncCheck = (_, { facts: { etcd } }) => {
  * Before a batch, every budget that covers pods must allow an eviction. A running batch uses that allowance, so budgets
  * then only need to meet their minimum. A budget whose status has not been computed counts as no data.
  */
-export const pdbHeadroom: SyncCheck = (_, sight) => {
-  if (sight.session === undefined) return 'the budgets could not be read'
-  const budgets = sight.session.budgets.list()
+export const pdbHeadroom: SyncCheck = (_, input) => {
+  if (input.session === undefined) return 'the budgets could not be read'
+  const budgets = input.session.budgets.list()
   const uncounted = budgets.filter((budget) => budgetState(budget) === 'unknown')
   const short = budgets.filter(({ status }) => (status?.currentHealthy ?? 0) < (status?.desiredHealthy ?? 0))
-  const closed = isUnderWay(sight) ? [] : budgets.filter(isClosed)
+  const closed = isUnderWay(input) ? [] : budgets.filter(isClosed)
   return (
     listed(uncounted.map(budgetName), 'budgets without a current status') ??
     listed(short.map(budgetName), 'budgets without their healthy pods') ??

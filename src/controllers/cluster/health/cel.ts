@@ -9,7 +9,7 @@ import type { CheckInput, SyncCheck } from './check.ts'
 const LONGEST_MS = 250
 const VARIABLES = ['nodes', 'pods', 'daemonSets', 'budgets', 'machines', 'groups'] as const
 
-/** Lists of a spec are short; these hold what the cluster has. */
+/** The default limits suit the lists in a spec. These lists hold all objects of a cluster. */
 const environment = VARIABLES.reduce(
   (made, variable) => made.registerVariable(variable, 'list'),
   new Environment({
@@ -20,14 +20,14 @@ const environment = VARIABLES.reduce(
   }),
 )
 
-/** The time limit of a script holds for everything that it calls. */
+/** A script's timeout also applies to the functions that it calls. */
 const callInTime = new Script('evaluate()')
 
-export const cel: SyncCheck = ({ cel: block }, sight) => {
-  if (!sight.facts.nodesKnown || sight.session === undefined) return 'the objects of the cluster could not be read'
+export const cel: SyncCheck = ({ cel: block }, input) => {
+  if (!input.facts.nodesKnown || input.session === undefined) return 'the objects of the cluster could not be read'
   try {
     const program = environment.parse(block?.expression ?? '')
-    const evaluate = (): unknown => program(variablesOf(sight))
+    const evaluate = (): unknown => program(variablesOf(input))
     const value: unknown = callInTime.runInNewContext({ evaluate }, { timeout: LONGEST_MS })
     if (typeof value !== 'boolean') return 'the expression gives no true or false'
     return value ? undefined : 'the expression is false'

@@ -7,45 +7,45 @@ import type { ObjectRef } from '../../../kube/client/client.ts'
 import type { Clock } from '../../../kube/clock.ts'
 import type { ClusterSession } from '../sessions.ts'
 
-/** What a check may see. */
+/** The input of a check. */
 export interface CheckInput {
   readonly cluster: ManagedCluster
   readonly facts: Omit<ClusterFacts, 'health'>
-  /** Absent: the API of the cluster cannot be reached, or what is known of it is old. */
+  /** Absent if the cluster's API is unreachable or its caches are stale. */
   readonly session: ClusterSession | undefined
 }
 
-/** What is wrong, in a sentence; undefined when nothing is. */
+/** A sentence that describes the failure, or undefined if the check passes. */
 export type CheckFailure = string | undefined
 
-/** Judges what has been gathered already. */
-export type SyncCheck = (check: NodeHealthCheck, sight: CheckInput) => CheckFailure
+/** Evaluates what the reconcile has already observed. */
+export type SyncCheck = (check: NodeHealthCheck, input: CheckInput) => CheckFailure
 
 export interface Attempt {
   readonly clock: Clock
-  /** Aborts when the time of the check is over, and when the operator stops. */
+  /** Aborts when the check times out or the operator stops. */
   readonly signal: AbortSignal
   readonly timeoutMs: number
   /** A value of a Secret that the cluster names. @throws KubeError, UnusableSecret */
   secret(cluster: ObjectRef, ref: { readonly name: string; readonly key: string }): Promise<string>
-  /** What was wrong with the workloads when the run began, by workload; recorded now when nothing is. @throws KubeError */
-  recordedBefore(sight: CheckInput, now: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>>
+  /** Returns each workload's problems at the start of the operation. The first call records them. @throws KubeError */
+  recordedBefore(input: CheckInput, now: ReadonlyMap<string, number>): Promise<ReadonlyMap<string, number>>
   warn(fields: object, message: string): void
 }
 
 /** Queries an external source. A thrown error also counts as unhealthy. */
-export type AsyncCheck = (check: NodeHealthCheck, sight: CheckInput, attempt: Attempt) => Promise<CheckFailure>
+export type AsyncCheck = (check: NodeHealthCheck, input: CheckInput, attempt: Attempt) => Promise<CheckFailure>
 
 /** Maximum number of names in a message. */
 const NAMED = 3
 
-/** Undefined for nothing. */
+/** Returns undefined if there are no names. */
 export function listed(names: readonly string[], what: string): CheckFailure {
   if (names.length === 0) return undefined
   return `${names.length} ${what}: ${names.slice(0, NAMED).join(', ')}${names.length > NAMED ? ' and more' : ''}`
 }
 
-/** A run takes down the nodes of its batch, and brings back what an earlier one left behind: neither is a fault. */
+/** An operation takes down the nodes of its batch and restores those that an earlier one left behind. Neither is a failure. */
 export function isWorkOfRun({ cluster }: CheckInput, member: Member): boolean {
   const holder = cluster.status?.operation
   if (holder === undefined) return false

@@ -11,14 +11,14 @@ export interface Limits {
   readonly clock: Clock
   readonly log: Log
   readonly timeoutMs: number
-  /** Ends it early. */
+  /** Aborts the check before its timeout. */
   readonly signal: AbortSignal
 }
 
 interface InTime {
-  /** What was found; a fault, or that the time is over, is a finding too. */
+  /** The result. An error or a timeout counts as a failure. */
   readonly result: Promise<CheckFailure>
-  /** The try has come to its end, which may be after its time: it may have something to take back. */
+  /** Resolves when the check has cleaned up, which may be after its timeout. */
   readonly ended: Promise<void>
 }
 

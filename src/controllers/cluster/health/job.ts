@@ -1,6 +1,6 @@
 /**
- * A Job in the cluster that has to succeed. It is deleted however it ends; should the operator die meanwhile, its own deadline ends
- * it, the cluster removes it after a while, and the next try begins with what an earlier one left.
+ * Runs a Job in the cluster, which must succeed, and always deletes it. If the operator dies meanwhile, the Job's deadline and
+ * TTL remove it, and the next attempt first handles leftover Jobs.
  */
 import { JOBS, type Job } from '../../../api/builtin/batch.ts'
 import type { PodTemplate } from '../../../api/builtin/pod.ts'
@@ -12,9 +12,9 @@ import { deleteExact } from '../../../kube/delete-exact.ts'
 import type { AsyncCheck, Attempt, CheckFailure } from './check.ts'
 
 const POLL_MS = 1_000
-/** For a Job that nobody deleted. */
+/** The TTL of a Job that the operator did not delete. */
 const KEPT_SECONDS = 600
-/** The name of a Job is a label of its pods: 63 characters, with a prefix and a moment. */
+/** A Job's name becomes a pod label, so it has at most 63 characters, including the prefix and the timestamp. */
 const MOST_OF_NAME = 40
 
 export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
@@ -38,7 +38,7 @@ export const job: AsyncCheck = async (check, { cluster, session }, attempt) => {
   }
 }
 
-/** Also on the pods: other checks know them by it. */
+/** The pods get these labels too, so that other checks can ignore them. */
 function labelsOf({ name }: NodeHealthCheck, { metadata }: ManagedCluster): Readonly<Record<string, string>> {
   return {
     [Label.managedBy]: OPERATOR_NAME,
@@ -92,7 +92,7 @@ async function endOf(client: KubeClient, ref: JobRef, { clock, signal }: Attempt
   return `Job ${ref.namespace}/${ref.name} has not succeeded in time`
 }
 
-/** Undefined while it runs. */
+/** Returns undefined while the Job is running. */
 function verdictOf({ metadata, status }: Job): { readonly wrong: CheckFailure } | undefined {
   const met = (status?.conditions ?? []).filter(({ status: is }) => is === 'True')
   const failed = met.find(({ type }) => type === 'Failed')

@@ -45,7 +45,7 @@ describe('a check of what is gathered', () => {
     world.look(NODES)
     await world.clock.advance(5_000)
     expect(world.look(NODES).passes).toBe(2)
-    const before = world.sight(NODES)
+    const before = world.input(NODES)
     happens(world)
     expect(world.look(NODES).passes).toBe(1)
     // A pass that had read the cluster before that takes nothing back.

@@ -1,13 +1,11 @@
 /**
- * Carries out the health checks that a ManagedCluster names, and remembers what they found.
+ * Runs the health checks of each ManagedCluster and keeps their results.
  *
- *   sync     judges what a pass has gathered; at most once in a second
- *   async    sends a request, in the background: a pass begins it when it is due, never waits for it, and sees the last result.
- *            Its time is limited; whatever it throws is unhealthy
- *   result   counts until it is old; none, or an old one, is unhealthy. Passes in a row begin again when a run begins, when a
- *            batch is done (what was well before says nothing of what the batch has done), and when the check changes
- *
- * A result wakes the run that waits for it, and a changed one gets into the status. Jobs are made while an operation changes nodes only.
+ * - A synchronous check evaluates what a reconcile has observed, at most once a second.
+ * - An asynchronous check sends a request in the background, with a timeout. A reconcile starts it when it is due and uses its
+ *   last result. An error counts as a failure. Job checks run only while an operation changes nodes.
+ * - A missing or stale result counts as a failure. The count of consecutive passes restarts when an operation starts, when a
+ *   batch ends (earlier passes say nothing about that batch), and when the check is edited.
  */
 import { parseDuration } from '../../../api/duration.ts'
 import type { HealthCheckStatus } from '../../../api/v1alpha1/health-check.ts'
@@ -36,15 +34,15 @@ type Type = NodeHealthCheck['type']
 const SYNC_CHECKS: Partial<Record<Type, SyncCheck>> = { nodesReady, machinesRunning, etcdQuorum, pdbHeadroom, cel }
 const ASYNC_CHECKS: Partial<Record<Type, AsyncCheck>> = { controlPlane, workloads, http, prometheus, job }
 
-const LOOK_MS = 1_000
+const SYNC_INTERVAL_MS = 1_000
 /** A result is stale once the next one is overdue by this much. */
-const OLD_MS = 15_000
+const STALE_MS = 15_000
 /** The same for the status. An idle cluster is checked only with each scan, every 30 s. */
-const OLD_REPORT_MS = 60_000
+const STALE_REPORT_MS = 60_000
 const TIMEOUT_MS = 10_000
 const JOB_TIMEOUT_MS = 300_000
 const JOB_EVERY_MS = 60_000
-/** To take back what was made in the cluster. */
+/** How long a stopped check may take to delete what it created in the cluster. */
 const STOP_MS = 5_000
 
 interface HealthMonitorOptions {
@@ -53,7 +51,7 @@ interface HealthMonitorOptions {
   readonly clock: Clock
   readonly log: Log
   /** Called with the cluster's `namespace/name` after a changed result, and during an operation after each one. */
-  readonly tell: (cluster: string) => void
+  readonly notify: (cluster: string) => void
   /** Called with every result. */
   readonly checked?: (result: CheckResult) => void
 }
@@ -70,21 +68,21 @@ export interface CheckResult {
 export interface HealthMonitor {
   /** From now on checks are carried out: by the operator that leads. */
   start(): void
-  /** What is known now, of every check of the cluster; begins what is due, once started. Never waits. */
-  results(sight: CheckInput): readonly HealthFacts[]
+  /** Returns the current result of every check without waiting. On the leader, it also starts the checks that are due. */
+  results(input: CheckInput): readonly HealthFacts[]
   /** The last results, for the status. Empty on a follower. */
   reports(cluster: ManagedCluster): readonly HealthCheckStatus[]
   /** Replaces the results that only the leader has by its reports, so that all replicas agree. @throws KubeError */
   forPreview(cluster: ManagedCluster, results: readonly HealthFacts[]): Promise<readonly HealthFacts[]>
   /** By `namespace/name`. */
   forget(cluster: string): void
-  /** Ends what is under way, and forgets what was found. It may be started again. */
+  /** Aborts running checks and drops all results. The monitor can be started again. */
   stop(): Promise<void>
 }
 
 interface RunningCheck {
   readonly check: NodeHealthCheck
-  readonly sight: CheckInput
+  readonly input: CheckInput
   readonly state: CheckState
 }
 
@@ -102,7 +100,7 @@ class Monitor implements HealthMonitor {
     this.#help = {
       clock: options.clock,
       secret: async (cluster, { name, key }) => (await readClusterSecret(options.client, cluster, name)).text(key),
-      recordedBefore: (sight, now) => before.of(sight, now),
+      recordedBefore: (input, now) => before.of(input, now),
       warn: (fields, message) => options.log.warn(fields, message),
     }
   }
@@ -111,9 +109,9 @@ class Monitor implements HealthMonitor {
     this.#isStarted = true
   }
 
-  results(sight: CheckInput): readonly HealthFacts[] {
-    const { cluster } = sight
-    if (!this.#isStarted) return cluster.spec.healthChecks.map((check) => onFollower(check, sight))
+  results(input: CheckInput): readonly HealthFacts[] {
+    const { cluster } = input
+    if (!this.#isStarted) return cluster.spec.healthChecks.map((check) => onFollower(check, input))
     const key = objectKey(cluster)
     const before = this.#clusters.get(key)
     const checks = cluster.spec.healthChecks
@@ -122,7 +120,7 @@ class Monitor implements HealthMonitor {
     this.#clusters.set(key, states)
     return checks.map((check) => {
       const state = states.get(check.name)
-      return state === undefined ? nothing(check) : this.#result({ check, sight, state })
+      return state === undefined ? nothing(check) : this.#result({ check, input, state })
     })
   }
 
@@ -159,29 +157,29 @@ class Monitor implements HealthMonitor {
 
   #result(subject: RunningCheck): HealthFacts {
     const { check, state } = subject
-    const look = SYNC_CHECKS[check.type]
-    const tries = ASYNC_CHECKS[check.type]
-    if (look !== undefined) this.#look(subject, look)
-    else if (tries !== undefined && this.#isDue(subject)) this.#begin(subject, tries)
+    const evaluate = SYNC_CHECKS[check.type]
+    const run = ASYNC_CHECKS[check.type]
+    if (evaluate !== undefined) this.#runSync(subject, evaluate)
+    else if (run !== undefined && this.#isDue(subject)) this.#startAsync(subject, run)
     return { name: check.name, ...this.#known(check, state) }
   }
 
   #known(check: NodeHealthCheck, { at, passes, message }: CheckState): Omit<HealthFacts, 'name'> {
     if (at === undefined) return nothing(check)
     const age = this.#options.clock.monotonic() - at
-    if (age <= everyMs(check) + timeoutMs(check) + OLD_MS) return { passes, message }
+    if (age <= everyMs(check) + timeoutMs(check) + STALE_MS) return { passes, message }
     return { passes: 0, message: `no result for ${Math.round(age / 1000)} s; the last one was: ${message}` }
   }
 
-  #look(subject: RunningCheck, look: SyncCheck): void {
+  #runSync(subject: RunningCheck, evaluate: SyncCheck): void {
     const from = this.#options.clock.monotonic()
-    const { check, sight, state } = subject
-    if (state.at !== undefined && from - state.at < LOOK_MS) return
-    this.#record(subject, look(check, sight), from)
+    const { check, input, state } = subject
+    if (state.at !== undefined && from - state.at < SYNC_INTERVAL_MS) return
+    this.#record(subject, evaluate(check, input), from)
   }
 
-  #isDue({ check, sight, state }: RunningCheck): boolean {
-    if (check.type === 'job' && !changesNodes(sight.cluster)) {
+  #isDue({ check, input, state }: RunningCheck): boolean {
+    if (check.type === 'job' && !changesNodes(input.cluster)) {
       state.running?.abort()
       return false
     }
@@ -189,9 +187,9 @@ class Monitor implements HealthMonitor {
     return state.begunAt === undefined || this.#options.clock.monotonic() - state.begunAt >= everyMs(check)
   }
 
-  #begin(subject: RunningCheck, tries: AsyncCheck): void {
+  #startAsync(subject: RunningCheck, run: AsyncCheck): void {
     const { clock, log } = this.#options
-    const { check, sight, state } = subject
+    const { check, input, state } = subject
     const stopping = new AbortController()
     const limits = { clock, log, timeoutMs: timeoutMs(check), signal: stopping.signal }
     const from = clock.monotonic()
@@ -199,29 +197,29 @@ class Monitor implements HealthMonitor {
     state.begunAt = from
     state.running = stopping
     const { result, ended } = inTime(limits, (signal) =>
-      tries(check, sight, { ...this.#help, signal, timeoutMs: limits.timeoutMs }),
+      run(check, input, { ...this.#help, signal, timeoutMs: limits.timeoutMs }),
     )
-    const recorded = result.then((wrong) => {
+    const recorded = result.then((failure) => {
       // The result of an aborted check is meaningless.
-      if (!stopping.signal.aborted) this.#record(subject, wrong, from)
+      if (!stopping.signal.aborted) this.#record(subject, failure, from)
     })
     const done: Promise<void> = Promise.all([recorded, ended]).then(() => {
       delete state.running
       this.#running.delete(done)
       const hasChanged = last === undefined || last.failure !== state.last?.failure
-      if (hasChanged || sight.cluster.status?.operation !== undefined) this.#options.tell(objectKey(sight.cluster))
+      if (hasChanged || input.cluster.status?.operation !== undefined) this.#options.notify(objectKey(input.cluster))
     })
     this.#running.set(done, stopping)
   }
 
-  #record({ check, sight, state }: RunningCheck, wrong: CheckFailure, from: number): void {
+  #record({ check, input, state }: RunningCheck, failure: CheckFailure, from: number): void {
     const now = this.#options.clock.monotonic()
-    recordResult(state, wrong, now)
+    recordResult(state, failure, now)
     this.#options.checked?.({
-      cluster: sight.cluster.metadata.name,
+      cluster: input.cluster.metadata.name,
       check: check.name,
       type: check.type,
-      passed: wrong === undefined,
+      passed: failure === undefined,
       seconds: (now - from) / 1000,
     })
   }
@@ -232,11 +230,11 @@ export function createHealthMonitor(options: HealthMonitorOptions): HealthMonito
 }
 
 /** A follower keeps no results and sends no requests. */
-function onFollower(check: NodeHealthCheck, sight: CheckInput): HealthFacts {
+function onFollower(check: NodeHealthCheck, input: CheckInput): HealthFacts {
   const { name, type } = check
-  const look = SYNC_CHECKS[type]
-  if (look === undefined) return { name, passes: 0, message: 'only the leader runs it' }
-  const failure = look(check, sight)
+  const evaluate = SYNC_CHECKS[type]
+  if (evaluate === undefined) return { name, passes: 0, message: 'only the leader runs it' }
+  const failure = evaluate(check, input)
   return { name, passes: failure === undefined ? 1 : 0, message: failure ?? 'well' }
 }
 
@@ -244,7 +242,7 @@ function verdictOf(check: NodeHealthCheck, cluster: ManagedCluster, { last }: Ch
   if (check.type === 'job' && !changesNodes(cluster))
     return { result: 'Unknown', message: 'its Job runs only while an operation changes nodes' }
   if (last === undefined) return { result: 'Unknown', message: 'no result yet' }
-  if (now - last.at > everyMs(check) + timeoutMs(check) + OLD_REPORT_MS)
+  if (now - last.at > everyMs(check) + timeoutMs(check) + STALE_REPORT_MS)
     return { result: 'Unknown', message: 'no recent result' }
   return last.failure === undefined ? { result: 'Passing' } : { result: 'Failing', message: last.failure }
 }

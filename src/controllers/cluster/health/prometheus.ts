@@ -1,4 +1,4 @@
-/** One number out of Prometheus, compared. Everything but one number is unhealthy: a gap in the data is no good news. */
+/** Compares the result of a Prometheus query with a threshold. Any result but a single number fails, so missing data never passes. */
 import type { Comparison } from '../../../api/v1alpha1/health-check.ts'
 import { type OutsideResponse, shownUrl } from '../../../net/request.ts'
 import type { AsyncCheck } from './check.ts'
@@ -70,7 +70,7 @@ const INFINITE: Readonly<Record<string, number>> = {
   '-Inf': Number.NEGATIVE_INFINITY,
 }
 
-/** A sample is a moment and a text. */
+/** A sample is a timestamp and a value as a string. */
 function numberOf(sample: unknown): QueryResult {
   const text: unknown = Array.isArray(sample) ? sample[1] : undefined
   if (typeof text !== 'string' || text === '') return { wrong: 'no result of a query' }

@@ -3,25 +3,25 @@ import type { HealthCheckStatus } from '../../../api/v1alpha1/health-check.ts'
 import type { ManagedCluster, NodeHealthCheck } from '../../../api/v1alpha1/managed-cluster.ts'
 import type { CheckFailure } from './check.ts'
 
-/** Passes that are counted lie so far apart. */
+/** The minimum time between two passes that count as consecutive. */
 export const APART_MS = 5_000
 
 export interface CheckState {
-  /** Cluster and check as they were when it was made. */
+  /** Identifies the cluster and the check that this state belongs to. */
   readonly of: string
-  /** Since when passes count. */
+  /** Only passes within the current epoch count. */
   epoch: string
-  /** In a row. */
+  /** The number of consecutive passes. */
   passes: number
-  /** What the last result says. */
+  /** The message of the last result. */
   message: string
-  /** When the last result came; absent: there is none. Like all moments here, of the monotonic clock. */
+  /** When the last result arrived, if there is one. All times here are monotonic. */
   at?: number
   /** When the last pass was counted. */
   countedAt?: number
-  /** When the last try was begun. */
+  /** When the last attempt started. */
   begunAt?: number
-  /** The try that is under way. */
+  /** Aborts the running attempt. */
   running?: AbortController
   /** The last result, also from an earlier epoch, so that the status does not change with every batch. */
   last?: { readonly failure: CheckFailure; readonly at: number } | undefined
@@ -37,7 +37,7 @@ export function currentState(
 ): CheckState {
   const of = JSON.stringify([cluster.metadata.uid, check])
   const epoch = epochOf(cluster)
-  // An object that was read earlier than the last one takes nothing back.
+  // A stale read of the cluster must not reset the state.
   if (before?.of === of && epoch <= before.epoch) return before
   before?.running?.abort()
   const { last, report } = before?.of === of ? before : {}

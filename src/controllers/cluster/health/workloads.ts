@@ -7,7 +7,7 @@
  *   pods          CrashLoopBackOff, and Pending, counted by workload and compared with the count when the run began: what was
  *                 broken before, and is made again under another name because its node is drained, does not stop the run
  *
- * Pods on nodes that do not serve are not judged: the run took those down, or another check tells of them.
+ * Pods on unavailable nodes are ignored: the operation took those nodes down, or another check reports them.
  */
 
 import type { DaemonSet, Deployment, StatefulSet } from '../../../api/builtin/apps.ts'
@@ -20,8 +20,8 @@ import { type AsyncCheck, type CheckFailure, type CheckInput, listed } from './c
 
 type Selection = NonNullable<NodeHealthCheck['workloads']>
 
-export const workloads: AsyncCheck = async ({ workloads: selection = {} }, sight, attempt) => {
-  const { session } = sight
+export const workloads: AsyncCheck = async ({ workloads: selection = {} }, input, attempt) => {
+  const { session } = input
   if (session === undefined) return 'the workloads could not be read'
   const kinds = session.workloads()
   if (kinds === undefined) return 'the workloads have not been read yet'
@@ -35,13 +35,13 @@ export const workloads: AsyncCheck = async ({ workloads: selection = {} }, sight
       .filter((one) => !isStatefulSetAvailable(one))
       .map(named('StatefulSet')),
     ...selected(session.daemonSets.list())
-      .filter((one) => !isDaemonSetAvailable(sight, one))
+      .filter((one) => !isDaemonSetAvailable(input, one))
       .map(named('DaemonSet')),
   ]
-  const now = troubleOf(sight, session.pods.list())
-  const before = await attempt.recordedBefore(sight, now)
+  const now = troubleOf(input, session.pods.list())
+  const before = await attempt.recordedBefore(input, now)
   return (
-    listed(down, 'workloads not available') ?? worse({ now: troubleOf(sight, selected(session.pods.list())), before })
+    listed(down, 'workloads not available') ?? worse({ now: troubleOf(input, selected(session.pods.list())), before })
   )
 }
 
@@ -68,7 +68,7 @@ function isStatefulSetAvailable(set: StatefulSet): boolean {
   return !isBehind(set) && (set.status?.availableReplicas ?? 0) >= (set.spec.replicas ?? 1)
 }
 
-/** Nodes that the cluster has, and that do not serve, have a pod each that is not available. */
+/** Each unavailable node accounts for one unavailable pod. */
 function isDaemonSetAvailable({ facts: { members } }: CheckInput, set: DaemonSet): boolean {
   if (isBehind(set)) return false
   const down = members.filter((member) => member.node !== undefined && !isServing(member)).length
