@@ -2,8 +2,8 @@
 import type { StructuralSchema } from './structural.ts'
 
 /**
- * A copy of the value with every default of the schema filled in, at every depth. A null counts as absent: no field of ours may
- * be null, and an API server drops such nulls too. The value itself is left as it is.
+ * Returns a copy of the value with the schema's defaults filled in at every depth. A null counts as absent: no Kobe field is nullable, and
+ * an API server drops such nulls too. The input is not modified.
  */
 export function applyDefaults(schema: StructuralSchema, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((item) => applyDefaults(schema.items ?? {}, item))

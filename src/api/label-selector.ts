@@ -14,7 +14,7 @@ export interface LabelSelector {
   readonly matchExpressions?: readonly LabelSelectorRequirement[]
 }
 
-/** Undefined selects nothing, an empty selector everything. */
+/** An undefined selector matches nothing, and an empty one matches everything. */
 export function selectorMatches(selector: LabelSelector | undefined, labels: Labels = {}): boolean {
   if (selector === undefined) return false
   return (

@@ -8,7 +8,7 @@ export const nodeCapacity = ({ status }: Node) => ({
   memoryMiB: Math.round(quantityOf(status?.capacity?.['memory']) / 2 ** 20),
 })
 
-/** As kubeadm, k3s, RKE, RKE2 and kOps spell them. */
+/** The control plane roles, as kubeadm, k3s, RKE, RKE2 and kOps spell them. */
 const CONTROL_ROLES = ['control-plane', 'controlplane', 'master', 'etcd']
 const ROLE_LABELS = CONTROL_ROLES.map((role) => `node-role.kubernetes.io/${role}`)
 
@@ -20,6 +20,6 @@ interface WithConditions {
   readonly status?: { readonly conditions?: readonly CoreCondition[] }
 }
 
-/** Also for pods. */
+/** Works for pods too. */
 export const hasReadyCondition = (object: WithConditions | undefined): boolean =>
   object?.status?.conditions?.some(({ type, status }) => type === 'Ready' && status === 'True') === true

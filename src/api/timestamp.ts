@@ -32,7 +32,7 @@ const twoDigits = (text: string, at: number): number =>
 const isTimeOfDay = (hours: number, minutes: number, seconds: number): boolean =>
   hours < 24 && minutes < 60 && seconds < 60
 
-/** `Date.parse` takes 30 February for 2 March. */
+/** `Date.parse` reads 30 February as 2 March. */
 function isCalendarDay(year: number, month: number, day: number): boolean {
   if (month < 1 || month > 12 || day < 1) return false
   const leap = year % 4 === 0 && (year % 100 !== 0 || year % 400 === 0)

@@ -30,14 +30,14 @@ const note = (changes: Partial<Note> = {}): Note => ({
 })
 
 describe('a note', () => {
-  it('is said once while it stays true', () => {
+  it('is published once while it stays true', () => {
     const { events, lines, notes } = publisher()
     for (let pass = 0; pass < 3; pass += 1) notes.publish(pool, [note()])
     expect(events).toEqual(['a Normal Held'])
     expect(lines).toHaveLength(1)
   })
 
-  it('is said again when its numbers change, and when it becomes true anew', () => {
+  it('is published again when its numbers change, and when it becomes true again', () => {
     const { events, notes } = publisher()
     notes.publish(pool, [note()])
     notes.publish(pool, [note({ message: 'held (0 of 2)' })])

@@ -11,7 +11,7 @@ export interface Note {
   readonly message: string
   /** `Warning` becomes a Warning Event; `Info` a Normal one; `Debug` is for the log at debug level only. */
   readonly level: 'Info' | 'Warning' | 'Debug'
-  /** The object the note is about, when it is not the planned object itself. */
+  /** The object that the note refers to, if it is not the planned object itself. */
   readonly about?: { readonly kind: string; readonly name: string; readonly uid?: string }
 }
 

@@ -1,6 +1,6 @@
 /**
- * Whether two statuses say the same, so that nothing has to be written. Order of keys and undefined members do not count.
- * Runs in every pass over every object, so it allocates nothing and stops at what is the same object.
+ * Whether two statuses are equal, so that nothing has to be written. Key order and undefined fields are ignored. It runs in every pass over
+ * every object, so it allocates nothing and does not descend into identical objects.
  */
 export function sameStatus(left: unknown, right: unknown): boolean {
   if (left === right) return true

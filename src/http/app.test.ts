@@ -11,7 +11,7 @@ afterEach(() => world[Symbol.asyncDispose]())
 
 const inject = (url: string, headers: Record<string, string> = {}) => world.app.inject({ url, headers })
 
-describe('every answer', () => {
+describe('every response', () => {
   it.each([
     ['/v1/status', 200],
     ['/v1/pools', 401],
@@ -24,7 +24,7 @@ describe('every answer', () => {
     expect(answer.headers['x-request-id']).toMatch(/^[0-9a-f-]{36}$/)
   })
 
-  it('repeats the request id of the caller, unless it is no harmless line', async () => {
+  it("echoes the caller's request ID, unless it is unsafe to log", async () => {
     expect((await inject('/livez', { 'x-request-id': 'run-7.a:b' })).headers['x-request-id']).toBe('run-7.a:b')
     expect((await inject('/livez', { 'x-request-id': 'a b{}' })).headers['x-request-id']).not.toBe('a b{}')
   })
@@ -40,7 +40,7 @@ describe('every answer', () => {
     })
   })
 
-  it('keeps the cause of a defect out of the answer and puts it in the log', async () => {
+  it('keeps the cause of a bug out of the response, and logs it', async () => {
     world.kube.beforeCall = () => {
       throw new Error('the password is hunter2')
     }
@@ -96,7 +96,7 @@ describe('GET /metrics with --metrics-auth', () => {
 })
 
 describe('health', () => {
-  it('lives whatever else is broken, and is ready only with the Kubernetes API', async () => {
+  it('is live regardless of other failures, and ready only if the Kubernetes API is reachable', async () => {
     expect((await inject('/readyz')).body).toBe('ok')
     world.kube.beforeCall = () => {
       throw new KubeError('Unreachable', 'connection refused')

@@ -46,7 +46,7 @@ export interface StoredDiagnostics {
   readonly bytes: number
   /** False if a size or time limit truncated it. */
   readonly complete: boolean
-  /** Its JSON. */
+  /** Opens the bundle's JSON. */
   open(): Promise<Readable>
 }
 
@@ -123,9 +123,9 @@ export interface HttpDeps {
   readonly insight: ClusterInsight
   /** The machine providers that this operator can run. */
   readonly providerTypes: readonly string[]
-  /** Bundles made when leases ended. Absent: none are kept. */
+  /** Reads the bundles that were captured when leases ended. Absent if none are kept. */
   readonly diagnostics?: DiagnosticsReader
-  /** Whether the backend of the pool can prove a cleanup. Absent: no backend can. */
+  /** Whether the pool's backend can prove a cleanup. If absent, no backend can. */
   readonly supportsVerifiedDestroy?: (pool: ClusterPool) => boolean
   /** Why this replica is not ready, such as an unsynced cache. The Kubernetes API is checked separately. */
   readonly notReady?: () => string | undefined

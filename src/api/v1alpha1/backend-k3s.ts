@@ -2,7 +2,7 @@
 import type { Static } from '@sinclair/typebox'
 import { choice, count, DNS_LABEL, defaulted, flag, list, name, object, optional } from '../field.ts'
 
-/** They also hold when the whole block is left out. */
+/** These defaults also apply when the whole block is omitted. */
 export const K3S_DEFAULTS = {
   image: 'rancher/k3s',
   imagePullPolicy: 'IfNotPresent',

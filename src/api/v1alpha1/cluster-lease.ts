@@ -61,7 +61,7 @@ const IdempotencySchema = object('Lets a retried request find this lease.', {
   }),
 })
 
-/** A field that keeps its first value, absence included. (A rule on an optional field itself is skipped when it appears or goes.) */
+/** Makes a field immutable, even when it is absent. A rule on an optional field itself is skipped when the field is added or removed. */
 const writeOnce = (field: string, why: string): Rule => ({
   rule: `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   message: `${field} is immutable: ${why}`,

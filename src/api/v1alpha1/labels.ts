@@ -2,7 +2,7 @@
 import { GROUP } from './resources.ts'
 
 export const Label = {
-  /** Who looks after the object: always `kobe-operator`. */
+  /** The manager of the object, always `kobe-operator`. */
   managedBy: 'app.kubernetes.io/managed-by',
   /** Instances and backend objects: name of the pool. */
   pool: `${GROUP}/pool`,
@@ -61,7 +61,7 @@ export const Annotation = {
   rolloutBootId: `${GROUP}/rollout-boot-id`,
   /** Nodes of CloudStack clusters: the same mark under the name that CloudStack itself gives it. */
   cloudstackRolloutBootId: 'cloudstack.apache.org/rollout-boot-id',
-  /** Nodes: set in the same write as `spec.unschedulable`, so that a cordon of ours can be told from any other. */
+  /** Nodes: set in the same write as `spec.unschedulable`, to distinguish Kobe's cordon from any other. */
   cordonedBy: `${GROUP}/cordoned-by`,
   /** Nodes: which ManagedCluster and operation set the mark, and until when they hold the node. JSON. */
   rolloutOwner: `${GROUP}/rollout-owner`,
@@ -69,7 +69,7 @@ export const Annotation = {
   excludedAt: `${GROUP}/excluded-at`,
   /** Nodes: the cluster autoscaler's own annotation that keeps it from removing a node. */
   scaleDownDisabled: 'cluster-autoscaler.kubernetes.io/scale-down-disabled',
-  /** Nodes: set in the same write as the autoscaler's annotation, so that ours can be told from any other. */
+  /** Nodes: set in the same write as the autoscaler's annotation, to record that Kobe set it. */
   scaleDownDisabledBy: `${GROUP}/scale-down-disabled-by`,
   /** Nodes: set by anybody to request a restart; removed after the restart. */
   restartRequired: `${GROUP}/restart-required`,

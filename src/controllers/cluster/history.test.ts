@@ -20,7 +20,7 @@ test('ten operations that have ended are kept, the newest; those that run or hol
   expect(outdated(ended.slice(2))).toEqual([])
 })
 
-test('the operations of a cluster that is gone follow it; a failure and a Destroy can be read for a while', async () => {
+test('the operations of a deleted cluster are deleted too, but a failure and a Destroy stay readable for a while', async () => {
   const client = createMemoryKube()
   const finishedAt = '2030-01-01T00:00:00Z'
   const clock = new FakeClock(Date.parse(finishedAt))

@@ -200,11 +200,11 @@ async function validateSettings(
 }
 
 interface ProviderVerdict {
-  /** As they would be stored. */
+  /** The groups as they would be stored. */
   readonly nodeGroups: ManagedCluster['spec']['nodeGroups']
   readonly problems: ProviderProblems
   readonly clusterWide?: Settings
-  /** Names neither a group nor a type. */
+  /** The refusals for keys that name neither a group nor a node type. */
   readonly unknown: readonly Refusal[]
   /** Set if the provider did not answer. */
   readonly refusal?: Refusal

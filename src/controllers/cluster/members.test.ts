@@ -59,7 +59,7 @@ describe('members of a cluster', () => {
     expect(members).toMatchObject([{ type: 'control', group: 'control' }])
   })
 
-  test('a machine meets its Node by name or provider ID; a node is in the first group of its type that fits it', () => {
+  test('pairs a machine with its Node by name or provider ID, and assigns a node to the first matching group of its type', () => {
     const { members, ungrouped } = groupMembers(cluster(), {
       now: 0,
       machines: [

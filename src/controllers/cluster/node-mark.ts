@@ -38,7 +38,7 @@ export function renderMark(observed: NodesObserved, bootId: string): Record<stri
   return { [markAnnotation(cluster)]: bootId, [Annotation.rolloutOwner]: JSON.stringify(owner) }
 }
 
-/** Undefined for no mark, and for one without a readable owner: that counts as ours. */
+/** Returns undefined if there is no mark, or its owner cannot be read. Such a mark counts as this cluster's own. */
 export function markOwnerOf({ metadata }: Node): MarkOwner | undefined {
   const text = metadata.annotations?.[Annotation.rolloutOwner]
   if (text === undefined) return undefined

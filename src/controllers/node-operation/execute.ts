@@ -161,7 +161,7 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
     case 'ReleaseNode':
     case 'LabelNode':
     case 'CarryOver':
-      // If someone uncordoned it during the drain, pods that arrived since did not defy a cordon.
+      // If someone uncordoned the node during the drain, pods that arrived since then must not count as having returned.
       if (action.kind === 'CordonNode') executor.drains.forget(action.node)
       return await patchNode(sessionOf(view), action, changeOf(observed.cluster, action, executor.deps.clock.now()))
     case 'CreateFreeze':
@@ -179,7 +179,7 @@ async function act(executor: Executor, view: OperationView, action: Exclude<Guar
 type Of<K extends NodeAction['kind']> = Extract<NodeAction, { kind: K }>
 
 async function setCluster({ deps }: Executor, { observed }: OperationView, action: Of<'SetCluster'>): Promise<void> {
-  // IMPORTANT: the finalizer comes before the claim, so that no node is taken that a deletion would not give back.
+  // IMPORTANT: the finalizer is added before the claim, so that deleting the cluster always releases the nodes that were taken.
   const cluster = action.status.operation === undefined ? observed.cluster : await holdCluster(deps, observed.cluster)
   await patchStatus(deps.client, deps.caches.clusters, cluster, action.status)
 }

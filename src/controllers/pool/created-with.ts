@@ -6,7 +6,7 @@ import { canonicalJson } from '../../base/canonical-json.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
 import type { OperatorFacts } from '../deps.ts'
 
-/** Access and teardown go by this, so a pool that is edited or deleted later never cuts off a member. */
+/** Access and teardown use this record, so editing or deleting the pool later never cuts off a member. */
 export function createdWith(pool: ClusterPool, operator: OperatorFacts): CreatedWith {
   const { backend, cluster, resources } = pool.spec
   const vkobe = backend.type === 'vkobe' && operator.syncImage !== undefined

@@ -1,6 +1,4 @@
-/**
- * Executes a pool plan, in the order of `writeOrder`. A lost write ends the pass; the next one plans from what is there then.
- */
+/** Executes a pool plan in the order of `writeOrder`. A write conflict ends the pass, and the next pass plans from the new state. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterPool, PoolStatus } from '../../api/v1alpha1/cluster-pool.ts'
@@ -22,7 +20,7 @@ import { createdWith } from './created-with.ts'
 import type { PoolPass } from './observe.ts'
 import { stillPlanned } from './recheck.ts'
 
-/** @throws KubeError: `Conflict` means that somebody wrote in between; the engine tries again soon. */
+/** @throws KubeError; `Conflict` means a concurrent write, and the reconcile is retried soon. */
 export async function executePool(pass: PoolPass, plan: Plan<PoolAction, PoolStatus>): Promise<void> {
   if (pass.observed.crdProblem === undefined) await repeatLostCreates(pass)
   // The finalizer is fenced with the version that the status was written at.
@@ -71,7 +69,7 @@ async function createInstance(pass: PoolPass, action: Create): Promise<void> {
   try {
     created = await deps.client.create(CLUSTER_INSTANCES, instance)
   } catch (error) {
-    // An earlier answer was lost: the member is in the cache soon, and is stamped by the pass that sees it.
+    // An earlier response was lost. The member will soon be in the cache, and the pass that sees it stamps it.
     if (isKubeError(error, 'AlreadyExists')) return
     // Any other error means that nothing was created. After these two the create is retried.
     if (!isKubeError(error, 'Unreachable', 'Timeout')) expectations.withdraw(owner, expected)
@@ -126,7 +124,7 @@ async function recycleInstance(pass: PoolPass, action: Recycle): Promise<void> {
   const instance = planned(observed, action)
   if (instance === undefined || !(await stillPlanned(pass, action))) return
   const cause = { reason: action.cause, message: action.message }
-  // A member that was just leased, or recycled by somebody else, is not ours to recycle any more.
+  // A member that was just leased, or recycled by someone else, is left alone.
   const recycled = await ignoreLostRace(() => writeInstance(pass, instance, recyclingStatus(instance, cause, now)))
   if (recycled) deps.metrics.instanceRecycles.inc({ profile: observed.pool.metadata.name, reason: action.reason })
 }

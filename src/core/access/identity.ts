@@ -1,8 +1,8 @@
-/** The identity of a requester, made of its claims by the template of the policy. */
+/** Builds a requester's identity from its claims, using the policy's template. */
 
 const PLACEHOLDER = /\{([^{}]+)\}/g
 
-/** `{claim}` and `{claim.part}` are replaced; one that is missing, or is no single value, becomes `_missing_<claim>_`. */
+/** Replaces `{claim}` and `{claim.part}`. A claim that is missing, or is not a single value, becomes `_missing_<claim>_`. */
 export function renderIdentity(template: string, claims: Readonly<Record<string, unknown>>): string {
   return template.replace(PLACEHOLDER, (_placeholder, path: string) => {
     const value = valueAt(claims, path)
@@ -14,7 +14,7 @@ export function renderIdentity(template: string, claims: Readonly<Record<string,
 export const isIdentityWhole = (template: string, claims: Readonly<Record<string, unknown>>): boolean =>
   [...template.matchAll(PLACEHOLDER)].every(([, path = '']) => isSingle(valueAt(claims, path)))
 
-/** Names of claims may hold dots themselves: the whole path is tried first. */
+/** A claim name may itself contain dots, so the whole path is tried first. */
 function valueAt(claims: Readonly<Record<string, unknown>>, path: string): unknown {
   if (Object.hasOwn(claims, path)) return claims[path]
   let value: unknown = claims

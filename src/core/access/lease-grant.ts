@@ -14,7 +14,7 @@ import { firstRule, type Match, maxTtlMs, mayUsePool } from './rule.ts'
 
 /** How long a lease may live. */
 export interface LeasePolicy {
-  /** Longest life of a lease, extensions included, milliseconds; absent: no limit. */
+  /** The maximum lifetime of a lease in milliseconds, extensions included. Unlimited if absent. */
   readonly maxTtlMs?: number
   /** How many times a lease may be extended. Default 2. */
   readonly maxExtensions: number
@@ -22,7 +22,7 @@ export interface LeasePolicy {
 
 export type LeaseGrant =
   | { readonly kind: 'granted'; readonly policy: LeasePolicy; readonly maxConcurrentLeases: number }
-  /** `message`: why, as a clause. */
+  /** `message` is a clause that explains the refusal. */
   | { readonly kind: 'refused'; readonly message: string }
   | { readonly kind: 'unlimited' }
 

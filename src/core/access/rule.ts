@@ -17,7 +17,7 @@ export const maxTtlMs = (rule: AccessRule): number => parseDuration(rule.maxTtl)
 export const mayUsePool = (rule: AccessRule, pool: string): boolean =>
   rule.pools.some((pattern) => fitsPattern(pattern, pool))
 
-/** What several entries grant adds up, and no verb stands for another. */
+/** The grants of several entries add up. No verb implies another. */
 export const mayOnCluster = ({ clusters = [] }: AccessRule, verb: ClusterVerb, cluster: string): boolean =>
   clusters.some(({ names, verbs }) => verbs.includes(verb) && names.some((pattern) => fitsPattern(pattern, cluster)))
 

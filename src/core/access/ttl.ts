@@ -2,10 +2,10 @@
 import { parseDuration } from '../../api/duration.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
 
-/** Used when neither the lease nor its pool names a usable one. */
+/** The TTL used when neither the lease nor its pool specifies a valid one. */
 const DEFAULT_TTL_MS = 3_600_000
 
-/** `min(asked or pool ttl, maxTtl of the policy)`, in milliseconds. Undefined: not asked for, no pool, no limit. */
+/** Returns `min(requested or pool TTL, policy maxTtl)` in milliseconds. The requested TTL, the pool and the limit may each be undefined. */
 export function effectiveTtlMs(
   askedMs: number | undefined,
   pool: ClusterPool | undefined,

@@ -10,7 +10,7 @@ export const entryOf = ({
   metadata: { namespace, name, uid },
 }: KubeObject): ManifestEntry => omitUndefined({ apiVersion, kind, namespace, name, uid })
 
-/** `current`: what the API server has under the name of the entry right now. */
+/** `current` is the object that the API server now has under the entry's name. */
 export function objectState(subject: string, entry: ManifestEntry, current: KubeObject | undefined): SubjectState {
   if (current === undefined) return { subject, entry, state: 'absent', how: 'the API server has no such object' }
   const { uid, deletionTimestamp, finalizers = [] } = current.metadata

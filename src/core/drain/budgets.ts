@@ -4,7 +4,7 @@ import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import { selectorMatches } from '../../api/label-selector.ts'
 
-/** Those that cover the pod. The eviction API serves a pod of at most one. */
+/** Returns the budgets that cover the pod. The eviction API refuses to evict a pod that has more than one. */
 export function budgetsOf(pod: TrimmedPod, budgets: readonly DisruptionBudget[]): readonly DisruptionBudget[] {
   const { namespace, labels } = pod.metadata
   return budgets.filter(

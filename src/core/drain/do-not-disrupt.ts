@@ -16,13 +16,13 @@ export function saysDoNotDisrupt(annotations: Readonly<Record<string, string>> =
   return DO_NOT_DISRUPT.some((key) => annotations[key] !== undefined && !isFalse(annotations[key]))
 }
 
-/** A pod that a drain does not evict, or that has ended, protects nothing. */
+/** A pod that has finished, or that a drain does not evict, is never protected. */
 export function isProtected(pod: TrimmedPod): boolean {
   const { annotations, labels } = pod.metadata
   if (annotations === undefined || isFinished(pod) || isTerminating(pod) || belongsToNode(pod)) return false
   // Kobe's own `false` lets a pod that other tools must leave alone take part in node operations.
   if (isFalse(annotations[Annotation.doNotDisrupt])) return false
-  // Pool members keep the autoscaler away all their life. While they are leased, their disruption budget protects them.
+  // Pool members always opt out of autoscaler evictions, so that is ignored. Their disruption budget protects them while leased.
   const isPinned = isFalse(annotations[SAFE_TO_EVICT]) && labels?.[Label.managedBy] !== OPERATOR_NAME
   return isPinned || saysDoNotDisrupt(annotations)
 }

@@ -31,7 +31,7 @@ describe('the drain grid', () => {
     }
   })
 
-  test('no cell asks in a hot loop: a second lies between two requests, and a Retry-After is kept', () => {
+  test('no cell retries in a hot loop: requests are a second apart, and Retry-After is respected', () => {
     for (const cell of cells) {
       const { requests } = play(cell)
       for (const [index, { at }] of requests.entries()) {

@@ -1,4 +1,4 @@
-/** The PodDisruptionBudgets with which Kobe protects leased pool members. Relaxing them is not the way out. */
+/** The PodDisruptionBudgets with which Kobe protects leased pool members. They should not be relaxed to unblock a drain. */
 
 import type { DisruptionBudget } from '../../api/builtin/policy.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'

@@ -16,7 +16,7 @@ const ON_TIMEOUT = {
   Fail: 'Fail',
   /** The node is left out and reported. */
   Skip: 'Skip',
-  /** What is left is deleted, budgets or not. */
+  /** The remaining pods are deleted, regardless of their budgets. */
   Force: 'Force',
 } as const
 type OnTimeout = keyof typeof ON_TIMEOUT
@@ -26,7 +26,7 @@ export interface DrainPolicy {
   readonly timeoutMs: number
   /** Wait between two attempts for one pod. Default 5 s. Milliseconds. */
   readonly retryIntervalMs: number
-  /** Below 0, the default: each pod's own. */
+  /** If negative, which is the default, each pod's own grace period applies. */
   readonly gracePeriodSeconds: number
   /** Default true. */
   readonly deleteEmptyDirData: boolean
@@ -35,7 +35,7 @@ export interface DrainPolicy {
   readonly onTimeout: OnTimeout
   /** Pods with all of these labels are treated like `wait-completed`. */
   readonly longJobLabels?: Readonly<Record<string, string>> | undefined
-  /** From then on long jobs are evicted. Epoch milliseconds; absent: never. */
+  /** When long jobs start to be evicted, in epoch milliseconds. If absent, they never are. */
   readonly longJobsUntil?: number
   /** After a pod with a volume, wait until its successor is Ready. */
   readonly awaitSuccessors?: boolean
@@ -53,9 +53,9 @@ export const DEFAULT_DRAIN_POLICY: DrainPolicy = {
 export interface DrainObserved {
   readonly node: {
     readonly name: string
-    /** False: its kubelet has gone silent, so no pod on it will ever be seen to end. */
+    /** False if the kubelet has stopped reporting, so it cannot confirm that any pod has terminated. */
     readonly reachable: boolean
-    /** True: the machine is known to be off, nothing runs on it any more. */
+    /** True if the machine is known to be off, so nothing runs on it. */
     readonly machineOff: boolean
   }
   /** All pods bound to it, of all namespaces. */
@@ -71,7 +71,7 @@ export interface DrainObserved {
   readonly policy: DrainPolicy
   /** Epoch milliseconds. Taken from the stored batch, so an operator restart does not reset the timeout. */
   readonly startedAt: number
-  /** The operation's own deadline: the drain's is never later. Epoch milliseconds. */
+  /** The operation's deadline in epoch milliseconds. The drain's deadline is never later. */
   readonly operationDeadline: number
   readonly memory: DrainMemory
   /** Absent before the first pass. */
@@ -88,27 +88,27 @@ export interface EvictionHistory {
 
 /** The responses to a request to evict or delete one pod. */
 export const ANSWERS = {
-  /** 200 or 201: it will end. */
+  /** 200 or 201: the pod will terminate. */
   Accepted: 'Accepted',
-  /** 404: it is gone. */
+  /** 404: the pod is gone. */
   Gone: 'Gone',
   /** 409 on the UID: the pod was replaced by one with the same name. */
   OtherPod: 'OtherPod',
-  /** 409 otherwise: somebody wrote in between. */
+  /** Any other 409: a concurrent write. */
   Conflict: 'Conflict',
-  /** 429 of a budget: it allows nothing now, or its status is behind its spec. */
+  /** 429 from a budget, which allows no disruption now or has a stale status. */
   Budget: 'Budget',
-  /** 429 without a budget: the API server protects itself. */
+  /** 429 without a budget: the API server is throttling requests. */
   Throttled: 'Throttled',
-  /** 403 of a namespace that is going: the pod goes with it. */
+  /** 403 because the namespace is terminating. The pod is deleted with it. */
   NamespaceTerminating: 'NamespaceTerminating',
-  /** 403 of a missing permission. */
+  /** 403 because a permission is missing. */
   Forbidden: 'Forbidden',
   /** An admission webhook denied it. The webhook's owner may move the pod itself. */
   Denied: 'Denied',
-  /** No answer in time; the request may have been carried out. */
+  /** The request timed out, and may have been carried out. */
   NoAnswer: 'NoAnswer',
-  /** 5xx: may pass; never when more than one budget covers the pod, which the server answers with 500. */
+  /** 5xx. It may be temporary, except for the 500 that the server returns when more than one budget covers the pod. */
   ServerError: 'ServerError',
 } as const
 export type Answer = keyof typeof ANSWERS
@@ -125,7 +125,7 @@ export interface PodMemory {
   /** The number of requests for this pod, whatever their responses were. */
   readonly attempts: number
   readonly last: EvictionAnswer
-  /** No request before. Epoch milliseconds. */
+  /** The earliest time for the next request, in epoch milliseconds. */
   readonly notBefore: number
 }
 
@@ -160,7 +160,7 @@ export interface Blocker {
   readonly pods: readonly string[]
   /** Names of budgets, as `namespace/name`, sorted. */
   readonly budgets: readonly string[]
-  /** What the server last said about one of them. */
+  /** The server's last response for one of these pods. */
   readonly lastAnswer?: string
   readonly attempts: number
 }
@@ -182,7 +182,7 @@ export type DrainOutcome = 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
 export interface DrainPlan {
   readonly outcome: DrainOutcome
   readonly actions: readonly DrainAction[]
-  /** What is in the way now, or was at the end. */
+  /** What blocks the drain now, or blocked it when it ended. */
   readonly blockers: readonly Blocker[]
   /** `namespace/name` of pods that came back after eviction and stay. */
   readonly returned: readonly string[]

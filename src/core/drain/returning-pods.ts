@@ -15,7 +15,7 @@ export const workloadOf = (pod: TrimmedPod): string => controllerOf(pod)?.uid ??
 const generationOf = (pod: TrimmedPod, history: EvictionHistory | undefined): number =>
   history?.generations.get(pod.metadata.uid) ?? history?.nextGeneration.get(workloadOf(pod)) ?? 0
 
-/** The history after a pass. `pods` are those from before its evictions, `memory` has their answers. */
+/** Returns the history after a pass. `pods` were observed before its evictions, and `memory` holds the responses. */
 export function recordEvictions({
   pods,
   memory,
@@ -30,7 +30,7 @@ export function recordEvictions({
   return { nextGeneration, generations: new Map(pods.map((pod) => [pod.metadata.uid, generationOf(pod, history)])) }
 }
 
-/** Without the toleration, a first newcomer may just have been scheduled a moment before the cordon. */
+/** Without the toleration, the first replacement may have been scheduled just before the cordon, so it takes a second one. */
 export const hasReturned = (pod: TrimmedPod, history: EvictionHistory | undefined): boolean =>
   generationOf(pod, history) >= (toleratesCordon(pod) ? 1 : 2)
 

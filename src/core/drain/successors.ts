@@ -16,7 +16,7 @@ export function servedClaims(pod: TrimmedPod): readonly string[] {
   return claims
 }
 
-/** `pods` are those from before a pass, `memory` has its answers. */
+/** `pods` were observed before the pass, and `memory` holds the responses to its evictions. */
 export function evictedClaims({ pods, memory, policy }: Pick<DrainObserved, 'pods' | 'memory' | 'policy'>): string[] {
   if (!policy.awaitSuccessors) return []
   return pods.filter(({ metadata }) => memory.get(metadata.uid)?.last.answer === 'Accepted').flatMap(servedClaims)

@@ -28,12 +28,12 @@ describe('which evictions are tried', () => {
     expect(podsToTry(previews).map(({ uid }) => uid)).toEqual(['a1', 'b1', 'a2', 'a3'])
   })
 
-  it('so many at most', () => {
+  it('no more than the limit', () => {
     expect(podsToTry(previews, 3).map(({ uid }) => uid)).toEqual(['a1', 'b1', 'a2'])
   })
 })
 
-describe('what the answers add', () => {
+describe('findings from dry-run responses', () => {
   it.each<[Answer, string | undefined, boolean]>([
     ['Accepted', undefined, false],
     ['Gone', undefined, false],

@@ -7,9 +7,9 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { TeardownReceipt } from '../../api/v1alpha1/lease-binding.ts'
 
 export type InstanceAction =
-  /** Puts our finalizer on the instance. Always alone, and before anything is made. */
+  /** Adds Kobe's finalizer to the instance. It is always the only action, and runs before anything is created. */
   | { readonly kind: 'AddFinalizer' }
-  /** Takes our finalizer off: the cluster is destroyed. Fenced by UID. */
+  /** Removes Kobe's finalizer once the cluster is destroyed. Fenced by UID. */
   | { readonly kind: 'RemoveFinalizer' }
   /** Deletes the object, fenced by UID and resourceVersion. The finalizer keeps it until the next pass. */
   | { readonly kind: 'DeleteInstance'; readonly uid: string; readonly resourceVersion: string }

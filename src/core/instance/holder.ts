@@ -12,7 +12,7 @@ import { Reason } from '../../api/v1alpha1/reasons.ts'
 export const heldBy = ({ status }: ClusterLease): string | undefined =>
   status?.phase === LeasePhase.Bound ? status.binding?.instance.uid : undefined
 
-/** The member that a lease has, or had until it ended, by UID. One that was only chosen was never used. */
+/** Returns the UID of the member that a lease holds, or held until it ended. A member that was only chosen was never used. */
 export function takenBy({ status }: ClusterLease): string | undefined {
   const { phase = LeasePhase.Pending, boundAt, binding } = status ?? {}
   const took = phase === LeasePhase.Bound || (phase !== LeasePhase.Pending && Boolean(boundAt))

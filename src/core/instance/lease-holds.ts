@@ -8,11 +8,11 @@ import { phaseOf } from '../lease/lease-state.ts'
 import { leaseUidOf } from './holder.ts'
 import type { Cause } from './instance-status.ts'
 
-/** Pending counts: the binding is half done and will be finished. */
+/** A Pending lease counts too, because its half-done binding will be finished. */
 export const leaseHolds = (instance: ClusterInstance, lease: ClusterLease): boolean =>
   endOfUse(instance, lease) === undefined
 
-/** Why the lease has no right to the instance any more; undefined while it has. */
+/** Returns why the lease no longer holds the instance, or undefined if it still does. */
 export function endOfUse(instance: ClusterInstance, lease: ClusterLease): Cause | undefined {
   const name = lease.metadata.name
   const phase = phaseOf(lease)

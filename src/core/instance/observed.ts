@@ -1,10 +1,8 @@
 /**
- * Everything `planInstance` may know.
- *
- * How a controller drives it: side effects on a cluster (ensure, probe, gates, destroy) are *actions*; the executor keeps what
- * each of them answered as `Evidence`, in memory, by instance UID, and runs the plan again at once. So a pass is short, a call
- * is made only when the plan asks for it, and after a restart the evidence is simply gathered again: no decision depends on
- * having been there before. When the backend says that a member may have changed, the controller drops `evidence.member`.
+ * The input of `planInstance`. Side effects on a cluster (ensure, probe, gates, destroy) are *actions*. The executor keeps their results as
+ * `Evidence`, in memory by instance UID, and plans again at once. So a pass is short, and a call is made only when the plan asks for it.
+ * After a restart the evidence is gathered again: no decision depends on earlier memory. When the backend reports that a member may have
+ * changed, the controller drops `evidence.member`.
  */
 
 import type { ClusterInstance, ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
@@ -37,14 +35,14 @@ export interface ProbeEvidence {
   readonly at: number
 }
 
-/** What has to be done inside a running member before it is Ready: addons, readiness gates, bootstraps, in this order. */
+/** The progress of the setup that a running member needs before it is Ready: addons, readiness gates and bootstraps, in this order. */
 export interface GateEvidence {
   readonly passed: boolean
-  /** What does not pass yet, for a person. */
+  /** A readable description of what does not pass yet. */
   readonly message?: string
   /** The bootstrap that runs right now. */
   readonly activeBootstrap?: string
-  /** It can never pass: the member is given up. */
+  /** The setup can never pass, so the member fails. */
   readonly failed?: boolean
   /** Epoch milliseconds. */
   readonly at: number
@@ -54,7 +52,7 @@ export interface GateEvidence {
 export interface DestroyEvidence {
   readonly gone: boolean
   readonly remaining: readonly string[]
-  /** The call failed; the message is for a person. */
+  /** The readable error message, if the call failed. */
   readonly error?: string
   /** Epoch milliseconds. */
   readonly at: number
@@ -62,7 +60,7 @@ export interface DestroyEvidence {
 
 export interface InspectionEvidence {
   readonly subjects: Inspection
-  /** The requests that had been made when it began. */
+  /** The quarantine requests that existed when the inspection started. */
   readonly requests: QuarantineRequests
   /** When it ended, epoch milliseconds. */
   readonly at: number
@@ -104,6 +102,6 @@ export interface InstanceObserved {
   readonly evidence: Evidence
   /** Gates of the backend, for a member whose pool names none. Default: none. */
   readonly defaultGates?: readonly ReadinessGate[]
-  /** Since when this process has known the instance, epoch milliseconds: first probes are spread from here on. */
+  /** When this process first saw the instance, in epoch milliseconds. The first probes are spread out from this time. */
   readonly watchingSince: number
 }

@@ -10,7 +10,7 @@ export interface ProbePolicy {
   readonly failureThreshold: number
 }
 
-/** Used when a pool says nothing: members are probed all the same. */
+/** Applies when a pool configures no health check, so that its members are still probed. */
 export const DEFAULT_PROBE_POLICY: ProbePolicy = { intervalMs: 30_000, failureThreshold: 3 }
 
 /** The first slot of the member after `after`. Slots lie one interval apart, at an offset drawn from the UID. */
@@ -19,7 +19,7 @@ export function nextProbeAt(uid: string, intervalMs: number, after: number): num
   return Math.floor((after - offset) / intervalMs) * intervalMs + offset + intervalMs
 }
 
-/** Adds the answer of a probe to the evidence. `before` falls back to the failures in the status after a restart. */
+/** Adds a probe result to the evidence. After a restart, `before` falls back to the failure count in the status. */
 export function foldProbe(
   before: number,
   result: { readonly healthy: boolean; readonly message?: string },

@@ -1,4 +1,4 @@
-/** The `reason` label of `kobe_instance_recycles_total`, from the cause that stands in the Ready condition. */
+/** Derives the `reason` label of `kobe_instance_recycles_total` from the cause in the Ready condition. */
 import { Reason } from '../../api/v1alpha1/reasons.ts'
 
 export const RECYCLE_REASONS = [
@@ -30,5 +30,5 @@ const BY_CAUSE: ReadonlyMap<string, RecycleReason> = new Map<Reason, RecycleReas
   [Reason.PoolNotFound, 'pool_deleted'],
 ])
 
-/** Undefined for a member that somebody deleted by hand: that does not count as a recycle. */
+/** Returns undefined for a member that was deleted by hand, which does not count as a recycle. */
 export const recycleReasonOf = (cause: string): RecycleReason | undefined => BY_CAUSE.get(cause)

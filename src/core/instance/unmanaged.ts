@@ -8,7 +8,9 @@ import { INSTANCE_PHASES } from '../../api/v1alpha1/phases.ts'
 /** The backends of this operator, by type. */
 export type BackendSet = Pick<ReadonlySet<string>, 'has'>
 
-/** Why, and what to do; undefined for a member that this operator can manage. Without `backends`, any backend will do. */
+/**
+ * Returns why this operator cannot manage the member and what to do, or undefined if it can. Without `backends`, any backend is accepted.
+ */
 export function whyUnmanaged({ spec, status }: ClusterInstance, backends?: BackendSet): string | undefined {
   if (status === undefined) return undefined
   const { phase = 'Creating', createdWith, provisioned, specHash } = status

@@ -8,12 +8,12 @@ import type { ManifestEntry } from '../../api/v1alpha1/cluster-instance.ts'
 import type { LeaseBinding } from '../../api/v1alpha1/lease-binding.ts'
 
 export type LeaseAction =
-  /** Puts our finalizer on the lease: its end has to be proven. Always alone. */
+  /** Adds Kobe's finalizer to a lease that needs work after its end. It is always the only action. */
   | { readonly kind: 'AddFinalizer' }
   | { readonly kind: 'RemoveFinalizer' }
   /** Probes a member before it is handed out; the result goes into `probes` and the plan runs again at once. */
   | { readonly kind: 'ProbeCandidate'; readonly name: string; readonly uid: string }
-  /** Writes `status.binding` on the lease, fenced: from now on every pass, after any crash, finishes or undoes this pairing. */
+  /** Writes `status.binding` on the lease, fenced. From then on every pass, even after a crash, finishes or undoes this binding. */
   | { readonly kind: 'RecordIntent'; readonly binding: LeaseBinding }
   /** Compare-and-swap on the instance: writes `leasedStatus` when UID and resourceVersion are still these. */
   | {
@@ -25,10 +25,10 @@ export type LeaseAction =
       /** For a verified cleanup: stored in the same write. */
       readonly creationManifest?: ManifestEntry[]
     }
-  /** Creates the Secret with a new token, owned by the lease; one that exists stays. */
+  /** Creates the token Secret, owned by the lease. An existing one is kept. */
   | { readonly kind: 'CreateConnectToken' }
   /** Starts capturing diagnostics in the background; progress is observed in `diagnostics`. */
   | { readonly kind: 'CaptureDiagnostics' }
-  /** Deletes that Secret: nobody gets in through `/connect` any more. */
+  /** Deletes the token Secret, which revokes access through `/connect`. */
   | { readonly kind: 'DeleteConnectToken' }
   | { readonly kind: 'DeleteLease'; readonly uid: string; readonly resourceVersion: string }

@@ -4,7 +4,7 @@ import { ownerOf } from '../access/owner.ts'
 import type { Candidate } from './candidates.ts'
 import { createSupply } from './supply.ts'
 
-/** How many more members the requester of a lease may hold; undefined: no limit. */
+/** Returns how many more members the requester of a lease may hold, or undefined if there is no limit. */
 export type Allowance = (lease: ClusterLease) => number | undefined
 
 /**

@@ -12,7 +12,7 @@ const bound = (idleTimeout: string | undefined, lastHeartbeat?: number) =>
     ...(idleTimeout === undefined ? {} : { spec: { idleTimeout } }),
   })
 
-/** Of a lease with 20 s: how long after binding it ends. */
+/** Returns how long after binding the lease ends. The idle timeout defaults to 20 s. */
 const ends = (stored: number, heard?: number, idleTimeout = '20s') => {
   const lease = bound(idleTimeout, T0 + stored)
   return idleDeadline(heard === undefined ? { lease } : { lease, heardAt: T0 + heard })! - T0
@@ -26,7 +26,7 @@ describe('a lease that is not used', () => {
     expect(idleDeadline({ lease: bound('soon') })).toBeUndefined()
   })
 
-  test('has four seconds at least: signs of life are stored in whole ones', () => {
+  test('has an idle timeout of at least four seconds, because activity is stored in whole seconds', () => {
     expect(ends(0, undefined, '1s')).toBe(4 * SECOND)
     expect(ends(0, undefined, '5s')).toBe(5 * SECOND)
   })

@@ -9,16 +9,16 @@ import type { ClusterLease, LeaseStatus } from '../../api/v1alpha1/cluster-lease
 import type { LeaseObserved } from './observed.ts'
 
 const RECORDS_PER_TIMEOUT = 4
-/** Moments are stored in whole seconds: in less than this, four of them could not be told apart. */
+/** Timestamps have whole seconds, and activity is stored up to four times per timeout. */
 const SHORTEST_IDLE_TIMEOUT_MS = 4_000
 
-/** Undefined: the lease is never ended for inactivity. */
+/** Returns undefined if the lease never ends for inactivity. */
 function idleTimeoutMs({ spec }: Pick<ClusterLease, 'spec'>): number | undefined {
   const asked = parseDuration(spec.idleTimeout ?? '')
   return asked === undefined ? undefined : Math.max(asked, SHORTEST_IDLE_TIMEOUT_MS)
 }
 
-/** Epoch milliseconds at which the lease ends unless it is used before; undefined when nobody asked for that. */
+/** Returns when the lease ends unless it is used again, in epoch milliseconds, or undefined if it has no idle timeout. */
 export function idleDeadline({ lease, heardAt }: Pick<LeaseObserved, 'lease' | 'heardAt'>): number | undefined {
   const timeout = idleTimeoutMs(lease)
   if (timeout === undefined) return undefined

@@ -1,4 +1,4 @@
-/** Everything `planLease` may know. */
+/** The input of `planLease`. */
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../api/v1alpha1/cluster-pool.ts'
@@ -9,8 +9,8 @@ import type { LastServed } from './queue.ts'
 import type { LastProbe, QueueView } from './queue-view.ts'
 
 /**
- * The instance that `status.binding` names, by UID. A cached one is good when `instanceCarries` or `isFree` is true of it;
- * otherwise the cache may lag behind our own write, so it is read from the API, and `absent` only ever comes from such a read.
+ * The instance that `status.binding` names, by UID. A cached one is trusted if `instanceCarries` or `isFree` is true for it. Otherwise the
+ * cache may lag behind Kobe's own write, so the instance is read from the API server. `absent` comes only from such a read.
  */
 export type BoundInstance =
   | { readonly state: 'none' }
@@ -27,9 +27,9 @@ export interface LeaseObserved {
   readonly pending: readonly ClusterLease[]
   /** Every instance of the pool. */
   readonly instances: readonly ClusterInstance[]
-  /** UIDs of members that leases have, or had (`takenBy`), whatever the members say of themselves. Default: none. */
+  /** UIDs of the members that leases hold or held (`takenBy`), regardless of the members' own status. Default: none. */
   readonly taken?: ReadonlySet<string>
-  /** View of `pending` and `instances` that the leases of the pool share. Absent: the plan makes its own. */
+  /** The view of `pending` and `instances` that the pool's leases share. If absent, the planner builds its own. */
   readonly queue?: QueueView | undefined
   /** This process chose the `bound` instance for the lease and has not finished binding it. */
   readonly isBinding?: boolean
@@ -43,11 +43,11 @@ export interface LeaseObserved {
   readonly lastServed: LastServed
   /** Whether the backend of the pool can prove a cleanup. */
   readonly supportsVerifiedDestroy: boolean
-  /** Of the free member that a lease with a verified cleanup has chosen. */
+  /** The inspection of the free member that a lease with a verified cleanup has chosen. */
   readonly inspection?: Inspection | undefined
   /** Why the AccessPolicy of the requester grants it nothing. */
   readonly refusal?: string | undefined
-  /** What it grants; absent: nothing, or no limits. */
+  /** The limits from the requester's AccessPolicy. Absent if it grants nothing, or if there are no limits. */
   readonly policy?: LeasePolicy | undefined
   /** Active leases of the requester, this one not counted, and how many it may have. Absent if the quota cannot be reached. */
   readonly quota?: { readonly held: number; readonly cap: number } | undefined
@@ -57,7 +57,7 @@ export interface LeaseObserved {
    * used.
    */
   readonly heardAt?: number | undefined
-  /** Absent: `none`. */
+  /** Defaults to state `none`. */
   readonly diagnostics?: CaptureState | undefined
   /** A new UUID, used when this pass begins a binding. */
   readonly bindingId: string

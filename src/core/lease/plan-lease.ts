@@ -45,7 +45,7 @@ function stepOf(observed: LeaseObserved, now: number): LeaseStep {
   return phase === LeasePhase.Bound ? planBound(observed, now) : planTerminal(observed, now)
 }
 
-/** Nothing is bound or ended; a queued lease is told why. The proxy enforces expiry on its own. */
+/** No lease is bound or ended, and a queued lease reports why. The proxy enforces expiry on its own. */
 function paused({ lease }: LeaseObserved, message: string, now: number): LeaseStep {
   if (!isQueued(lease)) return {}
   return { status: waitingStatus(lease, leaseStatusOf(lease).queuePosition, { reason: Reason.Paused, message }, now) }

@@ -71,7 +71,7 @@ export function viewQueue(input: QueueInput, now: number): QueueView {
   }
 }
 
-/** One that just failed a probe is passed over; when it may be tried again goes into `retryAt`. */
+/** Skips members that just failed a probe, and adds the time of their next try to `retryAt`. */
 function* passing(
   candidates: Iterable<Candidate>,
   { probes, now, retryAt }: { readonly probes: QueueInput['probes']; readonly now: number; readonly retryAt: number[] },

@@ -3,13 +3,13 @@ import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
 import { accepts, type Candidate } from './candidates.ts'
 
 interface Supply {
-  /** Nothing is left for anybody. */
+  /** Whether no candidate is left. */
   isEmpty(): boolean
-  /** The best one that the lease can use; those before it stay for others. */
+  /** Takes the best member that the lease can use. Skipped members remain available to other leases. */
   takeFor(lease: ClusterLease): Candidate | undefined
 }
 
-/** `candidates`: best first. */
+/** `candidates` must be sorted best first. */
 export function createSupply(candidates: Iterable<Candidate>): Supply {
   const source = candidates[Symbol.iterator]()
   /** Candidates that earlier leases could not use. */

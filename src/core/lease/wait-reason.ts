@@ -29,7 +29,7 @@ const RULES: ReadonlyArray<(context: WaitContext) => LeaseCause | undefined> = [
   atCeiling,
 ]
 
-/** `members` are those of the pool, asked for when the pool exists. */
+/** `members` returns the pool's members. It is called only if the pool exists. */
 export function waitReason(observed: LeaseObserved, members: () => readonly Member[], now: number): LeaseCause {
   const { pool, lease } = observed
   if (pool === undefined)
@@ -45,7 +45,7 @@ export function waitReason(observed: LeaseObserved, members: () => readonly Memb
   return { reason: Reason.Warming, message: withPoolNotice('a member is about to be created', pool) }
 }
 
-/** A whole queue asks about the same members. */
+/** Cached, because every lease in a queue needs the same grouping of members. */
 const sorted = new WeakMap<readonly Member[], ReadonlyMap<Bucket, Member[]>>()
 
 function inBucket({ members }: WaitContext, bucket: Bucket): readonly Member[] {

@@ -19,12 +19,12 @@ import type {
 } from './provider-facts.ts'
 import type { UpgradeFacts } from './upgrade/upgrade-facts.ts'
 
-/** A cordon is ours when the node says so in the annotation that is written together with it. */
+/** A cordon is `ours` if the node has the annotation that Kobe writes together with it. */
 export type Cordon = 'none' | 'ours' | 'foreign'
 
 export type RotationLabel = 'uninitialized' | 'updated' | 'old' | 'draining' | 'drained'
 
-/** What the pods of a node mean for its turn. */
+/** The properties of a node's pods that decide when it is rolled. */
 export interface WorkloadFacts {
   /** `namespace/name` of running pods that may finish first. */
   readonly longJobs: readonly string[]
@@ -59,21 +59,21 @@ export interface NodeFacts {
   readonly bootId: string
   readonly kubeletVersion?: string
   readonly cordon: Cordon
-  /** Absent: not observed. */
+  /** Absent if the guards were not observed. */
   readonly guards?: NodeGuards
-  /** Boot ID in the mark of a run; absent: no mark. */
+  /** The boot ID in a run's mark. Absent if the node has no mark. */
   readonly mark?: string
   /** The mark's owner annotation is from an earlier operation: it no longer keeps other operators away. */
   readonly markFromEarlierRun?: boolean
   /** ID of the rolling restart that set the mark. */
   readonly markRestartId?: string | undefined
-  /** It asks not to be disrupted: it is left out and reported. */
+  /** The node asks not to be disrupted, so it is skipped and reported. */
   readonly doNotDisrupt?: boolean
-  /** The operator runs on it: it goes last. */
+  /** The operator runs on this node, so it is rolled last. */
   readonly holdsOperator?: boolean
 }
 
-/** How the drain of a node stands, as `core/drain` plans it. */
+/** The state of a node's drain, as `core/drain` plans it. */
 export interface DrainFacts {
   readonly outcome: 'InProgress' | 'Drained' | 'Skipped' | 'Failed'
   readonly message: string
@@ -92,11 +92,11 @@ export interface Member {
   readonly group: string
   readonly type: NodeType
   readonly zone?: string
-  /** Absent: the provider does not show it. */
+  /** Absent if the provider does not list the machine. */
   readonly machine?: MachineFacts
-  /** Absent: it has none (external etcd), or has not registered. */
+  /** Absent if the machine has no Node (external etcd), or its Node has not registered. */
   readonly node?: NodeFacts
-  /** Only for nodes that are to be drained now; absent: not known yet. */
+  /** Set only for nodes that are to be drained now. Absent while the state is unknown. */
   readonly drain?: DrainFacts
   /** Absent where it cannot affect the operation. */
   readonly workload?: WorkloadFacts
@@ -121,7 +121,7 @@ export interface EtcdFacts {
 
 export interface HealthFacts {
   readonly name: string
-  /** Passes in a row up to now; 0 when it failed last, or has no data. */
+  /** The number of consecutive passes. It is 0 if the check last failed or has no data. */
   readonly passes: number
   /** It has not produced its first result yet. */
   readonly pending?: boolean
@@ -150,7 +150,7 @@ export interface ClusterFacts {
   readonly acceptedTerminations?: ReadonlySet<string> | undefined
   /** Names of nodes and machines that fit no group. */
   readonly ungrouped: readonly string[]
-  /** Those of them that are machines. Absent: none. */
+  /** The names in `ungrouped` that are machines. Default: none. */
   readonly ungroupedMachines?: readonly string[]
   /** False if the cluster's API did not answer: a missing `node` then means nothing. */
   readonly nodesKnown: boolean
@@ -162,7 +162,7 @@ export interface ClusterFacts {
   readonly machinesError?: string
   /** For how long every read of the machines has failed. */
   readonly providerDownMs?: number
-  /** Set if this operator has no provider of the cluster's type: the explanation. */
+  /** The explanation, set if this operator has no provider of the cluster's type. */
   readonly providerMissing?: string
   /** Other ManagedClusters that refer to the same Kubernetes cluster. */
   readonly duplicates?: readonly ManagedCluster[]

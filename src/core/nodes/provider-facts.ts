@@ -1,7 +1,7 @@
 /** What a provider reports: its machines, its groups and its capabilities. `providers/provider.ts` builds on these types. */
 import type { NodeType } from '../../api/v1alpha1/node-group.ts'
 
-/** What a machine has, or should have. A field that is absent is not known, or not asked for. */
+/** The actual or desired settings of a machine. An absent field is unknown or not requested. */
 export interface Settings {
   readonly offering?: string
   readonly rootDiskSizeGB?: number
@@ -23,7 +23,7 @@ export const MACHINE_STATES = {
 export type MachineState = keyof typeof MACHINE_STATES
 
 export interface ListedMachine {
-  /** The provider's own; the same over stop, change and start. */
+  /** The provider's ID for the machine. It stays the same across stop, change and start. */
   readonly id: string
   readonly name: string
   readonly type: NodeType
@@ -35,31 +35,31 @@ export interface ListedMachine {
   readonly providerID?: string
   readonly zone?: string
   readonly state: MachineState
-  /** Epoch milliseconds; a restart does not change it. Absent: use the age of its Node. */
+  /** Epoch milliseconds; a restart does not change it. If absent, the age of the Node is used. */
   readonly createdAt?: number
   /** What a machine that is starting or stopping waits for. */
   readonly activity?: string
-  /** What it has now, not what was asked for. */
+  /** The machine's actual settings, not the requested ones. */
   readonly settings: Settings
   /** Groups that dedicate hosts to an account: kept on every change, never compared. */
   readonly dedicationGroups?: readonly string[]
   readonly cpu?: number
   readonly memoryMiB?: number
   readonly kubernetesVersion?: string
-  /** Why the machine asks for a restart, such as "/var/run/reboot-required exists". Absent: it does not. */
+  /** Why the machine requests a restart, such as "/var/run/reboot-required exists". Absent if it requests none. */
   readonly restartRequired?: string
-  /** Why the provider cannot tell yet whether it asks for one. Not to be taken for "no". */
+  /** Why the provider cannot tell yet whether the machine requests a restart. This does not mean "no". */
   readonly restartUnknown?: string
 }
 
 export interface NewMachine {
-  /** The caller's: asking twice for the same name makes one machine. */
+  /** Chosen by the caller. Two requests with the same name create one machine. */
   readonly name: string
   readonly type: NodeType
   readonly group: string
   readonly settings: Settings
   readonly zone?: string
-  /** Absent: the provider's choice, normally the version of the control plane. */
+  /** If absent, the provider chooses, normally the version of the control plane. */
   readonly kubernetesVersion?: string
 }
 
@@ -133,7 +133,7 @@ export interface Capabilities {
    * machines that host etcd must not be replaced or scaled.
    */
   readonly etcdMembership?: boolean
-  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent: they can be rolled. */
+  /** Why etcd and control nodes must be left alone, such as missing credentials for etcd. Absent if they can be rolled. */
   readonly controlPlaneSkipped?: string
   /** Settings that `applySettings` can change on a stopped machine. */
   readonly changes: ReadonlySet<keyof Settings>
@@ -146,9 +146,9 @@ export interface Capabilities {
 export interface ProviderProblem {
   /** `offering`, `rootDiskSizeGB`, `affinityGroups` or `image`. */
   readonly field: keyof Settings
-  /** What is wrong and what would be right, for a person. */
+  /** A readable message that says what is wrong and what would be valid. */
   readonly message: string
-  /** True: only wrong for machines that exist, fine for new ones (a disk that would shrink, a disk of fixed size). */
+  /** True if the setting is invalid only for existing machines, such as a disk that would shrink or has a fixed size. */
   readonly onlyForExisting: boolean
 }
 

@@ -1,11 +1,11 @@
-/** In a full cluster, finds the few nodes that may still have room for a pod without a look at all the others. */
+/** In a full cluster, finds the few nodes that may still have room for a pod without checking all the others. */
 import type { TrimmedPod } from '../../api/builtin/pod.ts'
 import { requestsOf } from './requests.ts'
 import { freeOn, type Host, type Snapshot } from './snapshot.ts'
 
 export interface Shortlist {
   readonly hosts: readonly Host[]
-  /** What all other nodes lack. */
+  /** The resource that all other nodes lack. */
   readonly resource: string
 }
 

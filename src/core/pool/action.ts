@@ -1,6 +1,6 @@
 /**
- * What a pool pass may do. IMPORTANT: the executor writes the status of the plan *before* it runs the actions, and runs none
- * when that write is lost: the status holds the failure records and the highest index, which must never lag behind the act.
+ * The actions of a pool pass. IMPORTANT: the executor writes the planned status *before* it runs the actions, and runs none if that write
+ * fails. The status holds the failure records and the highest index, which must never lag behind the actions.
  */
 
 import type { Reason } from '../../api/v1alpha1/reasons.ts'
@@ -9,9 +9,9 @@ import type { Reason } from '../../api/v1alpha1/reasons.ts'
 export type PoolRecycleReason = 'spec_drift' | 'unhealthy' | 'stuck_creating' | 'scale_down' | 'pool_deleted'
 
 export type PoolAction =
-  /** Puts our finalizer on the pool, before anything else is done for it. */
+  /** Adds Kobe's finalizer to the pool, before any other action. */
   | { readonly kind: 'AddFinalizer' }
-  /** Takes our finalizer off: the pool is being deleted and nothing of it is left. */
+  /** Removes Kobe's finalizer once the pool is being deleted and nothing of it is left. */
   | { readonly kind: 'RemoveFinalizer' }
   /**
    * Creates the member rendered by `renderInstance`, then writes the status of `createdStatus`. An existing object of that
@@ -32,7 +32,7 @@ export type PoolAction =
       readonly resourceVersion: string
       /** Label of the metric. */
       readonly reason: PoolRecycleReason
-      /** Reason of the Ready condition while it is being recycled; later passes tell by it what goes on. */
+      /** The reason of the Ready condition during the recycle. Later passes read it to learn why the member is being recycled. */
       readonly cause: Reason
       readonly message: string
     }

@@ -8,15 +8,15 @@ export interface Budget {
   readonly available: number
   /** Serving members that must be left afterwards. */
   readonly floor: number
-  /** Most members under way at once. */
+  /** The maximum number of members being recycled at once. */
   readonly limit: number
-  /** Members under way already. */
+  /** The number of members that are already being recycled. */
   readonly inFlight: number
 }
 
 type BudgetVerdict = { readonly allowed: number; readonly heldBy: 'limit' | 'floor' | 'none' }
 
-/** `wanted` members should go: how many may, and what holds back the rest. */
+/** Returns how many of the `wanted` members may be recycled now, and what holds back the rest. */
 export function spend(budget: Budget, wanted: number): BudgetVerdict {
   const byLimit = Math.max(0, budget.limit - budget.inFlight)
   const byFloor = Math.max(0, budget.available - budget.floor)

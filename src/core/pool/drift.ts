@@ -1,14 +1,14 @@
-/** Whether a member of a pool was made from another template than the present one. */
+/** Whether a pool member was created from a template other than the current one. */
 
 export interface Stamp {
   readonly hash?: string
-  /** Algorithm that made the hash; the present one when absent. */
+  /** The version of the hash algorithm. Defaults to the current one. */
   readonly version?: number
 }
 
 /**
- * `current`: same template. `drifted`: another template. `incomparable`: stamped by another algorithm, so nobody can tell; such
- * a member is stamped anew, never replaced for it. `unstamped`: nothing is known.
+ * `current`: same template. `drifted`: another template. `incomparable`: stamped by another algorithm, so the member is stamped again and
+ * never replaced for that. `unstamped`: the template is unknown.
  */
 export type Drift = 'current' | 'drifted' | 'incomparable' | 'unstamped'
 

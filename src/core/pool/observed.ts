@@ -1,4 +1,4 @@
-/** Everything `planPool` may know. Gathered by the pool controller before each pass; nothing is read while planning. */
+/** The input of `planPool`. The pool controller gathers it before each pass; nothing is read while planning. */
 
 import type { ClusterInstance } from '../../api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../api/v1alpha1/cluster-lease.ts'
@@ -26,9 +26,9 @@ export interface PoolCapabilities {
   readonly runsBootstrapJobs: boolean
   /** Whether addons are installed into members. Default true. */
   readonly installsAddons?: boolean
-  /** Most members that should be Creating at once, when the pool does not say; 0: the operator does not have this backend. */
+  /** The default limit of members that are Creating at once. It is 0 if the operator does not have this backend. */
   readonly maxConcurrentCreates: number
-  /** When the operator does not have this backend: those it has. */
+  /** The backends that the operator has. Set only if it lacks this one. */
   readonly availableBackends?: readonly string[]
 }
 
@@ -40,10 +40,10 @@ export interface PoolObserved {
   readonly pool: ClusterPool
   /** Every instance of the pool, deleting ones included. */
   readonly instances: readonly ClusterInstance[]
-  /** Leases of the pool in every phase: Pending ones are the queue, the others tell which members are spoken for. */
+  /** The pool's leases in every phase. The Pending ones are the queue, and the others show which members are taken. */
   readonly leases: readonly ClusterLease[]
   readonly specHash: SpecHashState
-  /** Names of the BootstrapConfigs of the pool that have a job. Default: not known, so each is taken to have one. */
+  /** Names of the pool's BootstrapConfigs that have a job. If absent, each is assumed to have one. */
   readonly bootstrapJobs?: ReadonlySet<string>
   /** What the backend itself finds wrong with the template. */
   readonly unsupportedSettings?: readonly { readonly path: string; readonly what: string }[] | undefined

@@ -9,7 +9,7 @@ import type { Draft, PoolFacts } from './facts.ts'
 import { cannotCreate } from './notice.ts'
 import { inBackoff } from './rules/rule-2-backoff.ts'
 
-/** So many creation failures in a row, with nothing usable, and the pool is Failing. */
+/** After this many consecutive creation failures, a pool without a usable member is Failing. */
 const FAILING_AFTER = 3
 
 export function poolPhase(facts: PoolFacts, draft: Draft, upgrading: boolean): PoolPhase {
@@ -32,12 +32,12 @@ function isFailing(facts: PoolFacts, draft: Draft, upgrading: boolean): boolean 
 
 function isWhole(facts: PoolFacts, upgrading: boolean): boolean {
   const usable = facts.by.ready.length + facts.by.leased.length
-  // Scaled to zero with somebody waiting: nothing is missing by the numbers, but the pool is on its way up.
+  // A pool that is scaled to zero and has a waiting lease meets its target, but is scaling up.
   const serves = upgrading || facts.queueDepth === 0 || usable > 0
   return serves && usable >= healthyAt(facts, upgrading)
 }
 
-/** Ready + Leased at which the pool counts as whole. During an upgrade the floor is enough: that is what was asked for. */
+/** The number of Ready and Leased members at which the pool is healthy. During an upgrade, the configured floor is enough. */
 export function healthyAt({ options }: PoolFacts, upgrading: boolean): number {
   const target = Math.min(options.warm, options.ceiling)
   return upgrading ? Math.min(options.floor, target) : target

@@ -7,7 +7,7 @@ import { someOf } from '../some-of.ts'
 import type { PoolObserved } from './observed.ts'
 import { type InputChange, SPEC_SOURCES, type SpecSource } from './spec-hash.ts'
 
-/** What each source is, for a person. */
+/** A readable description of each source. */
 const MEANING: Readonly<Record<SpecSource, string>> = {
   spec: 'the spec of the pool',
   operator: 'KOBE_SYNC_IMAGE of the operator',
@@ -18,7 +18,7 @@ const MEANING: Readonly<Record<SpecSource, string>> = {
 /** Longer values are cut, in characters. */
 const VALUE_LENGTH = 60
 
-/** Empty when nothing changed, or when nobody can tell: unknown digests, or digests of different algorithms. */
+/** Returns nothing if no source changed, or if the digests are unknown or come from different algorithms. */
 export function changedSources(before: SpecHashSources | undefined, after: SpecHashSources | undefined): SpecSource[] {
   if (before === undefined || after === undefined || before.version !== after.version) return []
   return SPEC_SOURCES.filter((source) => before[source] !== after[source])

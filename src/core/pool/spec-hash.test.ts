@@ -24,7 +24,7 @@ const bootstrap = (files: Record<string, string>): BootstrapConfig => ({
 })
 
 describe('the spec hash', () => {
-  test('is the first 16 hex digits of what is injected', () => {
+  test("is the first 16 hex digits of the injected hash function's result", () => {
     expect(specHash(specHashInputs(sources()), () => '0123456789abcdef'.repeat(4))).toBe('0123456789abcdef')
   })
 

@@ -210,7 +210,7 @@ describe('an upgrade', () => {
     expect(findCondition(status.conditions, 'Upgrading')).toMatchObject({ status: 'False', reason: 'UpgradeComplete' })
   })
 
-  test('is not over while a gate is closed, as nobody has looked for a surplus', () => {
+  test('is not complete while a gate is closed, because the surplus has not been checked', () => {
     const pool = passedOver({ instances: [old(1), old(2)] })
     const instances = [aReady({ n: 3 }), aReady({ n: 4 }), aReady({ n: 5 })]
     expect(statusOf({ pool, instances, expectationsMet: false }, T0 + MINUTE).upgrade).toBeDefined()

@@ -37,7 +37,7 @@ function outrunDemand({ options, by, now }: PoolFacts, ready: number): number {
   return by.leased.filter((member) => now - member.since < scaleDownAfterMs).length
 }
 
-/** When members that were leased of late stop counting as demand: the target falls then, without any event. */
+/** Returns when recently leased members stop counting as demand. The target falls at those times without any event. */
 export function demandEnds({ options, by }: PoolFacts): number[] {
   const { scales, scaleDownAfterMs } = options
   return scales && scaleDownAfterMs !== undefined ? by.leased.map((member) => member.since + scaleDownAfterMs) : []

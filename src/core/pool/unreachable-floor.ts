@@ -4,7 +4,7 @@ import type { PoolFacts } from './facts.ts'
 /** Why, and what to change; undefined while an upgrade can go on. */
 export function whyFloorUnreachable({ options }: PoolFacts): string | undefined {
   const { warm, ceiling, floor, maxSurge } = options
-  // The most members above the warm target that can ever be had: the ceiling binds before `maxSurge` does.
+  // The largest possible number of members above the warm target. The ceiling can be a tighter limit than `maxSurge`.
   const room = Math.min(maxSurge, Math.max(0, ceiling - warm))
   if (warm === 0 || floor < warm + room) return undefined
   const surge =

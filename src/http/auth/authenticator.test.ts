@@ -40,7 +40,7 @@ describe('authentication', () => {
     expect([await pools(`Bearer ${TOKEN}`), await pools(`bearer ${TOKEN}`)]).toEqual([200, 200])
   })
 
-  it('says 401 before it says anything about the body', async () => {
+  it('returns 401 before it validates the body', async () => {
     const answer = await world.app.inject({ method: 'POST', url: '/v1/leases', payload: { profile: 7 } })
     expect([answer.statusCode, answer.json().reason, answer.headers['www-authenticate']]).toEqual([
       401,
@@ -92,7 +92,7 @@ describe('authentication', () => {
     expect(body.auth.sessions).toEqual([{ method: 'token', identity: 'b', pools: ['b-*'] }])
   })
 
-  it('never opens through a method it does not know, and says so in status and log', async () => {
+  it('never authenticates with an unknown method, and reports it in the status and the log', async () => {
     await sshPolicy('by-key')
     await world.synced()
     expect(await pools('SSH-Signature fingerprint="x"')).toBe(401)

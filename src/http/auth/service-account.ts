@@ -47,7 +47,7 @@ export function createServiceAccountVerifier({ client, clock }: ServiceAccountDe
     async verify(authorization, policies) {
       const token = bearerOf(authorization) ?? ''
       const subject = claimedSubject(token)
-      // The unverified subject only saves a review of tokens that no policy could accept.
+      // The subject is unverified. It is used only to skip the review of tokens that no policy could accept.
       const candidates = policies.flatMap(accountOf).filter(({ account }) => usernameOf(account) === subject)
       for (const { policy, account } of candidates) {
         const answer = await review(token, account.audience)

@@ -16,7 +16,7 @@ export interface Call {
 
 export interface Command {
   readonly description: string
-  /** It answers with a `jobid`. */
+  /** Whether the command responds with a `jobid`. */
   readonly isAsync: boolean
   readonly params: ParameterSpecs
   /** The content of the envelope. @throws ApiError */

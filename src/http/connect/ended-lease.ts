@@ -1,6 +1,6 @@
 /**
- * What the holder of an ended lease is told. Its token is deleted, and kubectl hides the message of a 401, so the lease
- * keeps a digest of the token: enough to recognise the holder, and of no use for getting in.
+ * Responses for the holder of an ended lease. Its token is deleted, and kubectl hides the message of a 401, so the lease keeps a digest of
+ * the token. The digest identifies the holder but grants no access.
  */
 
 import { hash } from 'node:crypto'
@@ -41,7 +41,7 @@ export function createRevokedIndex(
 
 const NEXT = 'Lease a new cluster with `kobe lease`'
 
-/** For a lease that cannot be used now. */
+/** Returns the refusal for a lease that cannot be used now. */
 export function unusableRefusal(lease: ClusterLease): Refusal {
   const name = lease.metadata.name
   const phase = phaseOf(lease)

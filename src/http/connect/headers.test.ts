@@ -21,15 +21,15 @@ describe('headers of a request', () => {
     'X-Remote-Extra-A',
     'X-Forwarded-For',
     'Forwarded',
-  ])('%s stays behind', (name) => {
+  ])('%s is not forwarded', (name) => {
     expect(requestHeaders([name, 'x', 'Accept', 'y'])).toEqual(['Accept', 'y'])
   })
 
-  it('that impersonate go on: dropped, a test of rights would silently run as the administrator', () => {
+  it('that impersonate are forwarded, or a permission test would silently run as the administrator', () => {
     expect(requestHeaders(['Impersonate-User', 'dev', 'Impersonate-Group', 'g'])).toHaveLength(4)
   })
 
-  it('named by Connection stay behind', () => {
+  it('named by Connection are not forwarded', () => {
     expect(requestHeaders(['Connection', 'close, X-Hop', 'X-Hop', '1', 'X-Other', '2'])).toEqual(['X-Other', '2'])
   })
 })
@@ -61,7 +61,7 @@ describe('headers of an upgrade', () => {
   })
 })
 
-describe('headers of an answer', () => {
+describe('response headers', () => {
   it('lose only what is about the connection, and the request id of the cluster', () => {
     const raw = [
       'Content-Length',

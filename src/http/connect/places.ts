@@ -1,4 +1,4 @@
-/** Limits what the holder of leases has open through the proxy, over all its leases. */
+/** Limits the concurrent proxy requests of a lease holder, across all its leases. */
 import { ownerOf } from '../../core/access/owner.ts'
 import type { LeaseServices } from '../leases/lease-services.ts'
 import { createShares } from '../server/shares.ts'

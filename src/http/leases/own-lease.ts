@@ -14,7 +14,7 @@ export async function ownLease(store: LeaseStore, principal: Principal, id: stri
   return requireOwn(await find(store, id), principal)
 }
 
-/** Like `visibleOperation`, from the cache only. */
+/** Returns the caller's own lease, from the cache only. */
 export function ownLeaseNow(store: LeaseStore, principal: Principal, id: string): ClusterLease {
   return requireOwn(store.peek(id), principal)
 }

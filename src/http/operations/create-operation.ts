@@ -118,7 +118,7 @@ function sameRequest({ idempotency }: OperationRequest, operation: NodeOperation
 
 async function overtaken(services: Stores, request: OperationRequest, name: string): Promise<NodeOperation> {
   const operation = await services.operations.read(name)
-  // Gone between two calls, or one chance in 2^48 for a random name: the next attempt succeeds.
+  // The operation was deleted between two calls, or a random name collided (1 in 2^48). The next attempt succeeds.
   if (operation === undefined || request.idempotency === undefined)
     throw new ApiError('operation_not_started', { retryAfterSeconds: 1 })
   return sameRequest(request, operation)

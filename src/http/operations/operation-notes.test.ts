@@ -28,7 +28,7 @@ function setUp() {
   return { notes, say, watches: () => watches }
 }
 
-it('are told oldest first, of one operation only', async () => {
+it('are listed oldest first, for one operation only', async () => {
   const { notes, say } = setUp()
   await say('a', 'second', '2026-01-01T00:00:02.000000Z')
   await say('a', 'first', '2026-01-01T00:00:01.000000Z')
@@ -41,7 +41,7 @@ it('are told oldest first, of one operation only', async () => {
   feed.close()
 })
 
-it('reach all who follow by one watch, which is there only while somebody does', async () => {
+it('reach all followers through one watch, which runs only while there are followers', async () => {
   const { notes, say, watches } = setUp()
   expect(watches()).toBe(0)
   const heard = Promise.withResolvers<void>()

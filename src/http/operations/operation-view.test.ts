@@ -23,14 +23,14 @@ it('of a run that has ended names no node that it was working on when it was see
   for (const phase of ['Failed', 'Cancelled'] as const) expect(view({ phase, nodes }).nodes).toHaveLength(2)
 })
 
-it('says how long it will still take, and never less than nothing', () => {
+it('reports the remaining time, which is never negative', () => {
   const eta = '2026-01-01T00:01:00Z'
   expect(view({ phase: 'Running', eta })).toMatchObject({ eta, etaMs: 60_000 })
   expect(view({ phase: 'Running', eta }, NOW + 120_000)).toMatchObject({ etaMs: 0 })
   expect(view({ phase: 'Running' })).not.toHaveProperty('etaMs')
 })
 
-it('has the last error of a run that failed only', () => {
+it('includes the last error only for a failed run', () => {
   const message = 'DrainFailed: worker-1: budget web'
   expect(view({ phase: 'Failed', message })).toMatchObject({ lastError: message, ended: true })
   expect(view({ phase: 'Running', message })).not.toHaveProperty('lastError')

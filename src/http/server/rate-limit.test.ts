@@ -7,7 +7,7 @@ import { createRateLimit } from './rate-limit.ts'
 function world(requestsPerSecond: number, requestBurst: number) {
   const clock = new FakeClock()
   const limit = createRateLimit({ requestsPerSecond, requestBurst }, clock)
-  /** Seconds to come back after; 0: it was let in. */
+  /** Returns the Retry-After in seconds, or 0 if the request was admitted. */
   const take = (principal = 'a'): number => {
     try {
       limit.take(principal)
@@ -39,7 +39,7 @@ describe('the rate of a principal', () => {
     expect(take()).toBe(0)
   })
 
-  it('is its own', () => {
+  it('is independent of other principals', () => {
     const { take } = world(1, 1)
     expect([take('a'), take('b'), take('a'), take('b')]).toEqual([0, 0, 1, 1])
   })

@@ -78,7 +78,7 @@ function readString(text: string, start: number, levels: Level[]): number {
   while (end < text.length && text[end] !== '"') end += text[end] === '\\' ? 2 : 1
   const level = levels.at(-1)
   if (level?.keys === undefined || !level.expectsKey) return end + 1
-  // With its escapes read: "a" and "\u0061" are one key.
+  // Escapes are decoded first, because "a" and "\u0061" are the same key.
   const key = String(parse(text.slice(start, end + 1)))
   level.at = key
   level.expectsKey = false

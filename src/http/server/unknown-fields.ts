@@ -85,5 +85,5 @@ function* unknownKeys(
   }
 }
 
-/** It ends up in a header. */
+/** The name is sent in a header, so it must be printable. */
 const printable = (name: string): string => name.slice(0, 64).replace(/[^\w.-]/g, '?')

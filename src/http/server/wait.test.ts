@@ -93,7 +93,7 @@ describe('the lease store', () => {
     expect(clock.pending).toBe(0)
   })
 
-  it('does not let an answer that came late hide what the cache knows', async () => {
+  it('does not let a late response hide newer cached state', async () => {
     const { store, show } = await setUp()
     await show(leaseOf('9', 'Bound'))
     store.wrote(leaseOf('5', 'Pending'))

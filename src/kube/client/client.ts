@@ -11,7 +11,7 @@ export interface ObjectRef {
 }
 
 export interface ListOptions {
-  /** Absent: all namespaces. */
+  /** Defaults to all namespaces. */
   readonly namespace?: string
   readonly labelSelector?: string
   readonly fieldSelector?: string

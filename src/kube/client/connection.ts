@@ -9,7 +9,7 @@ export interface Credentials {
   /** Client certificate and key, PEM. */
   readonly cert?: string
   readonly key?: string
-  /** Replaces our own agents: a way through a proxy. */
+  /** Replaces the client's own agents, in order to connect through a proxy. */
   readonly agent?: Agent
 }
 
@@ -19,7 +19,7 @@ export interface Connection {
   /** Namespace of the context; absent when it names none. */
   readonly namespace?: string
   readonly trust: {
-    /** PEM; absent: the well-known authorities. */
+    /** The CA in PEM. Defaults to the well-known authorities. */
     readonly ca?: string
     /** The name that the certificate must carry, when it is not the host of `server`. */
     readonly servername?: string
@@ -28,7 +28,7 @@ export interface Connection {
   }
   /** Called before every request, because tokens rotate. */
   credentials(): Promise<Credentials>
-  /** The server answered 401 to these. */
+  /** Called when the server rejects these credentials with a 401. */
   rejected?(credentials: Credentials): void
   /** From the environment. A `proxy-url` of the kubeconfig comes as `Credentials.agent`, and wins. */
   readonly proxy?: URL

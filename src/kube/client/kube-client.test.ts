@@ -149,7 +149,7 @@ describe('requests', () => {
   })
 })
 
-describe('answers that are errors', () => {
+describe('error responses', () => {
   it.each<[number, string, KubeErrorCode]>([
     [400, 'BadRequest', 'BadRequest'],
     [401, 'Unauthorized', 'Unauthorized'],
@@ -202,7 +202,7 @@ describe('answers that are errors', () => {
   })
 })
 
-describe('trouble on the way', () => {
+describe('network failures', () => {
   it('a refused connection is Unreachable', async () => {
     const { server, client } = await serverAndClient((_, response) => sendJson(response, 200, OBJECT))
     await server.close()
@@ -260,7 +260,7 @@ describe('trouble on the way', () => {
     await expect(client.create(CONFIG_MAPS, OBJECT, { signal: controller.signal })).rejects.toBe(reason)
   })
 
-  it('a read that ends for want of time on a kept connection is not sent again over the others that are kept', async () => {
+  it('a read that times out on a pooled connection is not resent on the other pooled connections', async () => {
     const { server, client } = await serverAndClient(
       ({ path }, response) => path.endsWith('/a') || sendJson(response, 200, { items: [] }),
       { requestTimeoutMs: 1_000 },
@@ -315,7 +315,7 @@ describe('Retry-After', () => {
     expect(server.requests).toHaveLength(2)
   })
 
-  it('is told to the caller of a write, which is not repeated', async () => {
+  it('is passed to the caller of a write, which is not retried', async () => {
     const { server, client } = await serverAndClient((_, response) => {
       response.setHeader('retry-after', '1')
       sendStatus(response, 429, 'TooManyRequests')

@@ -142,7 +142,7 @@ describe('controlPlane', () => {
 
 describe('cel', () => {
   const CUT_OFF = 'the expression was not evaluated within 250 ms'
-  /** A process that gets no time for so long is no fault of the expression. */
+  /** Retries a timeout, which on a busy machine is not the expression's fault. */
   async function evaluated(world: HealthWorld, expression: string): Promise<string> {
     for (let tries = 0; tries < 5; tries += 1) {
       const { message } = world.look(cel(expression))

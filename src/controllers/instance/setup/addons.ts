@@ -1,4 +1,4 @@
-/** Addons in order, each whole before the next. */
+/** Applies addons in order, each one completely before the next. */
 import { hash } from 'node:crypto'
 import type { Addon } from '../../../api/v1alpha1/cluster-template.ts'
 import { shownUrl } from '../../../net/request.ts'
@@ -48,7 +48,7 @@ async function manifestOf(context: SetupContext, { name, manifest, url }: Addon)
   return source
 }
 
-/** These say "later"; every other status in 4xx says that the URL is wrong. */
+/** These statuses are temporary. Any other 4xx means that the URL is wrong. */
 const PASSING_STATUSES: ReadonlySet<number> = new Set([408, 425, 429])
 
 function downloaded(what: string, result: FetchResult): Source {

@@ -1,27 +1,27 @@
-/** One member as the setup sees it: its client, and what was done in it already during the life of this process. */
+/** A member during setup: its client, and the steps that this process has already completed in it. */
 
 import type { KubeClient } from '../../../kube/client/client.ts'
 import { type ClosableKubeClient, createKubeClient } from '../../../kube/client/kube-client.ts'
 import { KubeError } from '../../../kube/errors.ts'
 import { createGuestKinds, type GuestKinds } from './manifest/guest-kinds.ts'
 
-/** For one request to a member, milliseconds. */
+/** The timeout for one request to a member, in milliseconds. */
 const GUEST_TIMEOUT_MS = 5_000
 
 export interface Guest {
   readonly client: KubeClient
   readonly kinds: GuestKinds
-  /** Keys of what is done and need not be done again. */
+  /** The keys of the completed steps, which are not repeated. */
   readonly done: Set<string>
   /** Texts of URLs, kept until they are applied. */
   readonly downloads: Map<string, string>
-  /** False once the member has shown that it knows no server-side apply. */
+  /** False once the member has shown that it does not support server-side apply. */
   serverSideApply: boolean
 }
 
 export interface GuestSession {
   readonly guest: Guest
-  /** A member that was started again may be reached elsewhere: what was done in it stays done. @throws KubeconfigError */
+  /** A restarted member may have a new address. Its completed steps are kept. @throws KubeconfigError */
   connect(kubeconfig: string): void
   close(): void
 }
@@ -29,7 +29,7 @@ export interface GuestSession {
 export function createGuestSession(): GuestSession {
   let connection: { kubeconfig: string; client: ClosableKubeClient } | undefined
   const client = (): KubeClient => {
-    // Forgotten while a step was on its way: the step ends like one whose connection was cut.
+    // The member was forgotten during a step, so the step fails as if its connection were lost.
     if (connection === undefined) throw new KubeError('Unreachable', 'the member is not looked after any more')
     return connection.client
   }

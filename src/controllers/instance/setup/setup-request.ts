@@ -7,12 +7,12 @@ import type { BackendCapabilities } from '../../../backends/backend.ts'
 export interface BootstrapRequest {
   readonly name: string
   readonly params: Readonly<Record<string, string>>
-  /** `undefined`: there is no such BootstrapConfig (yet). */
+  /** Undefined if the BootstrapConfig does not exist, or not yet. */
   readonly config: BootstrapConfig | undefined
 }
 
 export interface SetupRequest {
-  /** UID of the ClusterInstance: what was done already is remembered by it. */
+  /** The UID of the ClusterInstance, under which progress is remembered. */
   readonly uid: string
   /** Name of the ClusterInstance. */
   readonly name: string
@@ -20,7 +20,7 @@ export interface SetupRequest {
   /** Admin kubeconfig of the member, YAML. */
   readonly kubeconfig: string
   readonly addons: readonly Addon[]
-  /** Gates in order. An empty list checks none: the defaults of a backend are the caller's to put in. */
+  /** The gates in order. An empty list checks nothing; the caller must supply the backend's defaults. */
   readonly readinessGates: readonly ReadinessGate[]
   readonly bootstraps: readonly BootstrapRequest[]
   readonly capabilities: BackendCapabilities

@@ -20,7 +20,7 @@ export function failed(message: string): UnfinishedStep {
   return { state: 'failed', message }
 }
 
-/** Runs a step. A member that does not answer, or answers with an error nobody expected, is asked again. */
+/** Runs a step. If the member does not respond or returns an unexpected error, the step is retried later. */
 export async function runStep(what: string, step: () => Promise<StepResult>): Promise<StepResult> {
   try {
     return await step()

@@ -70,7 +70,7 @@ function decideOne(candidate: Candidate, world: World): Decision {
   return { kind: 'admitted', pool, entry: { id: candidate.entryId, lease: name, at: world.now, ...alias } }
 }
 
-/** With a key the name follows from it: two replicas with the same request meet at the API server. */
+/** The name is derived from the idempotency key, if any, so two replicas with the same request try to create the same object. */
 export function nameFor({ request, nameHex }: Pick<Candidate, 'request' | 'nameHex'>): string {
   return leaseName((request.idempotency?.keyHash ?? nameHex).slice(0, 12))
 }

@@ -1,4 +1,4 @@
-/** The ClusterLease that answers a request. */
+/** Builds the ClusterLease for a request. */
 import { formatDuration, parseDuration } from '../../../api/duration.ts'
 import type { ClusterLease, ClusterLeaseInput } from '../../../api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool } from '../../../api/v1alpha1/cluster-pool.ts'
@@ -22,8 +22,8 @@ export interface NewLease {
 }
 
 /**
- * A lease that ends with a receipt has its finalizer from the start: it must not vanish before that. `status` is left to the
- * operator: a lease without one is Pending.
+ * A lease that ends with a receipt is created with its finalizer, so that it cannot disappear before the receipt is issued. `status` is
+ * left to the operator; a lease without one is Pending.
  */
 export function newLease({ request, pool, name, namespace, admissionId }: NewLease): ClusterLeaseInput {
   const { principal, alias, metadata, idleTimeout, diagnostics, idempotency } = request

@@ -5,7 +5,7 @@ import type { Principal } from '../../access/principal.ts'
 export interface LeaseRequest {
   readonly principal: Principal
   readonly pool: string
-  /** What was asked for; absent: the TTL of the pool. */
+  /** The requested TTL. Defaults to the pool's TTL. */
   readonly ttlMs?: number
   readonly alias?: string
   readonly metadata?: Readonly<Record<string, unknown>>

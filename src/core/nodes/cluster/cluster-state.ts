@@ -67,13 +67,13 @@ export function entryOf(type: OperationType, state: ClusterState): EntryVerdict 
 export interface End {
   readonly type: OperationType
   readonly outcome: OperationOutcome
-  /** State the operation set; absent: none. */
+  /** The state that the operation set, if any. */
   readonly entered: ClusterState | undefined
   readonly present: ClusterState
   /** State the cluster had before. */
   readonly from: ClusterState
   readonly healthy: boolean
-  /** Nothing was begun: the cluster goes back to where it was. */
+  /** No work has started, so the cluster returns to its previous state. */
   readonly giveBack: boolean
 }
 

@@ -24,9 +24,9 @@ export function budgetOf(facts: RunFacts, groupName: string): number {
 interface GroupNumbers {
   /** The operation's `maxUnavailable`, which overrides that of the group. */
   readonly asked: number | string | undefined
-  /** Of the group. */
+  /** The number of members in the group. */
   readonly members: number
-  /** Of the cluster. */
+  /** The number of workers in the cluster. */
   readonly workers: number
 }
 

@@ -20,10 +20,10 @@ import { roomProblem } from './room.ts'
 
 interface PreflightInput {
   readonly facts: RunFacts
-  /** What is to go down. */
+  /** The members to take down. */
   readonly going: readonly Member[]
   readonly names: ReadonlySet<string>
-  /** Everything else, less what an earlier run left behind and this run is going to bring back. */
+  /** All other members, except leftovers of an earlier run that this run will bring back. */
   readonly others: readonly Member[]
 }
 
@@ -115,7 +115,7 @@ function mayBeOwnDoing(facts: RunFacts, type: NodeHealthCheck['type']): boolean 
   return hasDisplacedPods(facts) || ((type === 'workloads' || type === 'pdbHeadroom') && isEvicting(facts))
 }
 
-/** Of the nodes that are not Ready: those that are no workers, and the workers of this group if its budget does not cover them. */
+/** Returns the NotReady nodes that block the batch: all that are not workers, and this group's workers if they exceed its budget. */
 function beyondBudget(facts: RunFacts, going: readonly Member[], notReady: readonly Member[]): Member[] {
   const group = going[0]?.group ?? ''
   const down = notReady.filter((member) => member.group === group).length

@@ -46,8 +46,8 @@ function futureRoom(facts: RunFacts, going: readonly Member[]): Pick<PlacementRe
 }
 
 /**
- * Kobe carries no labels over in a scaling group, and cannot read which ones its launch settings give. The nodes that joined
- * during this operation show it: a label that none of them has is lost.
+ * In a scaling group Kobe does not carry labels over, and cannot read which ones the launch settings provide. So it checks the nodes that
+ * joined during this operation: a label that none of them has counts as lost.
  */
 function withoutLostLabels(facts: RunFacts, member: Member, node: PlacementNode): { labels?: Record<string, string> } {
   const { labels: atRisk } = facts.observed.capabilities.scalingGroups ? inheritanceOf(member) : {}

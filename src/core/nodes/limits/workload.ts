@@ -1,4 +1,4 @@
-/** What the pods of a node mean for its turn: long jobs, service tier, volumes. */
+/** The properties of a node's pods that decide when it is rolled: long jobs, service tier and volumes. */
 
 import type { TrimmedPod } from '../../../api/builtin/pod.ts'
 import type { ManagedClusterSpec } from '../../../api/v1alpha1/managed-cluster.ts'

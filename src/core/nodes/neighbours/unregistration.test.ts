@@ -17,7 +17,7 @@ const LEFT_BEHIND = [
   aMember('w3', { node: { cordon: 'foreign', guards: { loadBalancers: 'foreign', scaleDown: 'foreign' } } }),
 ]
 
-test('the finalizer is there only while there is something to take back', () => {
+test('the finalizer exists only while there is something to clean up', () => {
   const idle = deleted(observedNodes([aMember('w1')]))
   expect([needsFinalizer(idle, false), needsFinalizer(idle, true)]).toEqual([false, true])
   expect(needsFinalizer(deleted(heldNodes([])), false)).toBe(true)

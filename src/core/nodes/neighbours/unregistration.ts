@@ -16,7 +16,10 @@ import { hasEnded } from '../run/operation-status.ts'
 import { momentOf, nodeTimeoutMs, PROVIDER_PATIENCE_MS } from '../run/run-facts.ts'
 import { unguardNode } from './guards.ts'
 
-/** One write for each node that still carries something of ours. A node that is down is released too: nothing would come back for it. */
+/**
+ * Returns one write for each node that still carries something Kobe set. A node that is down is released too, because nothing would release
+ * it later.
+ */
 export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedClusterObserved): NodeWrite[] {
   // The same marks may belong to the operation of a second registration, which takes them off when it ends.
   if (foreignMark !== undefined || duplicates.some((other) => holderOf(other) !== undefined)) return []
@@ -27,7 +30,7 @@ export function cleanUpNodes({ members, duplicates = [], foreignMark }: ManagedC
   return members.flatMap(({ node }) => (node && cleanUp(node)) ?? [])
 }
 
-/** Undefined: leave it as it is. An operation adds it with its claim. */
+/** Returns undefined to leave the finalizer as it is. An operation adds it with its claim. */
 export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: boolean): boolean | undefined {
   const { cluster, operations, nodesKnown } = observed
   if (hasFootprint || holderOf(cluster) !== undefined || cleanUpNodes(observed).length > 0) return true
@@ -37,11 +40,11 @@ export function needsFinalizer(observed: ManagedClusterObserved, hasFootprint: b
 
 export interface Obstacle {
   readonly message: string
-  /** When the deletion goes ahead all the same. Absent while there is progress, which has deadlines of its own. */
+  /** When the deletion proceeds regardless. Absent while the cleanup makes progress, which has its own deadlines. */
   readonly giveUpAt?: number
 }
 
-/** An obstacle that may never go away. Only a running operation is worth a whole `nodeTimeout`. */
+/** Describes an obstacle that may be permanent. The deletion waits a whole `nodeTimeout` only for a running operation. */
 export function stuck({ cluster }: ManagedClusterObserved, why: string): Required<Obstacle> {
   const { metadata, status } = cluster
   const since = Math.max(momentOf(metadata.deletionTimestamp, 0), momentOf(status?.lastOperation?.finishedAt, 0))

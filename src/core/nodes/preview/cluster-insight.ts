@@ -13,9 +13,9 @@ export interface ClusterInsight {
   /** What a rollout would do now. A refusal or an unreachable cluster is reported in `refused`, not thrown. */
   plan(cluster: ManagedCluster, request: RolloutRequest): Promise<RolloutPlan>
   /**
-   * What is wrong with settings, all of it, and the groups with them as they would be stored. About the settings alone: neither
-   * the state of the cluster nor who holds it counts here. Groups of a cluster from before its groups had settings first get
-   * what the cluster and its machines have, so that changing one group does not change another.
+   * Returns every problem with the settings, and the groups as they would be stored. The cluster's state and its holder are not checked. In
+   * a cluster that predates per-group settings, the groups first get the settings of the cluster and its machines, so that changing one
+   * group does not change another.
    */
   validateSettings(cluster: ManagedCluster, asked: SettingsCheck): Promise<ValidatedSettings>
   /** Whether the rotation could start once a running one is superseded. */
@@ -38,7 +38,7 @@ export interface RolloutRequest
   readonly settings?: SettingsChanges
   /** Names or types of the groups that are rolled. Default: all. */
   readonly groups?: readonly string[]
-  /** Instead of what the groups say. */
+  /** Overrides the value of each group. */
   readonly maxUnavailable?: number | string
   /** Default false. */
   readonly allowLastWorker?: boolean
@@ -64,13 +64,13 @@ export interface RotationCheck {
 
 export interface SettingsCheck {
   readonly settings: SettingsChanges
-  /** Whether the nodes that exist are brought to them as well: then more is refused. */
+  /** Whether existing nodes are updated to the settings too, which makes the validation stricter. */
   readonly rollout: boolean
 }
 
 export interface ValidatedSettings {
   readonly nodeGroups: ManagedCluster['spec']['nodeGroups']
-  /** Why they are not to be stored; empty: they may. */
+  /** Why the settings cannot be stored. Empty if they can. */
   readonly refusals: readonly Refusal[]
 }
 
@@ -121,7 +121,7 @@ export interface PlannedNode {
   readonly reasons: readonly string[]
   /** What an earlier run left behind: stopped, or marked. */
   readonly leftover?: boolean
-  /** What its drain would meet. */
+  /** The problems that its drain would run into. */
   readonly findings: readonly PlannedFinding[]
   /** Where its evicted pods would go. */
   readonly pods?: (Judgement & { readonly pod: string })[]
@@ -130,7 +130,7 @@ export interface PlannedNode {
 export interface PlannedBatch {
   readonly group: string
   readonly nodes: readonly PlannedNode[]
-  /** Sentences: what the run would wait for before this batch. Empty: nothing. */
+  /** One sentence for each thing that the run would wait for before this batch. */
   readonly waitsFor: readonly string[]
   readonly estimateMs: number
 }
@@ -140,7 +140,7 @@ export interface PlannedGroup {
   readonly type: NodeType
   readonly nodes: number
   readonly outOfDate: number
-  /** Why nothing of it is rolled although it differs. */
+  /** Why the group is skipped although it is out of date. */
   readonly skipped?: string
 }
 
@@ -163,7 +163,7 @@ export interface RolloutPlan {
   /** Nodes in all batches. */
   readonly totalNodes: number
   readonly estimateMs: number
-  /** What the estimate comes from, in words. */
+  /** A readable description of what the estimate is based on. */
   readonly estimateBasis: string
   readonly notes: readonly Note[]
 }

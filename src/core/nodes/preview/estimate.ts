@@ -17,7 +17,7 @@ export interface Pace {
   readonly batchMs: number
   /** Least time between two batches. Milliseconds. */
   readonly bakeMs: number
-  /** A drain on top; machines of an external etcd have none. Milliseconds. */
+  /** The additional time for a drain, in milliseconds. Machines of an external etcd are not drained. */
   readonly drainMs: number
   readonly basis: string
 }

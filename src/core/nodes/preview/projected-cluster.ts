@@ -18,7 +18,7 @@ import { MOST_PREVIEWED_NODES } from './planned-pods.ts'
 export interface ProjectedCluster {
   /** The projected state after the batches so far. */
   readonly facts: RunFacts
-  /** These came through a restart: up to date, Ready, not cordoned by us, without a mark. Returns where their pods went. */
+  /** Treats these members as restarted: up to date, Ready, without Kobe's cordon or mark. Returns where their pods went. */
   renew(members: readonly Member[]): readonly PodPlacement[]
   /** Assumes that all other members have recovered and that health checks pass. */
   assumeRecovered(except: ReadonlySet<string>): void

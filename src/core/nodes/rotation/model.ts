@@ -14,7 +14,7 @@ export interface RotationObserved extends ManagedClusterObserved {
   readonly earlierWaves: readonly FleetPeer[]
   /** Rotate triggers whose current data has not been acted on, newest first. */
   readonly triggers: readonly ConfigMap[]
-  /** Of the newest trigger, if its data is valid. */
+  /** The check of the newest trigger, if its data is valid. */
   readonly triggerCheck?: RotationCheck | undefined
 }
 

@@ -264,7 +264,7 @@ function releaseIfUp(facts: RunFacts, entry: BatchNode, member: Member | undefin
   return { action: releaseNode(member.node) }
 }
 
-/** An operator that took over does not know what became of an earlier request, and waits until that would have shown. */
+/** An operator that has taken over does not know the outcome of an earlier request, so it waits until any effect would be visible. */
 export const mayStillGoDown = (entry: BatchNode, machine: MachineFacts | undefined): boolean =>
   machine?.mayGoDown ??
   ((entry.stopRequestedAt ?? entry.terminateRequestedAt) !== undefined && machine?.undisturbed !== true)

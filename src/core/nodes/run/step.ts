@@ -10,12 +10,12 @@ import type { NodeAction } from './action.ts'
 export interface Step {
   readonly actions?: readonly NodeAction[]
   readonly notes?: readonly Note[]
-  /** Absent: as the claim on the cluster says. */
+  /** If absent, the phase follows from the claim on the cluster. */
   readonly phase?: OperationPhase
   /** What is going on, for the status. */
   readonly reason: NodeReason
   readonly message: string
-  /** Where the nodes of the batch are. */
+  /** The current step of each node in the batch. */
   readonly nodes?: readonly Omit<OperationNode, 'since'>[]
   readonly wakeAt?: readonly (number | undefined)[]
 }

@@ -44,7 +44,7 @@ describe('C6: what a restart changes', () => {
     expect(changesOf(machine(has), { offering: 'v1', image: 'i2' })).toEqual({})
   })
 
-  it('what can be put back does not include a disk: it has grown', () => {
+  it('the restorable settings exclude the disk, which cannot shrink', () => {
     expect(restorable(has)).toEqual({ offering: 'v1', affinityGroups: ['a', 'b'] })
   })
 })

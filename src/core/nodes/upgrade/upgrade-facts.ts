@@ -1,6 +1,6 @@
 /** What is read from the cluster only to decide whether an upgrade may start. */
 export interface UpgradeFacts {
-  /** Of the API server that answered. */
+  /** The version of the API server that responded. */
   readonly serverVersion: string
   /** Nodes outside every group. They are not upgraded, but the skew policy applies to them. */
   readonly ungroupedNodes: readonly NodeVersion[]

@@ -1,6 +1,6 @@
 /**
- * Rule 0. While own writes have not been seen, what the caches show may lack members that exist already. Rules that count
- * (4, 6, 7) plan nothing then; rules that only repair (1, 3, 5) go on, as they are fenced by UID and resourceVersion.
+ * Rule 0. Until the operator's own writes are in the cache, it may lack members that already exist. The rules that count members (4, 6, 7)
+ * plan nothing then. The rules that only repair (1, 3, 5) still run, because they are fenced by UID and resourceVersion.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import type { Note } from '../../plan.ts'

@@ -1,4 +1,4 @@
-/** Rule 1. Unhealthy and Failed members go, as many as there are; neither backoff nor floor nor pause holds this back. */
+/** Rule 1. All Unhealthy and Failed members are recycled, regardless of backoff, floor or pause. */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'
 import { recycle } from '../recycle.ts'

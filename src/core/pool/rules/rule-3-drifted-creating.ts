@@ -1,6 +1,6 @@
 /**
- * Rule 3. A member that is still Creating from another template goes at once: no cap, no floor, also when paused. This is
- * what makes a roll-back fast, and why a bad template never blocks a later good one.
+ * Rule 3. A member that is still Creating from an outdated template is recycled at once, regardless of limit, floor or pause. This makes a
+ * rollback fast, and keeps a bad template from blocking a later good one.
  */
 import { Reason } from '../../../api/v1alpha1/reasons.ts'
 import { type PoolRule, remaining } from '../facts.ts'

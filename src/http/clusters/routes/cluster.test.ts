@@ -134,7 +134,7 @@ describe('GET /v1/clusters/:name', () => {
 })
 
 describe('the plan of a rollout', () => {
-  it('is what the insight answers, asked with the parameters of the query', async () => {
+  it("returns the preview for the query's parameters", async () => {
     const { status, body } = await get('/plan?maxUnavailable=2&allowLastWorker=true', 'token-of-looker')
     expect(status).toBe(200)
     expect(planned).toEqual([{ maxUnavailable: 2, allowLastWorker: true }])
@@ -153,7 +153,7 @@ describe('the plan of a rollout', () => {
     expect((await clusterNow(world, 'prod')).spec.nodeGroups[0]?.settings).toEqual({ offering: 'small' })
   })
 
-  it('refuses a budget that is none', async () => {
+  it('refuses an invalid budget', async () => {
     for (const amount of ['0', 'all', '101%', '-1']) {
       const answer = await get(`/plan?maxUnavailable=${encodeURIComponent(amount)}`)
       expect(answer).toMatchObject({ status: 422, body: { reason: 'invalid_request', field: 'maxUnavailable' } })
@@ -162,7 +162,7 @@ describe('the plan of a rollout', () => {
 })
 
 describe('PATCH /v1/clusters/:name/settings', () => {
-  it('stores by group or type, leaves out what is left out, and touches no node', async () => {
+  it('stores by group or type, keeps omitted settings, and touches no node', async () => {
     expect(await patch({ worker: { rootDiskSizeGB: 40 } })).toMatchObject({
       status: 200,
       body: { groups: [{ name: 'workers', settings: { offering: 'small', rootDiskSizeGB: 40 } }] },
@@ -191,7 +191,7 @@ describe('PATCH /v1/clusters/:name/settings', () => {
     expect((await clusterNow(world, 'prod')).spec.nodeGroups[0]?.settings).toEqual({ offering: 'small' })
   })
 
-  it('looks at the cluster as it is now and not at what the cache shows', async () => {
+  it('reads the cluster from the API server, not from the cache', async () => {
     world.kube.beforeCall = async ({ verb, resource }) => {
       if (verb !== 'patch' || !resource.endsWith('managedclusters')) return
       world.kube.beforeCall = undefined

@@ -60,7 +60,7 @@ export function createLeaseWriter({ client, store, clock }: LeaseWriterDeps): Le
 async function existing(store: LeaseStore, { name, request }: NewLease): Promise<CreateOutcome> {
   const lease = await store.read(name)
   if (lease === undefined || request.idempotency === undefined) {
-    // Gone between two calls, or one chance in 2^48 for a random name: the next attempt succeeds.
+    // The lease was deleted between two calls, or a random name collided (1 in 2^48). The next attempt succeeds.
     return { kind: 'failed', certain: true, error: new ApiError('admission_busy', { retryAfterSeconds: 1 }) }
   }
   const decision = compareReplay(request, lease)

@@ -54,7 +54,7 @@ describe('GET /v1/leases/:id/explain', () => {
 })
 
 describe('GET /v1/leases/:id/plan', () => {
-  it('tells the steps of the next pass, and does none of them', async () => {
+  it('reports the actions of the next reconcile without executing them', async () => {
     const id = await lease()
     await world.setLeaseStatus(id, { phase: 'Expired', endedAt: '2026-01-05T12:00:00Z' })
     await world.synced()

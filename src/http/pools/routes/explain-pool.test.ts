@@ -29,7 +29,7 @@ describe('GET /v1/pools/:name/explain', () => {
     expect((await world.call('GET', '/v1/pools/ci')).body.stalled).toEqual(stalled)
   })
 
-  it('answers of a pool that nobody has looked at yet, and 404 and 403 as the pool itself', async () => {
+  it('explains a pool that was never reconciled, and returns the same 404 and 403 as the pool route', async () => {
     await world.policy('narrow', 'narrow-token', { pools: ['web-*'] })
     await world.pool('fresh')
     await world.synced()

@@ -12,7 +12,7 @@ afterEach(() => world[Symbol.asyncDispose]())
 const OLD = 'a'.repeat(16)
 const NEW = 'b'.repeat(16)
 
-/** A pool the operator has looked at, with one Ready member of another template. */
+/** Creates a reconciled pool with one Ready member from an outdated template. */
 async function upgrading(): Promise<void> {
   await world.pool('ci', {
     spec: { size: 1, upgradePolicy: { maxRecycling: 1, maxSurge: 1 } },
@@ -33,7 +33,7 @@ async function upgrading(): Promise<void> {
 }
 
 describe('GET /v1/pools/:name/plan', () => {
-  it('tells what the next pass does and why it does nothing else, and does none of it', async () => {
+  it('reports what the next reconcile does and why it does no more, without executing it', async () => {
     await upgrading()
     const { status, body } = await world.call('GET', '/v1/pools/ci/plan')
     expect(status).toBe(200)
@@ -55,7 +55,7 @@ describe('GET /v1/pools/:name/plan', () => {
     expect(explanation.body.notes).toEqual(plan.body.notes)
   })
 
-  it('answers 404 and 403 as the pool itself', async () => {
+  it('returns the same 404 and 403 as the pool route', async () => {
     await world.policy('narrow', 'narrow-token', { pools: ['web-*'] })
     await world.pool('fresh')
     await world.synced()

@@ -59,7 +59,7 @@ describe('GET /v1/pools', () => {
 })
 
 describe('GET /v1/pools/:name/leases', () => {
-  it('shows active leases of everybody, and who and what for only of the own', async () => {
+  it("shows everyone's active leases, with requester and purpose only for the caller's own", async () => {
     await world.policy('other', 'other-token')
     await world.pool('p')
     await world.synced()

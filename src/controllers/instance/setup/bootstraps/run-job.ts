@@ -1,4 +1,4 @@
-/** The seam to where bootstrap jobs run: on the host cluster, which a member's setup does not see. */
+/** The interface for running bootstrap jobs. They run on the host cluster, which a member's setup has no access to. */
 import { hash } from 'node:crypto'
 import type { BootstrapJob } from '../../../../api/v1alpha1/bootstrap-config.ts'
 import type { StepResult } from '../step-result.ts'
@@ -11,13 +11,13 @@ export interface BootstrapJobRun {
   readonly bootstrap: string
   /** Name of the Job, the same at every call. */
   readonly jobName: string
-  /** With the parameters put in. */
+  /** The job, with its parameters substituted. */
   readonly job: BootstrapJob
 }
 
 /**
- * Starts the Job unless there is one of this name, and returns its progress; called again until it is done. `waiting` while it
- * runs, `failed` when it ended badly: it is never tried twice.
+ * Starts the Job unless one of this name exists, and returns its progress. It is called until the Job is done. The result is `waiting`
+ * while the Job runs and `failed` if it fails; a failed Job is never retried.
  */
 export type RunBootstrapJob = (run: BootstrapJobRun) => Promise<StepResult>
 
@@ -30,7 +30,7 @@ export function bootstrapJobName(instance: string, bootstrap: string): string {
   return fitLabel(`${instance}-bootstrap-${bootstrap}`)
 }
 
-/** A name that is too long for a label value is cut, and told apart by a hash. */
+/** Truncates a name that is too long for a label value, and adds a hash to keep it unique. */
 export function fitLabel(name: string): string {
   if (name.length <= LONGEST_NAME) return name
   const head = name.slice(0, LONGEST_NAME - HASH_LENGTH - 1).replace(/[-.]+$/, '')

@@ -1,5 +1,5 @@
 import { DONE } from '../step-result.ts'
 import type { Gate } from './gate.ts'
 
-/** Passes when all addons are applied: gates are looked at only then. */
+/** Always passes, because gates are checked only after all addons are applied. */
 export const addonsReady: Gate = async () => DONE

@@ -11,8 +11,8 @@ export interface GateContext {
   readonly instance: string
 }
 
-/** Messages say what is there and what is wanted, without the name of the gate. */
+/** A gate's message states the actual and the desired state, without the gate's name. */
 export type Gate = (context: GateContext, gate: ReadinessGate) => Promise<StepResult>
 
-/** Where the gates about the cluster's own services look when the gate names no namespace. */
+/** The default namespace for gates that check the cluster's own services. */
 export const DEFAULT_NAMESPACE = 'kube-system'

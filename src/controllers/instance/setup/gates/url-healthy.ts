@@ -2,7 +2,7 @@ import { shownUrl } from '../../../../net/request.ts'
 import { DONE, failed, waiting } from '../step-result.ts'
 import type { Gate } from './gate.ts'
 
-/** Passes when a GET from the operator is answered 2xx. The URL is held to the same rules as that of an addon. */
+/** Passes when a GET from the operator returns 2xx. The URL must follow the same rules as an addon's. */
 export const urlHealthy: Gate = async ({ fetch }, { url = '' }) => {
   const shown = shownUrl(url)
   const result = await fetch(url, { read: 'head' })

@@ -1,11 +1,11 @@
-/** Waits for CustomResourceDefinitions, for a moment here and then across calls. */
+/** Waits for CustomResourceDefinitions to be Established: briefly within this call, and then across calls. */
 import { CUSTOM_RESOURCE_DEFINITIONS } from '../../../../api/builtin/extensions.ts'
 import type { Clock } from '../../../../kube/clock.ts'
 import type { Guest } from '../guest.ts'
 import { DONE, type StepResult, waiting } from '../step-result.ts'
 import type { ManifestObject } from './parse-manifest.ts'
 
-/** Servers take some 100 ms; a wait across calls takes 2 s. */
+/** Servers usually need about 100 ms, while waiting for the next call takes 2 s. */
 const WAIT_MS = 1_000
 const POLL_MS = 50
 

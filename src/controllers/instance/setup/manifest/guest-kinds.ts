@@ -5,7 +5,7 @@ import type { KubeClient } from '../../../../kube/client/client.ts'
 import { ignoreNotFound } from '../../../../kube/get-if-present.ts'
 
 export interface GuestKinds {
-  /** `undefined`: the member does not serve it now. Asks again each time for a kind that was missing. */
+  /** Returns undefined if the member does not serve the kind now. Discovery is repeated each time for a missing kind. */
   find(apiVersion: string, kind: string): Promise<ResourceType | undefined>
 }
 

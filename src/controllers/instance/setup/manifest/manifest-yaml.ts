@@ -23,7 +23,7 @@ type YamlDocument =
   | { readonly valid: true; readonly value: unknown }
   | { readonly valid: false; readonly reason: string }
 
-/** A MiB takes most of a second: other work gets its turn each time so much text is read, which is some 40 ms. */
+/** Parsing one MiB takes most of a second, so the parser yields to the event loop after this much text (about 40 ms). */
 const TURN_CHARACTERS = 64 * 1024
 
 /** All documents in order, empty ones included. */
@@ -49,7 +49,7 @@ function evaluated(document: Document.Parsed, lines: LineCounter): YamlDocument 
   try {
     return { valid: true, value: document.toJS({ maxAliasCount: 100 }) }
   } catch (failure) {
-    // Aliases are resolved here: unknown ones, and bombs made of them, show up.
+    // Aliases are resolved here, so this catches unknown aliases and alias bombs.
     return { valid: false, reason: failure instanceof Error ? firstLine(failure.message) : String(failure) }
   }
 }

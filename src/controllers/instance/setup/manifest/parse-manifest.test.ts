@@ -34,7 +34,7 @@ test.each(['', '# nothing\n', '---\n---\n', 'null\n'])('%j holds no objects', as
   expect(await parseManifest(text)).toEqual({ valid: true, objects: [] })
 })
 
-test('a List stands for its items', async () => {
+test('a List is expanded into its items', async () => {
   const text = JSON.stringify({
     apiVersion: 'v1',
     kind: 'List',
@@ -103,7 +103,7 @@ describe('an invalid manifest says which document and why', () => {
   })
 })
 
-test('scalars mean what kubectl takes them for', async () => {
+test('scalars are parsed as kubectl parses them', async () => {
   expect(
     await data(
       '  mode: 0644\n  yes: yes\n  off: off\n  time: 12:30\n  date: 2020-01-01\n  y: n\n  null: ~\n  version: "1.10"\n  hex: 0x1f\n',
@@ -126,7 +126,7 @@ test('anchors and merge keys are resolved', async () => {
   expect(await data('  a: &a {x: "1"}\n  b: {<<: *a, y: "2"}\n')).toMatchObject({ data: { b: { x: '1', y: '2' } } })
 })
 
-test('a large text leaves turns to others while it is parsed', async () => {
+test('parsing a large text yields to the event loop', async () => {
   const text = 'apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n---\n'.repeat(8_000)
   let turns = 0
   let parsing = true
