@@ -13,7 +13,7 @@ import { atOnce } from './turns.ts'
 
 const SYSTEM_NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease']
 
-/** Creates what is missing; a store that was used before keeps what it has. */
+/** Creates the missing initial objects and leaves existing ones unchanged. */
 export function bootstrap(core: Core): void {
   for (const name of SYSTEM_NAMESPACES) {
     if (core.store.get('namespaces', name) === undefined) putNamespace(core, name)
@@ -45,7 +45,7 @@ export function ensureApiService(core: Core): void {
   }
 }
 
-/** Every namespace has the root CA and a ServiceAccount: pods and their clients expect both. */
+/** Maintains the root CA ConfigMap and the default ServiceAccount in every namespace. Pods and their clients expect both. */
 export class NamespaceFurniture {
   readonly #core: Core
   readonly #rootCa: string
@@ -55,7 +55,7 @@ export class NamespaceFurniture {
     this.#rootCa = rootCa
   }
 
-  /** Furnishes all namespaces, and each one that comes; what is deleted from a living namespace comes back. */
+  /** Populates existing and new namespaces, and recreates these objects if they are deleted from an active namespace. */
   start(): void {
     const { store } = this.#core
     for (const entry of [...store.collection('namespaces').entries()]) this.#furnish(entry.key)
@@ -92,7 +92,7 @@ function isFurniture(resource: string, key: string): boolean {
   )
 }
 
-/** Stored without decoding or validation: loading the schemas for that would be a fifth of the start. */
+/** These objects skip decoding and validation, because loading the schemas would take a fifth of the startup time. */
 function newObject(core: Core, kind: string, names: { name: string; namespace?: string }): StoredObject {
   return {
     apiVersion: 'v1',

@@ -16,7 +16,7 @@ interface StatusDetails {
   readonly retryAfterSeconds?: number
 }
 
-/** What an error message calls a resource (`deployments` in `apps`), or a kind. */
+/** Identifies a resource (`deployments` in `apps`) or a kind in error messages. */
 interface Qualified {
   readonly group: string
   readonly plural: string
@@ -29,7 +29,7 @@ export class ApiError extends Error {
   /** Machine-readable reason of the Status, such as `NotFound`; empty where the real server leaves it out. */
   readonly reason: string
   readonly details: StatusDetails | undefined
-  /** `metadata.continue` of the Status: how an expired list may go on inconsistently. */
+  /** The `metadata.continue` of the Status, with which a client may resume an expired list at the cost of consistency. */
   readonly continueToken: string | undefined
 
   constructor(code: number, reason: string, message: string, extra: ApiErrorExtra = {}) {
@@ -61,7 +61,7 @@ interface ApiErrorExtra {
   readonly cause?: unknown
 }
 
-/** `pods`, `deployments.apps`. */
+/** Returns a name such as `pods` or `deployments.apps`. */
 function qualifiedResource(resource: Qualified): string {
   return resource.group === '' ? resource.plural : `${resource.plural}.${resource.group}`
 }
@@ -88,7 +88,7 @@ export function notFound(resource: Qualified, name: string): ApiError {
   })
 }
 
-/** Nothing is served below this path at all, not even a group version: plain text, as a web server would answer. */
+/** A plain-text 404, for a path that is not under any served group version. */
 export class NoSuchPage extends ApiError {
   readonly text: string
 
@@ -103,7 +103,7 @@ export function noSuchPath(): ApiError {
   return new ApiError(404, 'NotFound', 'the server could not find the requested resource', { details: {} })
 }
 
-/** 500, as the real server answers for an object that its storage cannot read: it is not gone. */
+/** Returns a 500, as kube-apiserver does for an unreadable stored object. A 404 would imply that it was deleted. */
 export function damagedObject(resource: Qualified, name: string, reason: string): ApiError {
   const what = `${qualifiedResource(resource)} "${name}"`
   return new ApiError(
@@ -146,7 +146,7 @@ interface QualifiedKind {
   readonly kind: string
 }
 
-/** More than these findings, or characters of them, help nobody: a body can have a hundred thousand faults. */
+/** Limits on the number and total length of causes, because a body can contain a hundred thousand errors. */
 export const MAX_CAUSES = 1000
 const MAX_CAUSES_LENGTH = 256 * 1024
 
@@ -166,12 +166,12 @@ export function invalid(kind: QualifiedKind, name: string, found: readonly Field
   })
 }
 
-/** What has room in an answer. The last one says that there are more. */
+/** Returns the errors that fit in a response. If some are dropped, a final entry says so. */
 function firstOf(findings: readonly FieldError[]): readonly FieldError[] {
   let length = 0
   const past = findings.findIndex(({ field, message }, index) => {
     length += field.length + message.length
-    // The first one tells something, however long it is.
+    // Always keep the first error, however long it is.
     return index > 0 && (index >= MAX_CAUSES || length > MAX_CAUSES_LENGTH)
   })
   const next = findings[past]
@@ -184,7 +184,7 @@ export function methodNotAllowed(): ApiError {
   return new ApiError(405, 'MethodNotAllowed', message, { details: {} })
 }
 
-/** 422 for a parameter of the request itself. `options` is the kind that the parameters make up. */
+/** Returns a 422 for a request parameter. `options` is the kind of the options, such as `CreateOptions`. */
 export function invalidOptions(options: string, findings: readonly FieldError[]): ApiError {
   return invalid({ group: 'meta.k8s.io', kind: options }, '', findings)
 }

@@ -1,6 +1,6 @@
 /**
- * An embedded Kubernetes API server: storage, discovery, validation and watches, without nodes, containers or
- * schedulers. It stands alone: nothing in here knows who uses it.
+ * An embedded Kubernetes API server: storage, discovery, validation and watches, without nodes, containers or schedulers. It does not
+ * depend on the code that uses it.
  */
 import type { ControlPlane, ControlPlaneOptions } from './options.ts'
 
@@ -9,8 +9,8 @@ export type { ControlPlane, ControlPlaneOptions, DamagedObject, TokenRecord } fr
 export { StoreError, type StoreErrorCode } from './store/store-error.ts'
 
 /**
- * Starts a control plane; it answers requests when the promise resolves.
- * @throws StoreError when the storage file cannot be used; the error of `listen` when the address cannot be
+ * Starts a control plane, which serves requests once the promise resolves.
+ * @throws StoreError if the storage file cannot be used; the error of `listen` if the address cannot be bound
  */
 export async function startControlPlane(options: ControlPlaneOptions): Promise<ControlPlane> {
   // Loaded on demand, so that callers who only need certificates or kubeconfigs do not pay for the server.

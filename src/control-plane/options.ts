@@ -21,8 +21,8 @@ export interface ControlPlaneOptions {
   /** Static bearer tokens. */
   readonly tokens?: readonly TokenRecord[]
   /**
-   * Private key (PKCS #8 PEM; EC P-256 or RSA) that tokens of ServiceAccounts are signed with. Default: one that is made
-   * when it is first needed and kept in the storage.
+   * The private key (PKCS #8 PEM; EC P-256 or RSA) that signs ServiceAccount tokens. By default, one is generated on first use and kept in
+   * storage.
    */
   readonly serviceAccountKey?: string
   /** Give every namespace the ConfigMap `kube-root-ca.crt` and the ServiceAccount `default`, as a controller manager would. Default true. */
@@ -36,7 +36,7 @@ export interface ControlPlaneOptions {
 interface SqliteStorage {
   readonly type: 'sqlite'
   readonly path: string
-  /** Objects were stored there before: a missing or empty file is then an error, not a beginning. Default false. */
+  /** If true, a missing or empty file is an error instead of a new store. Set it if objects were stored before. Default false. */
   readonly mustExist?: boolean
 }
 
@@ -52,8 +52,8 @@ export interface ControlPlane {
   /** `https://host:port` */
   readonly url: string
   /**
-   * Stored objects that were found damaged, at this start or earlier. They are in no list, and asked for by name they are an
-   * error, not missing, until they are created again or deleted.
+   * Stored objects that were found damaged, at this start or earlier. Lists omit them, and a get returns an error instead of NotFound,
+   * until they are recreated or deleted.
    */
   readonly damaged: readonly DamagedObject[]
   /**

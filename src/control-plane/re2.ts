@@ -1,4 +1,4 @@
-/** RE2 (as in Go) for patterns of schemas and of rules: time linear in the text. The engine is loaded with the first pattern. */
+/** RE2 (as in Go) for patterns in schemas and rules. Matching takes linear time. The engine is loaded on first use. */
 import { createRequire } from 'node:module'
 import type { RE2JS } from 're2js'
 
@@ -14,7 +14,7 @@ export function compileRe2(pattern: string): RE2JS {
   return engine.compile(pattern)
 }
 
-/** Remembers up to `limit` results, the oldest going first. CRDs come and go, so what is compiled for them must not pile up. */
+/** Caches up to `limit` results and evicts the oldest, so that the patterns of deleted CRDs do not accumulate. */
 export function remembering<Result>(limit: number, make: (pattern: string) => Result): (pattern: string) => Result {
   const made = new Map<string, Result>()
   return (pattern) => {

@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises'
 /** Work that may be paused at each `yield`. What it read before a pause may have changed after it. */
 export type Steps<T = void> = Generator<void, T>
 
-/** When many clients ask for something large at once, others wait this long times their number. */
+/** The length of a time slice. Other clients wait up to this long for each large request in progress. */
 const TURN_MS = 10
 
 /** Starts a time slice. The returned function says whether it is used up. */
@@ -38,7 +38,7 @@ export function advance<T>(steps: Steps<T>, isOver: () => boolean): IteratorResu
   }
 }
 
-/** Runs the steps in one go: nothing else happens in between. */
+/** Runs all steps synchronously, without yielding to the event loop. */
 export function atOnce<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()

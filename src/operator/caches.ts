@@ -28,7 +28,7 @@ interface CacheOptions {
   readonly log: Log
 }
 
-/** Stale references to a deleted object resolve within seconds. */
+/** How many deleted objects an informer remembers. Stale references to them resolve within seconds. */
 const TOMBSTONES = 10_000
 
 export function createCaches({ client, namespace, clock, log }: CacheOptions): ControllerCaches {
@@ -77,7 +77,7 @@ export async function startCaches(caches: ControllerCaches, signal: AbortSignal)
   await Promise.race([required, caches.triggers.start(signal).then(() => required)])
 }
 
-/** Names the caches that have not synced; undefined if all have. */
+/** Returns a message that lists the caches that have not synced, or undefined if all have. */
 export function unsyncedCaches(
   caches: Readonly<Record<string, Pick<Informer<KubeObject>, 'hasSynced'>>>,
 ): string | undefined {

@@ -34,7 +34,7 @@ export interface BackendContext extends ProviderContext {
   readonly compileCacheDir: string
   /** The operator runs in a pod of the host cluster. */
   readonly inCluster: boolean
-  /** For pools that leave out `spec.backend.embedded.workloads`. */
+  /** The default for pools that omit `spec.backend.embedded.workloads`. */
   readonly simulateWorkloads: boolean
 }
 

@@ -1,4 +1,4 @@
-/** The controllers of the operator: what they share, and the flat list of them. */
+/** The operator's controllers and their shared dependencies. */
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import { Registry } from 'prom-client'
@@ -41,13 +41,13 @@ export interface ControllerDepsOptions extends Pick<ControllerDeps, 'diagnostics
   /** The reporting instance in Events. */
   readonly identity: string
   readonly backends: readonly Backend[]
-  /** For backends that this operator cannot run. Default: none. */
+  /** Renderers for backends that this operator cannot run. Default: none. */
   readonly renderers?: readonly BackendRenderer[]
   /** Default: every implemented provider. */
   readonly providers?: readonly Provider[]
   /** How the API servers of managed clusters are probed; see `FallbackOptions` for the defaults. */
   readonly probing?: Omit<FallbackOptions, 'clock'>
-  /** Default: a private one. */
+  /** The metrics registry. Default: a new one. */
   readonly registry?: Registry
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
@@ -143,7 +143,8 @@ const CONTROLLERS: readonly ((deps: ControllerDeps) => Controller)[] = [
 
 /** Runs all controllers until the signal aborts, then waits for reconciles in progress and disconnects from managed clusters. */
 export async function runControllers(deps: ControllerDeps, signal: AbortSignal): Promise<void> {
-  // A link dates the takeover, and one that served HTTP requests before it would cut short the wait for the last leader's calls.
+  // A provider link treats its creation as the time of the takeover. One that was opened earlier for an HTTP request would shorten the wait
+  // for the previous leader's calls, so close those first.
   deps.providerLinks.close()
   deps.health.start()
   const stopMeter = deps.meter.follow(deps.caches)

@@ -2,13 +2,13 @@ import { isRecord } from '../base/is-record.ts'
 import type { KubeClient } from '../kube/client/client.ts'
 
 export interface HostFeatures {
-  /** A real Kubernetes, as opposed to the embedded API server. */
+  /** True for a real Kubernetes cluster, false for the embedded API server. */
   readonly real: boolean
   /** CRD validation rules may use `optionalOldSelf` (Kubernetes 1.30). */
   readonly optionalOldSelf: boolean
 }
 
-/** Asked of the host rather than implied by the command, so that all operators of one host agree. */
+/** Reads the features from the host instead of inferring them from the command, so all operators of one host agree. */
 export async function readHostFeatures(client: KubeClient): Promise<HostFeatures> {
   const answer = await client.raw('GET', '/version')
   const version = isRecord(answer) ? answer : {}

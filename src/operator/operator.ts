@@ -1,7 +1,4 @@
-/**
- * Puts the operator together: clients, caches, the flat list of controllers, HTTP. Every replica serves HTTP; one of them leads
- * and runs the controllers.
- */
+/** Assembles the operator: clients, caches, controllers and HTTP. Every replica serves HTTP; only the leader runs the controllers. */
 
 import { once } from 'node:events'
 import { Registry } from 'prom-client'
@@ -39,14 +36,14 @@ export interface OperatorOptions extends StartLimits, DiagnosticsOptions {
   readonly namespace: string
   /** Leader election identity; unique among running processes. */
   readonly identity: string
-  /** The first one is the default of pools. */
+  /** The first backend is the default for pools. */
   readonly backends: readonly Backend[]
   readonly listen: { readonly host: string; readonly httpsPort: number; readonly httpPort: number }
   readonly tls: ServingTls
   /** Base URL in kubeconfigs. Default: the HTTPS listener. */
   readonly publicUrl?: string
   readonly installCrds: boolean
-  /** Migrates stored objects around the update of their CRDs, which it has to call. */
+  /** Migrates stored objects before and after the CRD update. It must call `installCrds`. */
   readonly migrate?: (installCrds: () => Promise<void>) => Promise<void>
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
@@ -68,7 +65,7 @@ export interface RunningOperator {
   readonly httpsUrl: string
   readonly httpUrl: string
   readonly caches: ControllerCaches
-  /** What `/metrics` serves. */
+  /** The registry that `/metrics` serves. */
   readonly registry: Registry
   isLeader(): boolean
   /** Applies to new connections and kubeconfigs. */
@@ -168,7 +165,7 @@ async function lead(
       signal,
     )
   }
-  // A pod that has resigned goes on serving HTTP.
+  // A pod that has given up leadership keeps serving HTTP.
   if (!stop.aborted) await once(stop, 'abort')
 }
 

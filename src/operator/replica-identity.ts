@@ -1,4 +1,4 @@
-/** A replica's identity in the leader election, and what the kubelet knows about the process behind it. */
+/** A replica's leader election identity, and the state of its pod as reported by the kubelet. */
 import { type ContainerState, PODS } from '../api/builtin/pod.ts'
 import { createInformer } from '../kube/cache/informer.ts'
 import type { KubeClient } from '../kube/client/client.ts'

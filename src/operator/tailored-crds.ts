@@ -38,7 +38,7 @@ function admitOnly(block: Schema, kind: AdapterKind, types: readonly string[]): 
   ]
 }
 
-/** For pools that name no namespace for their k3s members. Defaults apply on read too, so one stored without it rolls once. */
+/** Sets the default namespace of k3s members. Defaults also apply on read, so a pool stored without a namespace rolls once. */
 export function defaultMemberNamespace(definitions: readonly Draft<CustomResourceDefinition>[], name: string): void {
   const k3s = property(property(specOf(definitions, 'ClusterPool'), 'backend'), 'k3s')
   k3s['default'] = {}

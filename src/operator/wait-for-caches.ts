@@ -1,12 +1,12 @@
-/** Informers retry for ever, so the start of the operator needs a way out of waiting for them. */
+/** Informers retry forever, so the operator's startup needs a way to stop waiting for them. */
 import { ConfigError } from '../config.ts'
 import type { Clock } from '../kube/clock.ts'
 import { unsyncedCaches } from './caches.ts'
 
 export interface StartLimits {
-  /** Abandons the start. It has no effect on an operator that has started. */
+  /** Cancels the startup. It has no effect once the operator has started. */
   readonly signal?: AbortSignal
-  /** How long the first lists may take. Default: no limit, and `/readyz` says which are missing. */
+  /** The timeout for the initial cache sync. Default: none; `/readyz` reports the caches that have not synced. */
   readonly cacheTimeoutMs?: number
   readonly clock: Clock
 }

@@ -7,7 +7,7 @@ import { createPki, issueClientCertificate } from './index.ts'
 const HOUR_MS = 3_600_000
 
 describe('createPki', () => {
-  it('makes a CA, and certificates that it signed for the hosts and the administrator', async () => {
+  it('creates a CA with a serving certificate for the hosts and an admin certificate', async () => {
     const pki = await createPki({ hosts: ['10.0.0.1', 'api.example.com'], commonName: 'my-ca', validDays: 2 })
     const ca = new X509Certificate(pki.caCert)
     const serving = new X509Certificate(pki.servingCert)
@@ -21,7 +21,7 @@ describe('createPki', () => {
     expect(ca.validToDate.getTime()).toBeLessThanOrEqual(Date.now() + 48 * HOUR_MS)
   })
 
-  it('writes the issuer byte for byte as the CA writes its subject: Go compares bytes', async () => {
+  it('encodes the issuer exactly like the subject of the CA, because Go compares bytes', async () => {
     const pki = await createPki({ hosts: [] })
     const subject = new x509.X509Certificate(pki.caCert).subjectName.toArrayBuffer()
     for (const cert of [pki.servingCert, pki.adminCert]) {
@@ -39,7 +39,7 @@ describe('issueClientCertificate', () => {
     expect(new X509Certificate(cert).validTo).toBe(new X509Certificate(caCert).validTo)
   })
 
-  it('refuses a key that is no key', async () => {
+  it('rejects an invalid CA key', async () => {
     const { caCert } = await createPki({ hosts: [] })
     await expect(issueClientCertificate({ caCert, caKey: 'x', user: 'u', groups: [] })).rejects.toThrow('not PEM')
   })

@@ -31,7 +31,7 @@ export interface ClientCertificateRequest {
   readonly caKey: string
   readonly user: string
   readonly groups: readonly string[]
-  /** Default: as long as the CA. Never later than that. */
+  /** The expiry time, capped at that of the CA. Default: the CA's expiry. */
   readonly notAfter?: Date
 }
 
@@ -45,7 +45,7 @@ export interface IssuedCertificate {
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 const DAY_MS = 86_400_000
-/** Clocks of client and server may differ. */
+/** Certificates are backdated to allow for clock skew between client and server. */
 const BACKDATED_MS = 3_600_000
 const DEFAULT_VALID_DAYS = 3650
 
@@ -64,7 +64,7 @@ export async function createPki(options: PkiOptions): Promise<Pki> {
   }
 }
 
-/** @throws Error when `caCert` or `caKey` is not the PEM of a CA of ours */
+/** @throws Error if `caCert` or `caKey` is not the PEM of a CA created by `createPki` */
 export async function issueClientCertificate(request: ClientCertificateRequest): Promise<IssuedCertificate> {
   const { authority, notAfter } = await loadAuthority(request)
   return await issueClient(authority, request.user, request.groups, notAfter)
@@ -142,7 +142,7 @@ async function issue(authority: Authority, leaf: Leaf): Promise<IssuedCertificat
   const cert = await x509.X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject: leaf.name,
-    // The name itself, not its text: Go compares the bytes, and the text would be encoded anew.
+    // Pass the parsed name, not its string form: Go compares the bytes, and a string would be re-encoded.
     issuer: authority.cert.subjectName,
     notBefore: new Date(Date.now() - BACKDATED_MS),
     notAfter: leaf.notAfter,
@@ -163,7 +163,7 @@ function newKeys(): Promise<webcrypto.CryptoKeyPair> {
   return webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
 }
 
-/** The CN is the user, each O a group; as structured names, so that no character in them is taken for syntax. */
+/** The CN is the user and each O is a group. A structured name keeps special characters from being parsed as syntax. */
 function nameOf(commonName: string, organisations: readonly string[]): x509.Name {
   return new x509.Name([
     ...organisations.map((name) => ({ O: [{ utf8String: name }] })),
@@ -176,7 +176,7 @@ function alternativeNames(hosts: readonly string[]): x509.JsonGeneralNames {
   return [...all].map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))
 }
 
-/** 16 random bytes; the leading one keeps the number positive and of full length. */
+/** Returns 16 random bytes in hex. The fixed first digit keeps the number positive and at full length. */
 function serialNumber(): string {
   return `4${Buffer.from(webcrypto.getRandomValues(new Uint8Array(16)))
     .toString('hex')

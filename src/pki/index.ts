@@ -1,4 +1,4 @@
-/** Certificates and kubeconfigs. Only who makes them loads the X.509 code; a server gets PEM. */
+/** Certificates and kubeconfigs. The X.509 library is loaded only to issue certificates; servers receive PEM. */
 import type {
   ClientCertificateRequest,
   IssuedCertificate,
@@ -10,19 +10,19 @@ import type {
 export type { IssuedCertificate, Pki, PkiOptions } from './certificates.ts'
 export { renderKubeconfig } from './kubeconfig.ts'
 
-/** A new CA with a serving and an admin certificate. */
+/** Creates a CA with a serving certificate and an admin certificate. */
 export async function createPki(options: PkiOptions): Promise<Pki> {
   const certificates = await import('./certificates.ts')
   return await certificates.createPki(options)
 }
 
-/** A further client certificate of a CA made by `createPki`. */
+/** Issues another client certificate from a CA created by `createPki`. */
 export async function issueClientCertificate(request: ClientCertificateRequest): Promise<IssuedCertificate> {
   const certificates = await import('./certificates.ts')
   return await certificates.issueClientCertificate(request)
 }
 
-/** Another serving certificate from a CA created by `createPki`. */
+/** Issues another serving certificate from a CA created by `createPki`. */
 export async function issueServingCertificate(request: ServingCertificateRequest): Promise<IssuedCertificate> {
   const certificates = await import('./certificates.ts')
   return await certificates.issueServingCertificate(request)

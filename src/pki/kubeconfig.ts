@@ -8,7 +8,7 @@ interface KubeconfigBase {
   readonly caCert: string
   /** Names the cluster, the user and the context. */
   readonly name: string
-  /** Default namespace of the context. Default: none, which clients take as `default`. */
+  /** The namespace of the context. Default: none, which clients treat as `default`. */
   readonly namespace?: string
 }
 
@@ -17,7 +17,7 @@ export type KubeconfigOptions = KubeconfigBase &
 
 /** A kubeconfig (YAML) with one context, which is the current one. It holds a credential: keep it at mode 0600. */
 export function renderKubeconfig(options: KubeconfigOptions): string {
-  // Written out line by line: the YAML code is larger than everything else that making a cluster loads.
+  // The YAML is built by hand, because the YAML library is larger than all other code loaded to create a cluster.
   const name = JSON.stringify(options.name)
   const namespace = options.namespace === undefined ? [] : [`    namespace: ${JSON.stringify(options.namespace)}`]
   const lines = [

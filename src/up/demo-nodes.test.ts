@@ -8,7 +8,7 @@ const NAMESPACE = 'kobe-system'
 const MACHINES = { name: DEMO_CONFIG_MAP, namespace: NAMESPACE }
 const CLUSTER = { name: DEMO_CLUSTER, namespace: NAMESPACE }
 
-it('leaves a cluster that is there as it is, and makes a destroyed one anew with its machines', async () => {
+it('leaves an existing cluster unchanged, and recreates a destroyed one with its machines', async () => {
   const kube = createMemoryKube()
   const machines = async () => (await kube.get(CONFIG_MAPS, MACHINES)).data
   await seedDemo(kube, NAMESPACE)

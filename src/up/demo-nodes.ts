@@ -21,7 +21,7 @@ const WORKLOAD_NAMESPACE = 'default'
 export interface DemoSize {
   readonly control: number
   readonly workers: number
-  /** Machines of an external etcd; 0: etcd is stacked on the control nodes. */
+  /** The number of external etcd machines. With 0, etcd is stacked on the control nodes. */
   readonly etcd: number
 }
 

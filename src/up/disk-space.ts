@@ -42,7 +42,7 @@ function freeBytes(path: string): number {
     // ramfs and some FUSE file systems report no size. Root may use the reserved blocks.
     return blocks === 0 ? Number.POSITIVE_INFINITY : (process.getuid?.() === 0 ? bfree : bavail) * bsize
   } catch {
-    // Unknown, as for a deleted directory. Whatever writes there next reports the real error.
+    // The free space is unknown, for example because the directory was deleted. The next write reports the real error.
     return Number.POSITIVE_INFINITY
   }
 }

@@ -15,14 +15,14 @@ beforeEach(() => {
 })
 afterEach(() => rmSync(dir, { recursive: true, force: true }))
 
-test('a lock that is held names the process and what to do', async () => {
+test('reports the process that holds the lock, and how to stop it', async () => {
   const lock = await acquireRunLock(path)
   await expect(acquireRunLock(path)).rejects.toThrow(new RegExp(`process ${process.pid}.*kobe down`))
   lock.release()
   expect(existsSync(path)).toBe(false)
 })
 
-test('a dead process does not hold it', async () => {
+test('takes over the lock of a dead process', async () => {
   const child = spawn(process.execPath, ['-e', 'process.stdin.resume()'], { stdio: ['pipe', 'ignore', 'ignore'] })
   const identity = await identify(child.pid ?? -1)
   writeFileSync(path, JSON.stringify(identity))
@@ -33,12 +33,12 @@ test('a dead process does not hold it', async () => {
   ;(await acquireRunLock(path)).release()
 })
 
-test('a process that merely has the same PID does not hold it', async () => {
+test('takes over the lock if another process has reused the PID', async () => {
   writeFileSync(path, JSON.stringify({ pid: process.pid, startTime: 'long ago' }))
   expect(await runningProcess(path)).toBeUndefined()
 })
 
-test('a file cut short by a crash does not hold it', async () => {
+test('takes over a lock file that a crash truncated', async () => {
   writeFileSync(path, '{"pid":12')
   ;(await acquireRunLock(path)).release()
 })

@@ -23,7 +23,7 @@ interface ScreenFacts {
   readonly logPath: string
   readonly memory: boolean
   readonly adopted: boolean
-  /** Absent: there is no simulated world. */
+  /** Undefined if the simulation is off. */
   readonly simulatedNodes: number | undefined
   readonly demo: Demo | undefined
   readonly namespace: string
@@ -76,7 +76,7 @@ function simulationRow(nodes: number | undefined): string[][] {
   return [['simulation', where, 'on the host API: workloads run as objects only']]
 }
 
-/** What another terminal needs before `kobe` finds this program and this server. */
+/** Returns the shell commands that another terminal needs to find `kobe` and this server. */
 export function shellSetup(env: Variables, cwd: string, stateDir: string): string[] {
   const bin = env['PATH']?.split(delimiter).find((dir) => existsSync(join(dir, 'kobe')))
   // npm puts node_modules/.bin on the PATH of `npm start` and `npx` only.

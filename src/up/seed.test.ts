@@ -15,7 +15,7 @@ it('lets the local admin do everything, and keeps its token over restarts', asyn
   expect(await ensureLocalAdmin(kube, NAMESPACE)).toBe(token)
 })
 
-it('gives a policy of an earlier version the clusters, and leaves alone what somebody wrote there', async () => {
+it('adds cluster permissions to an older policy, and keeps explicit ones', async () => {
   const kube = createMemoryKube()
   await ensureLocalAdmin(kube, NAMESPACE)
   const rule = { pools: ['ci-*'], maxTtl: '1h', maxConcurrentLeases: 3, maxExtensions: 2 }

@@ -1,4 +1,4 @@
-/** What `kobe up` puts into a fresh host: the namespace, a local admin token with its policy, and a first pool. */
+/** The objects that `kobe up` creates on a new host: the namespace, a local admin token with its policy, and a first pool. */
 
 import { randomBytes } from 'node:crypto'
 import { NAMESPACES, SECRETS } from '../api/builtin/core.ts'
@@ -21,7 +21,7 @@ export async function ensureNamespace(client: KubeClient, name: string): Promise
   await createIfMissing(client, NAMESPACES, { metadata: { name } })
 }
 
-/** Whoever runs `kobe up` may do everything, on every cluster. */
+/** The user who runs `kobe up` has all permissions on every cluster. */
 export const ADMIN_RULE: AccessRule = {
   pools: ['*'],
   maxTtl: '24h',

@@ -99,7 +99,7 @@ function rememberChoices(dir: StateDir, { host, storage, operator }: RunningServ
   })
 }
 
-/** After this, the summary shows the pools as they are. */
+/** After this timeout, the summary is printed even if the pools are not warm. */
 const WARM_TIMEOUT_MS = 60_000
 
 async function warmUp(
@@ -119,7 +119,7 @@ async function warmUp(
   return latest
 }
 
-/** Ends with Ctrl-C, or throws when the operator has failed. */
+/** Resolves on Ctrl-C, and rejects if the operator fails. */
 async function untilInterrupted(signal: AbortSignal, operator: RunningOperator): Promise<void> {
   if (signal.aborted) return
   const interrupted = Promise.withResolvers<void>()

@@ -26,7 +26,7 @@ async function startWorld(client: KubeClient, nodes: number | readonly NodeSpec[
   return await startSimulatedWorld({ client, nodes, controllers, log: log.child({ part: 'simulated-world' }) })
 }
 
-/** Nodes, workloads, machines with the cloud that moves them, and the ManagedCluster. */
+/** Starts the demo: simulated nodes and workloads, the simulated cloud with its machines, and the ManagedCluster. */
 async function startNodesDemo(client: KubeClient, namespace: string, log: Log): Promise<Simulation> {
   const { DEMO_CONFIG_MAP, currentDemoNodes, seedDemo } = await import('./demo-nodes.ts')
   const { startSimulatedCloud } = await import('../providers/simulated/cloud.ts')

@@ -17,7 +17,7 @@ export interface UpOptions extends ListenerOptions {
   /** Kubeconfig of an external host API server. */
   readonly hostKubeconfig?: string
   readonly firstPool: boolean
-  /** Number of simulated nodes on the host API. Absent: no simulation. */
+  /** The number of simulated nodes on the host API. If unset, the simulation is off. */
   readonly simulateNodes?: number
   /** `nodes`: a managed cluster with simulated nodes. */
   readonly demo?: Demo
@@ -40,7 +40,7 @@ export interface UpContext {
   readonly tls: TlsSource
   readonly tlsContext: TlsContext
   readonly log: Log
-  /** Aborts when the disk first fills up. That ends a start, but not a server that already has users. */
+  /** Aborts when the disk first fills up. This cancels a startup, but does not stop a running server. */
   readonly diskFull: AbortSignal
   readonly startedAt: number
 }

@@ -56,7 +56,7 @@ async function stopParts([stop, ...rest]: readonly Stop[], dir: StateDir): Promi
   }
 }
 
-/** Starts the parts in order and serves until Ctrl-C. The stops that were passed to `onStop` last run first. */
+/** Starts the components in order and serves until Ctrl-C. Later `onStop` calls are run before earlier ones. */
 async function startParts(
   given: Pick<UpContext, 'options' | 'context' | 'dir'>,
   onStop: (...stops: Stop[]) => void,

@@ -3,7 +3,7 @@ import { aPool } from '../../test/support/objects/builders.ts'
 import type { PoolStatus } from '../api/v1alpha1/pool-status.ts'
 import { isSettled, summarize } from './wait-warm.ts'
 
-test('a pool whose places are taken by quarantined members is not waited for', () => {
+test('does not wait for a pool that is filled with quarantined members', () => {
   const conditions = [{ type: 'CapacityBlocked', status: 'True', reason: 'Quarantined', message: '' }]
   const summary = summarize(aPool({ size: 1 }, { status: { creating: 0, conditions } as PoolStatus }))
   expect(isSettled(summary)).toBe(true)

@@ -11,7 +11,7 @@ export interface PoolSummary {
   /** Members that should be warm. */
   readonly target: number
   readonly details: string
-  /** Stalled, failing or filled up by a quarantine, so waiting for it is pointless. */
+  /** True if the pool is stalled, failing or full of quarantined members, so waiting for it is pointless. */
   readonly blocked: boolean
 }
 
@@ -50,7 +50,7 @@ export const isSettled = ({ ready, leased, target, blocked }: PoolSummary): bool
 export function waitWarm(
   pools: Informer<ClusterPool>,
   signal: AbortSignal,
-  /** Pools that must exist; a cache may not show a new one yet. */
+  /** The minimum number of pools, because the cache may not contain a new pool yet. */
   { atLeast }: { readonly atLeast: number },
   onChange: (pools: readonly PoolSummary[]) => void,
 ): Promise<void> {

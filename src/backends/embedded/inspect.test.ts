@@ -24,7 +24,7 @@ async function stateOf(entry: ManifestEntry) {
   return (await inspect(dir, target as MemberTarget))[0]?.state
 }
 
-test('a newcomer with the same directory, PID or port is no survivor', async () => {
+test('counts a resource as absent when something else has reused its directory, PID or port', async () => {
   await using server = createServer().listen(0, '127.0.0.1')
   await once(server, 'listening')
   const record = JSON.stringify({ schema: 1, name: 'member', uid: 'theirs', host: '', desired: 'Running' })
@@ -35,12 +35,12 @@ test('a newcomer with the same directory, PID or port is no survivor', async () 
   )
 })
 
-test('a directory without a readable record is not gone', async () => {
+test('does not report a directory as absent when its record is missing or unreadable', async () => {
   expect(await stateOf(folder('half-removed'))).toBe('present')
   expect(await stateOf(folder('damaged', '{'))).toBe('unknown')
 })
 
-test('an operator with another state folder proves nothing', async () => {
+test('refuses to inspect a member of another state folder', async () => {
   const path = join(dir, 'elsewhere')
   await expect(stateOf({ kind: 'Directory', name: path, uid: `${path}@0` })).rejects.toThrow('another state folder')
 })

@@ -13,12 +13,12 @@ const names = (managers: Managers): string[] => [...managers.values()].map((one)
 const writers = (count: number): Manager[] => Array.from({ length: count }, (_, index) => manager(`w${index}`, index))
 
 describe('the list of updaters', () => {
-  it('keeps ten apart', () => {
+  it('keeps up to ten separate entries', () => {
     const ten = listOf(writers(10))
     expect(capUpdaters(ten)).toBe(ten)
   })
 
-  it('remembers the two oldest of eleven together, with the fields of both and the later time', () => {
+  it('merges the two oldest of eleven, with the fields of both and the later time', () => {
     const capped = capUpdaters(listOf(writers(11)))
     expect(names(capped)).toEqual(['ancient-changes', ...names(listOf(writers(11).slice(2)))])
     const bucket = [...capped.values()].find((one) => one.manager === 'ancient-changes')
@@ -28,20 +28,20 @@ describe('the list of updaters', () => {
     })
   })
 
-  it('pours further ones into the same bucket', () => {
+  it('merges further updaters into the same entry', () => {
     const once = capUpdaters(listOf(writers(11)))
     const again = capUpdaters(new Map([...once, ...listOf([manager('late', 30)])]))
     expect(again.size).toBe(10)
     expect(names(again)).not.toContain('w2')
   })
 
-  it('does not count appliers, nor loses one', () => {
+  it('neither counts nor drops appliers', () => {
     const appliers = Array.from({ length: 12 }, (_, index) => manager(`a${index}`, 0, { operation: 'Apply' }))
     const all = listOf([...appliers, ...writers(10)])
     expect(capUpdaters(all)).toBe(all)
   })
 
-  it('pours only writers of one version together', () => {
+  it('merges only updaters with the same API version', () => {
     const others = ['v1', 'v2', 'v3'].map((apiVersion, index) => manager('old', index, { apiVersion }))
     const capped = capUpdaters(listOf([...others, ...writers(9).map((_, index) => manager(`n${index}`, 20 + index))]))
     const buckets = [...capped.values()].filter((one) => one.manager === 'ancient-changes')

@@ -31,7 +31,7 @@ describe('FieldsV1', () => {
   it.each([
     ['keys in another order', { 'k:{"z":1, "a":"x"}': {} }, '{"k:{\\"a\\":\\"x\\",\\"z\\":1}":{}}'],
     ['elements of an unknown type', { 'q:new': {}, 'f:a': {} }, '{"f:a":{}}'],
-  ])('brings what a client sent into canonical form: %s', (_what, sent, text) => {
+  ])('normalizes client input: %s', (_what, sent, text) => {
     expect(json(parse(sent))).toBe(text)
   })
 
@@ -44,7 +44,7 @@ describe('FieldsV1', () => {
     expect(() => parseFieldsV1(sent, 'sent')).toThrow(SyntaxError)
   })
 
-  it('names paths as the real server does', () => {
+  it('formats paths as kube-apiserver does', () => {
     const path = [
       'f:spec',
       'f:ports',
@@ -76,14 +76,14 @@ describe('sets of fields', () => {
     expect(pathsOf(set)).toEqual(paths)
   })
 
-  it('an operation changes none of its sets', () => {
+  it('operations do not modify their operands', () => {
     const before = json(left)
     unionOf(left, right)
     differenceOf(left, right)
     expect(json(left)).toBe(before)
   })
 
-  it('a path leads to a member or not', () => {
+  it('reports whether a path is in the set', () => {
     expect(hasPath(right, ab)).toBe(true)
     expect(hasPath(right, a)).toBe(false)
     expect(hasPath(right, [])).toBe(false)

@@ -35,27 +35,27 @@ function managersOf(fields: object, apiVersion = 'example.com/v1'): Managers {
 const fieldsOf = (managers: Managers): unknown => [...managers.values()].map((one) => atOnce(one.toJson())['fieldsV1'])
 const text: Schema = { type: 'string' }
 
-describe('what was owned piece by piece', () => {
+describe('ownership of individual fields', () => {
   it.each<[string, Schema, object]>([
     ['a map', { type: 'object', additionalProperties: text, 'x-kubernetes-map-type': 'atomic' }, { 'f:x': {} }],
     ['a list', { type: 'array', items: text, 'x-kubernetes-list-type': 'atomic' }, { 'v:"x"': {} }],
-  ])('is owned as a whole once its schema makes it atomic: %s', (_what, part, pieces) => {
+  ])('becomes ownership of the whole value when the schema makes it atomic: %s', (_what, part, pieces) => {
     const followed = followSchema(managersOf({ 'f:part': pieces }), versions({ type: 'object', properties: { part } }))
     expect(fieldsOf(followed)).toEqual([{ 'f:spec': { 'f:part': {} } }])
   })
 
-  it('stays so while the schema is what it was: the very managers', () => {
+  it('returns the same managers while the schema is unchanged', () => {
     const managers = managersOf({ 'f:part': { 'f:x': {} } })
     const part: Schema = { type: 'object', additionalProperties: text }
     expect(followSchema(managers, versions({ type: 'object', properties: { part } }))).toBe(managers)
   })
 
-  it('stays so where there is no schema any more', () => {
+  it('is unchanged when there is no longer a schema', () => {
     const managers = managersOf({ 'f:gone': { 'f:x': {} } })
     expect(followSchema(managers, versions({ type: 'object' }))).toBe(managers)
   })
 
-  it('is forgotten with a version that is no longer served', () => {
+  it('is dropped for a version that is no longer served', () => {
     expect(followSchema(managersOf({ 'f:part': {} }, 'example.com/v0'), versions({ type: 'object' })).size).toBe(0)
   })
 })

@@ -45,15 +45,15 @@ const applyAs = (manager: string, live: StoredObject, data: Record<string, strin
     }),
   )
 
-describe('who goes from client-side to server-side apply', () => {
+describe('switching from client-side to server-side apply', () => {
   const live = appliedByClient({ a: '1' }, configMap({ a: '1' }))
 
-  it('is not held up by what it applied itself', () => {
+  it('does not conflict with fields that kubectl applied earlier', () => {
     const outcome = applyAs('kubectl', live, { a: '2' })
     expect(outcome).toMatchObject({ kind: 'applied', object: { data: { a: '2' } } })
   })
 
-  it('finds the annotation in step afterwards', () => {
+  it('updates the last-applied annotation', () => {
     const outcome = applyAs('kubectl', live, { a: '2' })
     const annotations = outcome.kind === 'applied' ? (outcome.object as StoredObject).metadata.annotations : undefined
     expect(JSON.parse(annotations?.[ANNOTATION] ?? '')).toEqual(configMap({ a: '2' }))
@@ -68,7 +68,7 @@ describe('who goes from client-side to server-side apply', () => {
       'when the annotation is of another version',
       appliedByClient({ a: '1' }, { ...configMap({ a: '1' }), apiVersion: 'v2' }),
     ],
-  ])('meets the conflict all the same %s', (when, object) => {
+  ])('still reports a conflict %s', (when, object) => {
     const outcome = applyAs(when === 'under another manager' ? 'flux' : 'kubectl', object, { a: '2' })
     expect(outcome).toMatchObject({ kind: 'conflict', conflicts: [{ path: ['f:data', 'f:a'] }] })
   })

@@ -138,7 +138,7 @@ describe('removal', () => {
   })
 })
 
-describe('a value that does not fit', () => {
+describe('a value that does not match its schema', () => {
   it.each([
     [{ n: 'x' }, '.n: expected numeric (int or float), got string'],
     [{ x: 1 }, '.x: field not declared in schema'],

@@ -31,7 +31,7 @@ const by = (manager: string, now = '2026-01-01T00:00:00Z') => ({
 })
 const created = atOnce(updateOwnership(by('a'), { next: object({ x: '1' }) })) ?? []
 
-it('a created object is owned by its creator, its name by nobody', () => {
+it('the creator owns the fields of a new object, except its name', () => {
   expect(created).toEqual([
     {
       manager: 'a',
@@ -44,12 +44,12 @@ it('a created object is owned by its creator, its name by nobody', () => {
   ])
 })
 
-it('a write that changes nothing keeps the very list', () => {
+it('a no-op write returns the same managedFields array', () => {
   const live = object({ x: '1' }, created)
   expect(atOnce(updateOwnership(by('b', 'later'), { live, next: object({ x: '1' }) }))).toBe(created)
 })
 
-it('what is changed changes hands, and who has nothing left goes', () => {
+it('changed fields move to the writer, and managers without fields are removed', () => {
   const live = object({ x: '1' }, created)
   const owners = atOnce(updateOwnership(by('b'), { live, next: object({ x: '2', y: '1' }) }))
   expect(owners).toMatchObject([
@@ -90,6 +90,6 @@ it.each<[string, unknown, 'reset' | 'kept' | 'taken']>([
   else expect(owners).toMatchObject([{ manager: 'z', operation: 'Apply' }])
 })
 
-it('an object of which nothing is tracked stays so', () => {
+it('an object without managedFields stays untracked', () => {
   expect(atOnce(updateOwnership(by('a'), { live: object({ x: '1' }), next: object({ x: '2' }) }))).toBeUndefined()
 })

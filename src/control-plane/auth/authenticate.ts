@@ -1,4 +1,4 @@
-/** Tells who sent a request: client certificate first, then bearer token. */
+/** Authenticates a request by its client certificate, or else by its bearer token. */
 
 import { hash, timingSafeEqual } from 'node:crypto'
 import type { IncomingMessage } from 'node:http'
@@ -11,15 +11,15 @@ import { ANONYMOUS, AUTHENTICATED_GROUP, type UserInfo } from './user.ts'
 
 export interface Authenticator {
   /**
-   * Answers `ANONYMOUS` without credentials, undefined for credentials that are not valid. A promise only where a token
-   * of a ServiceAccount is seen for the first time.
+   * Returns `ANONYMOUS` if there are no credentials, and undefined if they are invalid. Returns a promise only for a ServiceAccount token
+   * that is not cached yet.
    */
   ofRequest(request: IncomingMessage): UserInfo | undefined | Promise<UserInfo | undefined>
-  /** Whose bearer token it is, when it is one for any of the audiences. */
+  /** Returns the user of a bearer token that is valid for at least one of the audiences. */
   ofToken(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict>
 }
 
-/** Whom tokens for this server itself are for. */
+/** The audiences that identify this API server. */
 export const OWN_AUDIENCES: readonly string[] = [ISSUER]
 
 export function createAuthenticator(tokens: readonly TokenRecord[], accounts: TokenService): Authenticator {
@@ -44,13 +44,13 @@ export function createAuthenticator(tokens: readonly TokenRecord[], accounts: To
   }
 }
 
-/** Other schemes, and none, say nothing: such a request is anonymous. */
+/** Returns undefined for a missing header or another scheme, which makes the request anonymous. */
 function bearerToken({ headers }: IncomingMessage): string | undefined {
   const { authorization } = headers
   return authorization === undefined ? undefined : /^bearer +(\S+)/i.exec(authorization)?.[1]
 }
 
-/** A static token is for this server alone. */
+/** A static token is valid only for this server's own audiences. */
 function forAudiences(user: UserInfo, wanted: readonly string[]): TokenVerdict {
   const audiences = wanted.filter((audience) => OWN_AUDIENCES.includes(audience))
   return audiences.length === 0 ? NOT_A_TOKEN : { user, audiences }
@@ -65,7 +65,7 @@ interface KnownToken {
   readonly user: UserInfo
 }
 
-/** Looks at every token, and at digests of equal length: the time it takes tells nothing about the tokens. */
+/** Compares equal-length digests of all tokens, so that timing reveals nothing about them. */
 function findToken(known: readonly KnownToken[], token: string): UserInfo | undefined {
   const digest = digestOf(token)
   let found: UserInfo | undefined

@@ -13,22 +13,22 @@ export interface ResourceAttributes {
 
 export interface Attributes {
   readonly user: UserInfo
-  /** get, list, watch, create, update, patch, delete, deletecollection; of a path that is no resource: the method in lower case. */
+  /** get, list, watch, create, update, patch, delete or deletecollection; for a non-resource path, the method in lower case. */
   readonly verb: string
   readonly resource?: ResourceAttributes
-  /** Of a request that is not about a resource. */
+  /** The path of a non-resource request. */
   readonly path?: string
 }
 
 export interface Decision {
   readonly allowed: boolean
-  /** Why; empty when nothing speaks for it, and for members of `system:masters`. */
+  /** The reason for the decision. Empty if no rule matched, and for members of `system:masters`. */
   readonly reason: string
 }
 
 export type Authorizer = (attributes: Attributes) => Decision
 
-/** The sentence of a 403. */
+/** Returns the message of a 403 response. */
 function explainDenial(attributes: Attributes): string {
   const { user, verb, resource, path } = attributes
   const who = `User "${user.name}" cannot ${verb}`

@@ -1,8 +1,8 @@
 /**
- * `Impersonate-User` and its companions: one user acts as another. Modes are tried in turn - constrained ones (the verb
- * `impersonate:MODE` on the identity and `impersonate-on:MODE:VERB` on the request), then the plain verb `impersonate` -
- * and the first that is allowed wins; when none is, the error of the first is told. The mode that a user was allowed last
- * is tried first. `[k8s endpoints/filters/impersonation]`
+ * User impersonation through `Impersonate-User` and related headers. The modes are tried in order: first the constrained ones (the verb
+ * `impersonate:MODE` on the identity and `impersonate-on:MODE:VERB` on the request), then the plain verb `impersonate`. The first allowed
+ * mode is used; if none is allowed, the first error is reported. A user's last allowed mode is tried first. `[k8s
+ * endpoints/filters/impersonation]`
  */
 import { badRequest } from '../errors.ts'
 import { type Attributes, type Authorizer, denied, type ResourceAttributes } from './authorize.ts'
@@ -37,8 +37,8 @@ export class Impersonation {
   }
 
   /**
-   * Who the request acts as. `headers`: name and value in turn, as they were sent. `attributes` are those of the request
-   * as its sender.
+   * Returns the effective user of the request. `headers` alternates raw names and values. `attributes` describes the request with its
+   * authenticated user.
    * @throws ApiError 400 (no user named), 403
    */
   actingAs(headers: readonly string[], attributes: Attributes): UserInfo {
@@ -102,7 +102,7 @@ function addTo(extra: Record<string, string[]>, key: string, value: string): voi
   else known.push(value)
 }
 
-/** A key that is not escaped properly means itself. */
+/** A key with invalid escapes is used literally. */
 function unescapeKey(key: string): string {
   try {
     return decodeURIComponent(key)
@@ -122,7 +122,7 @@ function describe({ uid, groups, extra }: Wanted): string {
 
 interface Check {
   readonly attributes: Attributes
-  /** Why it is refused whatever the rules say. */
+  /** If set, the reason to deny the request regardless of RBAC rules. */
   readonly refusal?: string
 }
 
@@ -152,7 +152,7 @@ function constrainedMode(name: string, applies: Mode['applies']): Mode {
 
 const ASSOCIATED_NODE = 'associated-node'
 
-/** What is allowed for the node of one pod is allowed for that of each: the values say nothing. */
+/** In associated-node mode, a permission applies to the node of every pod, so the user's extra values are dropped. */
 function withoutValues(mode: string, user: UserInfo): UserInfo {
   return mode === ASSOCIATED_NODE ? { name: user.name, groups: user.groups } : user
 }
@@ -239,7 +239,7 @@ function* extraChecks({ constrained }: IdentityCheck, extra: Wanted['extra'], as
   }
 }
 
-/** Keys are lower case already: headers are. */
+/** Keys come from header names, so they are already in lower case. */
 function refusedExtra(key: string, values: readonly string[]): string | undefined {
   if (key === '') return 'impersonating the empty string key in extra is not allowed'
   if (!/^[a-z0-9]([-a-z0-9.]*[a-z0-9])?\/[A-Za-z0-9/\-._~%!$&'()*+,;=:]+$/.test(key)) {

@@ -2,22 +2,22 @@
 export interface UserInfo {
   readonly name: string
   readonly groups: readonly string[]
-  /** Of a ServiceAccount: its UID. */
+  /** The UID of a ServiceAccount. */
   readonly uid?: string
   /** What else the authenticator knows, such as the pod that a token is bound to. */
   readonly extra?: Readonly<Record<string, readonly string[]>>
 }
 
-/** Every authenticated user is in it. */
+/** The group of all authenticated users. */
 export const AUTHENTICATED_GROUP = 'system:authenticated'
-/** Who sent no credentials is in it. */
+/** The group of requests without credentials. */
 export const UNAUTHENTICATED_GROUP = 'system:unauthenticated'
-/** Its members may do everything. */
+/** Members of this group have all permissions. */
 export const MASTERS_GROUP = 'system:masters'
 
 export const ANONYMOUS: UserInfo = { name: 'system:anonymous', groups: [UNAUTHENTICATED_GROUP] }
 
-/** How an answer of the API shows a user. */
+/** Returns the user in the form used in API responses. */
 export function describeUser({ name, uid, groups, extra }: UserInfo): Record<string, unknown> {
   return {
     username: name,
@@ -38,7 +38,7 @@ export function serviceAccountGroups(namespace: string): string[] {
   return ['system:serviceaccounts', `system:serviceaccounts:${namespace}`]
 }
 
-/** Namespace and name, when the user name is that of a ServiceAccount. */
+/** Returns the namespace and name if the user is a ServiceAccount. */
 export function parseServiceAccountUser(user: string): { namespace: string; name: string } | undefined {
   const match = /^system:serviceaccount:([a-z0-9]([-a-z0-9]*[a-z0-9])?):([a-z0-9]([-a-z0-9.]*[a-z0-9])?)$/.exec(user)
   const [, namespace, , name] = match ?? []

@@ -13,7 +13,7 @@ import { QUANTITY_RULE } from './quantity.ts'
 import { REF_PREFIX, resolveBuiltin } from './schemas.ts'
 import { toTypedForm } from './typed-form.ts'
 
-/** `name` is the definition of the kind; `own` is what its strategy does. */
+/** `name` is the schema definition of the kind, and `own` is its kind-specific strategy. */
 export function completeStrategy(name: string, own: Strategy = {}): Strategy {
   return {
     ...own,
@@ -27,7 +27,7 @@ export function completeStrategy(name: string, own: Strategy = {}): Strategy {
   }
 }
 
-/** Counts and nested structures that Go writes always, such as `status: {replicas: 0}`. */
+/** Adds the counts and nested structures that Go always serializes, such as `status: {replicas: 0}`. */
 function fillStatus(name: string, object: StoredObject): void {
   const schema = resolveBuiltin(`${REF_PREFIX}${name}`).properties?.['status']
   const status = at(object, 'status')
@@ -36,7 +36,7 @@ function fillStatus(name: string, object: StoredObject): void {
   fillConditionTimes(schema, status)
 }
 
-/** Lists that are always written, as null while they are empty: by kind, of the object itself or of its status. */
+/** The lists of each kind that are serialized as null when empty. */
 const NULL_WHEN_EMPTY: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.autoscaling.v2.HorizontalPodAutoscaler': ['status.currentMetrics'],
   'io.k8s.api.discovery.v1.EndpointSlice': ['endpoints', 'ports'],
@@ -52,7 +52,7 @@ function fillNulls(name: string, object: StoredObject): void {
   }
 }
 
-/** Times in conditions that are always written, be it as null; which of them a condition has differs by kind. */
+/** Condition timestamps that are always serialized, as null if unset. Which ones a condition has depends on the kind. */
 const CONDITION_TIMES = ['lastProbeTime', 'lastHeartbeatTime', 'lastUpdateTime', 'lastTransitionTime']
 
 function fillConditionTimes(schema: Schema, status: Fields): void {
@@ -64,7 +64,10 @@ function fillConditionTimes(schema: Schema, status: Fields): void {
   for (const condition of conditions) for (const time of times) setDefault(condition, time, null)
 }
 
-/** What is no quantity cannot even be decoded. @throws ApiError 400 */
+/**
+ * An invalid quantity is a decoding error, not a validation error.
+ * @throws ApiError 400
+ */
 function refuseQuantities({ apiVersion, kind }: StoredObject, findings: readonly FieldError[]): void {
   const [first] = findings
   if (first === undefined) return

@@ -25,7 +25,7 @@ const autoscaler: StoredObject = {
   },
 }
 
-test('version 1 of an autoscaler shows CPU utilisation as fields and keeps the rest in annotations', () => {
+test('autoscaling/v1 exposes CPU utilisation as fields and keeps the rest in annotations', () => {
   const shown = autoscalerFromStorage(autoscaler)
   expect(shown['spec']).toEqual({
     scaleTargetRef: { kind: 'Deployment', name: 'd' },
@@ -36,11 +36,11 @@ test('version 1 of an autoscaler shows CPU utilisation as fields and keeps the r
   expect(JSON.parse(shown.metadata.annotations!['autoscaling.alpha.kubernetes.io/metrics']!)).toEqual([pods])
 })
 
-test('an autoscaler that goes through version 1 loses nothing', () => {
+test('a round trip through autoscaling/v1 loses nothing', () => {
   expect(autoscalerToStorage(autoscalerFromStorage(autoscaler))).toEqual(autoscaler)
 })
 
-test('version 1 of autoscalers says how to convert, and nothing else does', () => {
+test('only autoscaling/v1 defines a storage conversion', () => {
   const converting = builtinResources().filter(({ conversion }) => conversion !== undefined)
   expect(converting.map(({ group, version, kind }) => `${group}/${version}/${kind}`)).toEqual([
     'autoscaling/v1/HorizontalPodAutoscaler',

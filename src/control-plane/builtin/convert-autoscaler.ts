@@ -1,6 +1,6 @@
 /**
- * HorizontalPodAutoscalers are stored in version 2. Version 1 knows CPU utilisation only; what it has no field for goes
- * into annotations as JSON, so that a write through version 1 loses nothing [k8s autoscaling/v1 conversion].
+ * HorizontalPodAutoscalers are stored as v2. v1 supports only CPU utilisation, so the other fields are kept as JSON in annotations and a
+ * write through v1 loses nothing [k8s autoscaling/v1 conversion].
  */
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { at, type Fields, fieldsAt, isFields, listAt, textAt } from './fields.ts'
@@ -16,7 +16,7 @@ const isCpu = (metric: unknown, half: 'target' | 'current'): boolean =>
   textAt(metric, 'resource.name') === 'cpu' &&
   at(metric, `resource.${half}.averageUtilization`) !== undefined
 
-/** A stored (version 2) autoscaler as version 1 shows it. */
+/** Converts a stored (v2) autoscaler to v1. */
 export function autoscalerFromStorage(object: StoredObject): StoredObject {
   const { metrics: _metrics, behavior, ...spec } = fieldsAt(object, 'spec')
   const { currentMetrics: _current, conditions, ...status } = fieldsAt(object, 'status')
@@ -42,7 +42,7 @@ export function autoscalerFromStorage(object: StoredObject): StoredObject {
   }
 }
 
-/** An autoscaler of version 1 in the form that is stored. */
+/** Converts a v1 autoscaler to the storage version. */
 export function autoscalerToStorage(object: StoredObject): StoredObject {
   const { targetCPUUtilizationPercentage: target, ...spec } = fieldsAt(object, 'spec')
   const { currentCPUUtilizationPercentage: current, ...status } = fieldsAt(object, 'status')
@@ -74,7 +74,7 @@ function cpuMetric(half: 'target' | 'current', averageUtilization: unknown): unk
 const optional = (name: string, value: unknown): Fields => (value === undefined ? {} : { [name]: value })
 const asList = (value: unknown): unknown[] => (Array.isArray(value) ? value : [])
 
-/** The metadata with these annotations in place of all of ours; empty values are none. */
+/** Returns the metadata with all conversion annotations replaced by `values`. Empty values are omitted. */
 function withAnnotations({ metadata }: StoredObject, values: Fields): StoredObject['metadata'] {
   const { annotations, ...rest } = metadata
   const others = Object.entries(annotations ?? {}).filter(
@@ -85,7 +85,7 @@ function withAnnotations({ metadata }: StoredObject, values: Fields): StoredObje
   return entries.length === 0 ? rest : { ...rest, annotations: Object.fromEntries(entries) }
 }
 
-/** Undefined when there is none, or when it is not JSON: then it was not written by this conversion. */
+/** Returns undefined if the annotation is missing, or is not JSON and so was not written by this conversion. */
 function readAnnotation({ metadata }: StoredObject, name: string): unknown {
   const text = metadata.annotations?.[name]
   if (text === undefined) return undefined

@@ -28,6 +28,6 @@ test.each([
   '@sometimes',
   '@every',
   'a b c d e',
-])('%s is none', (schedule) => {
+])('%s is not a schedule', (schedule) => {
   expect(isCronSchedule(schedule)).toBe(false)
 })

@@ -1,4 +1,4 @@
-/** Whether a text is a schedule as CronJobs take it: five fields, or a word such as `@daily` or `@every 1h30m`. */
+/** Validates a CronJob schedule: five fields, or a macro such as `@daily` or `@every 1h30m`. */
 
 interface CronField {
   readonly min: number

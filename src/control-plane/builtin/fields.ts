@@ -1,4 +1,4 @@
-/** Reads fields of objects whose shape is not known to the compiler. Only own properties; absent or of another type: the fallback. */
+/** Reads own properties of untyped objects. A field that is missing or has another type yields the fallback. */
 
 import { rounded } from '../schema/exact-integer.ts'
 import { isObject } from '../schema/json.ts'
@@ -7,7 +7,7 @@ export type Fields = Record<string, unknown>
 
 export const isFields: (value: unknown) => value is Fields = isObject
 
-/** Dotted paths, split once: they are constants of the code, so there are not many, and they are read for every write. */
+/** Caches split paths. They are constants in the code, so there are few, and every write reads them. */
 const splitPaths = new Map<string, readonly string[]>()
 
 function namesOf(path: string): readonly string[] {
@@ -18,7 +18,7 @@ function namesOf(path: string): readonly string[] {
   return names
 }
 
-/** What is at a dotted path of plain names (`spec.template.spec`), or undefined. `path` must not come from a client. */
+/** Returns the value at a dotted path such as `spec.template.spec`, or undefined. `path` must not come from a client. */
 export function at(value: unknown, path: string): unknown {
   let current = value
   for (const name of namesOf(path)) {
@@ -53,7 +53,9 @@ export function setDefault(fields: Fields, name: string, value: unknown): void {
   if (fields[name] === undefined || fields[name] === null) fields[name] = value
 }
 
-/** The object below `name`, made if it is absent. Another type's value is left for validation; a detached object is answered then. */
+/**
+ * Returns the object at `name`, creating it if missing. A value of another type is left for validation, and a detached object is returned.
+ */
 export function ensureFields(fields: Fields, name: string): Fields {
   setDefault(fields, name, {})
   const found = fields[name]

@@ -66,7 +66,7 @@ function deprecationOf(group: string, version: string, kind: string): { deprecat
   return deprecationWarning === undefined ? {} : { deprecationWarning }
 }
 
-/** The version that discovery lists first is the one that objects are stored in. */
+/** The storage version is the one that discovery lists first. */
 function storageVersion(group: string): string {
   const preferred = resourceTable().groupVersions.find((candidate) => candidate.group === group)
   if (preferred === undefined) throw new Error(`the built-in group ${group} has no version`)
@@ -98,7 +98,7 @@ export function withPriorityClasses(definition: ResourceDefinition, classes: Pri
   return { ...definition, strategy: completeStrategy('io.k8s.api.core.v1.Pod', createPodStrategy(classes)) }
 }
 
-/** The definition of Services, with cluster IPs and node ports allocated so that none is taken twice. */
+/** Returns the Service definition with an allocator that keeps cluster IPs and node ports unique. */
 export function withServiceAddresses(definition: ResourceDefinition, addresses: AddressLookup): ResourceDefinition {
   return { ...definition, strategy: completeStrategy('io.k8s.api.core.v1.Service', createServiceStrategy(addresses)) }
 }

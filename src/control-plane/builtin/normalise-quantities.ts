@@ -5,7 +5,7 @@ import { isFields } from './fields.ts'
 import { canonicalQuantity, QUANTITY_RULE } from './quantity.ts'
 import { publishedSchema, REF_PREFIX } from './schemas.ts'
 
-/** Where quantities are below a value: it is one itself, or they are in some fields, or in all items or entries. */
+/** Where a value contains quantities: the value itself, some of its fields, or all of its items or map entries. */
 interface Plan {
   isQuantity?: boolean
   readonly fields: Map<string, Plan>
@@ -15,7 +15,7 @@ interface Plan {
 const QUANTITY_REF = `${REF_PREFIX}io.k8s.apimachinery.pkg.api.resource.Quantity`
 const plans = new Map<string, Plan | undefined>()
 
-/** `name` is the object's definition. Answers a finding for each text that is no quantity; those are left as they are. */
+/** `name` is the object's schema definition. Returns an error for each invalid quantity, and leaves those unchanged. */
 export function normaliseQuantities(name: string, object: Record<string, unknown>): FieldError[] {
   const plan = planOf(`${REF_PREFIX}${name}`)
   const findings: FieldError[] = []
@@ -23,7 +23,7 @@ export function normaliseQuantities(name: string, object: Record<string, unknown
   return findings
 }
 
-/** Undefined when no quantity can be below. A definition that contains itself is planned once and reused. */
+/** Returns undefined if the definition contains no quantities. A recursive definition is planned once and reused. */
 function planOf(ref: string): Plan | undefined {
   if (plans.has(ref)) return plans.get(ref)
   if (!reachesQuantity({ $ref: ref }, new Set())) {

@@ -11,7 +11,7 @@ export interface PriorityOfClass {
 
 export interface PriorityClasses {
   find(name: string): PriorityOfClass | undefined
-  /** What pods get that name none. */
+  /** Returns the priority for pods without a `priorityClassName`. */
   globalDefault(): PriorityOfClass | undefined
 }
 

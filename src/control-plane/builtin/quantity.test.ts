@@ -40,6 +40,6 @@ test.each(['', 'x', '1 Gi', '1GiB', '--1', '1ki', 'Infinity', 'e3', '1e999999999
   },
 )
 
-test('the canonical form is its own canonical form', () => {
+test('canonicalization is idempotent', () => {
   for (const text of ['500m', '1Gi', '1536', '1k', '100n', '1e3']) expect(canonicalQuantity(text)).toBe(text)
 })

@@ -5,7 +5,7 @@
  */
 
 const QUANTITY = /^([+-]?)(\d+\.?\d*|\.\d+)(?:([KMGTPE]i)|([numkMGTPE]?)|[eE]([+-]?\d+))$/
-/** Longest text that is read; real quantities are much shorter. */
+/** The maximum length that is parsed. Real quantities are much shorter. */
 const MAX_LENGTH = 64
 
 const DECIMAL_SUFFIXES = ['n', 'u', 'm', '', 'k', 'M', 'G', 'T', 'P', 'E']
@@ -24,7 +24,7 @@ interface Parsed {
   readonly form: 'decimal' | 'binary' | 'exponent'
 }
 
-/** The canonical text; undefined when it is no quantity. */
+/** Returns the canonical form, or undefined for an invalid quantity. */
 export function canonicalQuantity(value: string | number): string | undefined {
   const parsed = parseQuantity(String(value))
   if (parsed === undefined) return undefined
@@ -32,7 +32,7 @@ export function canonicalQuantity(value: string | number): string | undefined {
   return `${negative ? '-' : ''}${TEXTS[form](amount)}`
 }
 
-/** The value times 10^9; undefined when it is no quantity. */
+/** Returns the value times 10^9, or undefined for an invalid quantity. */
 export function quantityInBillionths(value: string): bigint | undefined {
   const parsed = parseQuantity(value)
   return parsed && (parsed.negative ? -parsed.amount : parsed.amount)
@@ -90,7 +90,7 @@ function exponentText(amount: bigint): string {
   return power === 0 ? String(value) : `${value}e${power}`
 }
 
-/** The amount divided by 1000 as often as it goes, up to the largest suffix; zero has no suffix. */
+/** Divides the amount by 1000 while it is divisible, up to the largest suffix. Zero has no suffix. */
 function withoutThousands(amount: bigint): [value: bigint, groups: number] {
   if (amount === 0n) return [0n, SCALE / 3]
   let value = amount

@@ -1,11 +1,11 @@
 /**
- * The schemas of the built-in kinds, as objects are checked against them. The generated tables hold them as OpenAPI
- * publishes them; there, `required` and zero defaults tell what Go writes, not what a client must send. So:
- * - a required text loses its default `""`: leaving it out is an error, not an empty text;
- * - a required number or boolean with a default is not required: absent means zero, and the kind's own checks judge zero;
- * - an optional field's zero default is dropped where Go leaves it out;
- * - in a definition that occurs in statuses only, nothing is required and what Go always writes is defaulted;
- * - bytes are what Go decodes, not what the format `byte` of a custom kind takes.
+ * The validation schemas of the built-in kinds. The generated tables hold the published OpenAPI schemas, in which `required`
+ * and zero defaults describe what Go serializes, not what a client must send. They are adapted as follows:
+ * - a required string loses its default `""`, so omitting it is an error;
+ * - a required number or boolean with a default becomes optional: a missing one is zero, which the kind's strategy validates;
+ * - an optional field loses its zero default if Go omits it;
+ * - in a definition that occurs only in statuses, nothing is required, and the fields that Go always serializes are defaulted;
+ * - bytes are validated as Go decodes them, not by the `byte` format of custom resources.
  */
 import { GO_BYTES } from '../schema/formats.ts'
 import type { ResolveRef, Schema } from '../schema/schema.ts'
@@ -13,7 +13,7 @@ import { generated, resourceTable, splitName } from './tables.ts'
 
 export const REF_PREFIX = '#/components/schemas/'
 
-/** Required by OpenAPI, but the real server takes the object without it. */
+/** Fields that OpenAPI marks as required, but kube-apiserver does not require. */
 const NOT_REALLY_REQUIRED: Readonly<Record<string, readonly string[]>> = {
   'io.k8s.api.authentication.v1.TokenRequestSpec': ['audiences'],
   'io.k8s.api.batch.v1.PodFailurePolicy': ['rules'],
@@ -24,7 +24,7 @@ const NOT_REALLY_REQUIRED: Readonly<Record<string, readonly string[]>> = {
 }
 
 const INT_OR_STRING: Schema = { 'x-kubernetes-int-or-string': true }
-/** A number is taken as a quantity too, fractions included. */
+/** A quantity may also be a JSON number, including a fraction. */
 const QUANTITY: Schema = { anyOf: [{ type: 'string' }, { type: 'number' }] }
 
 const REPLACED: Readonly<Record<string, Schema>> = {
@@ -41,7 +41,7 @@ export function publishedSchema(name: string): Schema | undefined {
 
 let files: ReadonlySet<string> | undefined
 
-/** Packages that have a file: all kinds' own, and those of the parts they share. */
+/** Returns the generated schema files: the packages of all kinds and of their shared types. */
 function knownFiles(): ReadonlySet<string> {
   files ??= new Set([...Object.values(resourceTable().kinds), ...SHARED].map((name) => splitName(name).file))
   return files
@@ -111,7 +111,7 @@ function withoutDefault({ default: empty, ...schema }: Schema): Schema {
 
 const emptyTexts = new WeakSet<Schema>()
 
-/** Of a field that is left out when it is empty: whether items of lists are told apart as if it were there. */
+/** Reports whether an omitted field counts as an empty string when list items are compared by key. */
 export function isEmptyTextByDefault(field: Schema): boolean {
   return emptyTexts.has(field)
 }

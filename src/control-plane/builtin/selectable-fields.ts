@@ -16,7 +16,7 @@ const EVENT_FIELDS = [
   'type',
 ]
 
-/** events.k8s.io calls the object differently. */
+/** events.k8s.io renames `involvedObject` to `regarding`. */
 const REGARDING_FIELDS = EVENT_FIELDS.filter((path) => path.startsWith('involvedObject.')).map((path) =>
   path.replace('involvedObject.', 'regarding.'),
 )
@@ -61,7 +61,7 @@ const falsy =
   (object) =>
     String(at(object, path) === true)
 
-/** Fields whose value as selectors see it is not simply the text at their path. */
+/** Fields whose selector value is computed instead of read as a string from their path. */
 const VALUES: Readonly<Record<string, Value>> = {
   '/Node spec.unschedulable': falsy('spec.unschedulable'),
   '/Pod spec.hostNetwork': falsy('spec.hostNetwork'),
@@ -73,7 +73,7 @@ const VALUES: Readonly<Record<string, Value>> = {
   'batch/Job status.successful': zero('status.succeeded'),
 }
 
-/** The value of a selectable field where it is computed; undefined where it is what stands at the path. */
+/** Returns the function that computes a selectable field, or undefined if the field is read directly from its path. */
 export function selectableValue(group: string, kind: string, path: string): Value | undefined {
   return VALUES[`${group}/${kind} ${path}`]
 }

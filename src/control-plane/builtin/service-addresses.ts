@@ -1,20 +1,20 @@
-/** Which cluster IP and node ports a new Service gets: a place derived from its UID, then the next one that is free. */
+/** Allocates the cluster IP and node ports of a new Service. The search for a free one starts at an offset derived from its UID. */
 import { hash } from 'node:crypto'
 
-/** What is in use already. Without knowledge of other Services nothing is: two may then get the same, if rarely. */
+/** The addresses in use. Without a lookup of other Services all count as free, so two Services may occasionally collide. */
 export interface ServiceAddresses {
   readonly isClusterIpTaken: (address: string) => boolean
   readonly isNodePortTaken: (port: number) => boolean
 }
 
-/** What all Services but the named one use. */
+/** Returns the addresses used by all Services except the given one. */
 export type AddressLookup = (service: { readonly namespace?: string; readonly name: string }) => ServiceAddresses
 
 export const API_SERVER_ADDRESS = '10.96.0.1'
 
 export const NOTHING_TAKEN: ServiceAddresses = { isClusterIpTaken: () => false, isNodePortTaken: () => false }
 
-/** 10.96.0.0/12 without its first 256 addresses, which are for Services that ask for a certain one. */
+/** 10.96.0.0/12 without its first 256 addresses, which are reserved for Services that request a specific IP. */
 const FIRST_ADDRESS = (10 << 24) + (96 << 16) + 256
 const ADDRESSES = 2 ** 20 - 512
 export const FIRST_NODE_PORT = 30_000

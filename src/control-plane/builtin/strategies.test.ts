@@ -1,4 +1,4 @@
-/** Every recorded write of a real kube-apiserver has the same outcome here. */
+/** Replays writes recorded from kube-apiserver and expects the same outcomes. */
 
 import { readFileSync } from 'node:fs'
 import { describe, expect, test } from 'vitest'
@@ -100,19 +100,19 @@ function attempt(write: () => Written): {
   }
 }
 
-/** What differs from run to run, and what controllers that do not run here would take away again. */
+/** Removes values that differ between runs, and those that controllers absent from this test would remove. */
 function comparable({ status, reason, causes, object }: Outcome): unknown {
   if (object === undefined) return { status, reason, causes: comparableCauses(causes ?? []) }
   const { metadata, ...fields } = object
   const { resourceVersion: _revision, creationTimestamp: _time, finalizers, ...meta } = metadata
   const kept = finalizers?.filter((finalizer) => !/^kubernetes\.io\/(pvc?|vac)-protection$/.test(finalizer)) ?? []
-  // Whether a kind counts generations is not a strategy's business.
+  // Strategies do not decide whether a kind has a generation.
   if (object.kind === 'PodTemplate' || object.kind === 'DeviceClass') delete meta.generation
   const shown = { ...fields, metadata: { ...meta, ...(kept.length > 0 && { finalizers: kept }) } }
   return { object: JSON.parse(JSON.stringify(shown).replaceAll(metadata.uid, 'UID'), forget) }
 }
 
-/** Each once. A list item that repeats another's keys is found here by its schema, there only by its name. */
+/** Removes repeated causes. This server finds duplicate list items by the schema's keys, kube-apiserver only by name. */
 function comparableCauses(causes: readonly Cause[]): string[] {
   const texts = causes
     .map(({ field, reason }) => `${field}: ${reason}`)

@@ -21,7 +21,7 @@ export interface ResourceRow {
 interface ResourceTable {
   /** The upstream release that the tables were taken from, such as `v1.36.3`. */
   readonly kubernetes: string
-  /** In the order in which discovery lists groups; of a group, the preferred version first. */
+  /** Groups in discovery order, each with its preferred version first. */
   readonly groupVersions: ReadonlyArray<{
     readonly group: string
     readonly version: string
@@ -31,7 +31,7 @@ interface ResourceTable {
   readonly kinds: Readonly<Record<string, string>>
   /** Definitions that occur in statuses only. */
   readonly statusOnly: readonly string[]
-  /** Fields that need not be sent and yet are always shown with their zero, by definition. */
+  /** For each definition, the optional fields that are serialized even when zero. */
   readonly alwaysWritten: Readonly<Record<string, readonly string[]>>
 }
 
@@ -54,7 +54,7 @@ export function isBuiltinKind(apiVersion: string, kind: string): boolean {
   return Object.hasOwn(resourceTable().kinds, `${groupVersion}/${kind}`)
 }
 
-/** `io.k8s.api.core.v1.Pod` -> the file that holds it and its name in there. */
+/** Splits a name such as `io.k8s.api.core.v1.Pod` into its file and its key in that file. */
 export function splitName(name: string): { file: string; member: string } {
   const dot = name.lastIndexOf('.')
   return { file: `${name.slice(0, dot)}.json`, member: name.slice(dot + 1) }

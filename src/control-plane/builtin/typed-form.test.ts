@@ -58,7 +58,7 @@ it.each<[rule: string, type: string, fields: JsonObject, kept: JsonObject]>([
   expect(fields).toEqual(kept)
 })
 
-it('follows schemas inside of a schema, but not their defaults', () => {
+it('descends into nested schemas, but not into their defaults', () => {
   const typed = (schema: JsonObject): JsonObject => {
     const crd = { spec: { versions: [{ name: 'v1', schema: { openAPIV3Schema: schema } }] } }
     toTypedForm(CRD, crd)

@@ -1,10 +1,9 @@
 /**
- * The form in which a built-in object is kept. The real server decodes a body into fixed types and encodes those again, and
- * so does every client in Go that reads an object and writes it back. What that makes of a field is said here, so that such
- * a client changes nothing:
- * - null is absent; as an entry of a map or list it is the zero value;
- * - an empty text, a zero, a false, an empty list or map is absent, unless the field is a pointer or one that is always written;
- * - bytes are base64 without line ends.
+ * Normalizes a built-in object to its stored form. kube-apiserver decodes a body into Go types and encodes them again, as does
+ * every Go client that reads an object and writes it back. The same rules apply here, so that such a round trip changes nothing:
+ * - a null field is omitted; a null map entry or list item becomes the zero value;
+ * - an empty string, zero, false, or an empty list or map is omitted, unless the field is a pointer or is always serialized;
+ * - bytes are base64 without line breaks.
  */
 
 import { type Field, jsonFields } from '../protobuf/message-table.ts'
@@ -13,7 +12,7 @@ import { ExactInteger } from '../schema/exact-integer.ts'
 import { canonicalBase64 } from '../schema/go-base64.ts'
 import { isObject, type JsonObject, setOwn } from '../schema/json.ts'
 
-/** Changes `fields` in place. `type` is their definition, such as `io.k8s.api.core.v1.Pod`. What does not fit it is left for validation. */
+/** Modifies `fields` in place. `type` is a definition such as `io.k8s.api.core.v1.Pod`. Mismatches are left for validation. */
 export function toTypedForm(type: string, fields: JsonObject): void {
   const known = jsonFields(type)
   for (const name of Object.keys(fields)) {
@@ -26,7 +25,7 @@ export function toTypedForm(type: string, fields: JsonObject): void {
   }
 }
 
-/** Undefined: absent. */
+/** Returns undefined if the field is to be omitted. */
 function typedField(field: Field, value: unknown): unknown {
   if (value === null) return undefined
   if (field.repeated || field.map) return typedContainer(field, value)
@@ -46,12 +45,12 @@ function typedContainer({ type, repeated, alwaysWritten }: Field, value: unknown
 }
 
 const QUANTITY = 'io.k8s.apimachinery.pkg.api.resource.Quantity'
-/** With `OrArray`, `OrBool` and `OrStringArray` behind it: one, several, or something else. */
+/** Also the prefix of the union types that end in `OrArray`, `OrBool` and `OrStringArray`. */
 const SCHEMA = 'io.k8s.apiextensions-apiserver.pkg.apis.apiextensions.v1.JSONSchemaProps'
 
 const ZEROS: Readonly<Record<string, unknown>> = { string: '', bytes: '', bool: false, int32: 0, int64: 0, double: 0 }
 
-/** Of an entry that is null. */
+/** Returns the zero value that replaces a null list item or map entry. */
 function zeroOf(type: string): unknown {
   if (Object.hasOwn(ZEROS, type)) return ZEROS[type]
   if (type === QUANTITY) return '0'

@@ -1,4 +1,4 @@
-/** A fault while an expression is evaluated: `no such key: x`. Logical operators may absorb it. */
+/** An evaluation error, such as `no such key: x`. Logical operators may absorb it. */
 export class CelError extends Error {
   readonly code: 'evaluation' | 'noSuchOverload'
 
@@ -9,7 +9,7 @@ export class CelError extends Error {
   }
 }
 
-/** The expression costs more than it may. Nothing absorbs it. */
+/** The expression exceeded its cost limit. No operator absorbs this error. */
 export class CelCostError extends Error {
   readonly code = 'costExceeded'
 

@@ -1,4 +1,4 @@
-/** Types of the expression language: what a schema declares, what functions take and answer. */
+/** CEL types, as declared by schemas and used in function signatures. */
 
 export interface CelType {
   readonly kind:
@@ -7,25 +7,25 @@ export interface CelType {
     | 'double'
     | 'duration'
     | 'dyn'
-    /** The type of what did not compile: fits everywhere, so that one fault is reported once. */
+    /** The type of an expression that failed to compile. It is assignable everywhere, so each error is reported once. */
     | 'error'
     | 'int'
     | 'list'
     | 'map'
     | 'null'
     | 'object'
-    /** One of a fixed set of values with functions of their own, such as a quantity. */
+    /** A library type with its own functions, such as a quantity. */
     | 'opaque'
     | 'optional'
-    /** A parameter of a function's signature. */
+    /** A type parameter in a function signature. */
     | 'param'
     | 'string'
     | 'timestamp'
     | 'type'
     | 'uint'
-  /** Of an object, opaque type, or parameter. */
+  /** The name of an object type, opaque type or type parameter. */
   readonly name?: string
-  /** Of a list or optional, or a map's values. */
+  /** The element type of a list or optional, or the value type of a map. */
   readonly item?: CelType
   readonly key?: CelType
   readonly fields?: ReadonlyMap<string, CelType>
@@ -53,7 +53,7 @@ export const itemOf = (type: CelType): CelType => type.item ?? DYN
 
 export const isDynamic = ({ kind }: CelType): boolean => kind === 'dyn' || kind === 'error'
 
-/** As messages show it. */
+/** Formats a type for error messages. */
 export function formatType(type: CelType): string {
   switch (type.kind) {
     case 'list':
@@ -75,10 +75,10 @@ const TYPE_NAMES: Readonly<Partial<Record<CelType['kind'], string>>> = {
   null: 'null',
 }
 
-/** What each parameter of a signature stands for in one call. */
+/** The types bound to a signature's type parameters in one call. */
 export type Bindings = Map<string, CelType>
 
-/** Whether a value of type `from` may be used where `to` is asked for. Binds parameters that `to` holds. */
+/** Reports whether `from` is assignable to `to`, and binds the type parameters in `to`. */
 export function isAssignable(from: CelType, to: CelType, bindings?: Bindings): boolean {
   if (to.kind === 'param') return bind(from, to.name ?? '', bindings)
   if (isDynamic(from) || isDynamic(to)) return true
@@ -124,7 +124,7 @@ export function substitute(type: CelType, bindings: Bindings): CelType {
   return type.key === undefined ? { ...type, item } : { ...type, item, key: substitute(type.key, bindings) }
 }
 
-/** The type of a value that is of the one or the other; undefined when nothing covers both. */
+/** Returns the common type of two types, or undefined if there is none. */
 export function joinTypes(left: CelType, right: CelType): CelType | undefined {
   if (isDynamic(left)) return left
   if (isDynamic(right)) return right

@@ -31,7 +31,7 @@ export class Uint {
 /** Nanoseconds since 1970. */
 export class Timestamp {
   readonly nanos: bigint
-  /** Of the zone that it was written in. */
+  /** The UTC offset of the original text. */
   readonly offsetMinutes: number
   constructor(nanos: bigint, offsetMinutes = 0) {
     this.nanos = nanos
@@ -84,7 +84,7 @@ export class MapValue {
 
 /** An object with declared fields; a field is converted when it is first read. */
 export class ObjectValue {
-  /** Names as expressions write them. */
+  /** The field names as they are written in expressions. */
   readonly names: readonly string[]
   readonly #read: (name: string) => CelValue | undefined
   #fields: Map<string, CelValue> | undefined
@@ -119,7 +119,7 @@ export const NONE = new OptionalValue(undefined)
 export class OpaqueValue {
   readonly type: string
   readonly payload: unknown
-  /** Two values of one type are equal when these are. */
+  /** Two values of the same type are equal if their identities are equal. */
   readonly identity: string
   constructor(type: string, payload: unknown, identity: string) {
     this.type = type
@@ -128,7 +128,7 @@ export class OpaqueValue {
   }
 }
 
-/** Keys that are equal, of whatever number type, have one text. */
+/** Returns a lookup string that is the same for equal keys, even of different numeric types. */
 function mapKey(key: CelValue): string {
   if (typeof key === 'string') return `s${key}`
   if (typeof key === 'boolean') return `b${key}`
@@ -138,7 +138,7 @@ function mapKey(key: CelValue): string {
   throw new CelError(`unsupported key type: ${typeNameOf(key)}`)
 }
 
-/** The type's name as `type()` answers it. */
+/** Returns the type name that `type()` reports. */
 export function typeNameOf(value: CelValue): string {
   switch (typeof value) {
     case 'bigint':

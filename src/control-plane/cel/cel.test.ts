@@ -31,7 +31,7 @@ describe('an expression', () => {
     expect(evaluate(text)).toEqual(value)
   })
 
-  it('that faults says why', () => {
+  it('reports why its evaluation failed', () => {
     expect(() => evaluate('1 / 0')).toThrow(new CelError('division by zero'))
   })
 
@@ -39,19 +39,19 @@ describe('an expression', () => {
     expect(evaluate(`'${'a'.repeat(2000)}!'.matches('^(a+)+$')`)).toBe(false)
   })
 
-  it('ends when its budget does', () => {
+  it('stops when its cost budget is exhausted', () => {
     const list = `[${Array.from({ length: 100 }, () => '1').join()}]`
     const text = `${list}.all(a, ${list}.all(b, ${list}.all(c, a == b && b == c)))`
     expect(() => evaluate(text, 20_000)).toThrow(CelCostError)
   })
 
-  it('that nests too deeply is refused, not followed', () => {
+  it('is rejected if it nests too deeply', () => {
     for (const text of [`${'!'.repeat(60_000)}true`, '('.repeat(60_000), '[1]'.concat('.map(x, x)'.repeat(5000))]) {
       expect(compileExpression(text, {}).ok).toBe(false)
     }
   })
 
-  it('that doubles a text again and again runs out of budget, not of memory', () => {
+  it('exhausts its cost budget, not memory, when it repeatedly doubles a string', () => {
     let text = "'aaaaaaaaaa'"
     for (let step = 0; step < 12; step += 1) text = `${text}.replace('a', 'aaaaaaaaaa')`
     expect(() => evaluate(text, 20_000)).toThrow(CelCostError)
@@ -61,8 +61,8 @@ describe('an expression', () => {
 const rule = (text: string): Schema => ({ type: 'integer', 'x-kubernetes-validations': [{ rule: text }] })
 
 describe('rules', () => {
-  it('share one budget for a request, and end with it', () => {
-    // Each costs nearly what one rule may: 940 times 940 units.
+  it('share one cost budget per request, and stop when it is exhausted', () => {
+    // Each rule costs almost the per-rule limit: 940 times 940 units.
     const rules = Array.from({ length: 12 }, () => ({ rule: 'self.contains(self)' }))
     const schema: Schema = {
       type: 'object',
@@ -73,7 +73,7 @@ describe('rules', () => {
     expect(errors[0]?.message).toContain('no further validation rules will be run')
   })
 
-  it('see metadata as names only', () => {
+  it('can access only the name fields of metadata', () => {
     const schema: Schema = {
       type: 'object',
       properties: { metadata: { type: 'object' } },
@@ -83,7 +83,7 @@ describe('rules', () => {
     expect(errors.map(({ message }) => message)).toEqual([expect.stringContaining('compilation failed')])
   })
 
-  it('hold for fields with names of object methods', () => {
+  it('work on fields named like JavaScript object methods', () => {
     const names = ['constructor', 'hasOwnProperty', 'toString']
     const schema: Schema = {
       type: 'object',

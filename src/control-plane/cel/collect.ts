@@ -7,7 +7,7 @@ import type { Frame, Run } from './compiled.ts'
 export interface Element {
   readonly key: CelValue
   readonly item: CelValue
-  /** What the variable of a loop with one variable is: a list's item, a map's key. */
+  /** The value of a one-variable loop: the item of a list or the key of a map. */
   readonly single: CelValue
 }
 
@@ -29,7 +29,7 @@ function condition(body: Run, frame: Frame): boolean {
   return value
 }
 
-/** Ends with the first element whose condition is `deciding`; only without one does a fault matter. */
+/** Stops at the first element whose condition equals `deciding`. Errors are reported only if there is no such element. */
 function quantify(deciding: boolean): Collector {
   let fault: CelError | undefined
   let isDecided = false
@@ -91,7 +91,7 @@ function mapBodies(): Collector {
   }
 }
 
-/** Joins the maps that the body makes; no key may occur twice. */
+/** Merges the maps that the body returns. A duplicate key is an error. */
 function joinEntries(): Collector {
   const entries = new Map<string, readonly [CelValue, CelValue]>()
   return {

@@ -45,7 +45,7 @@ function readOptional(operand: Run, index: (frame: Parameters<Run>[0]) => CelVal
   }
 }
 
-/** Undefined: there is no such field, key or item. */
+/** Returns undefined if there is no such field, key or item. */
 function find(container: CelValue, key: CelValue): CelValue | undefined {
   if (container instanceof ObjectValue) return typeof key === 'string' ? container.get(key) : undefined
   if (container instanceof MapValue) return container.get(key)

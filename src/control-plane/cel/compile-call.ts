@@ -1,4 +1,4 @@
-/** Calls of functions: the signatures that fit are found when types are known, or else when values are. */
+/** Function calls. Overloads are resolved at compile time if the types are known, and otherwise at run time. */
 import { noSuchOverload } from './cel-error.ts'
 import {
   type Bindings,
@@ -47,7 +47,7 @@ export function compileCall(compiler: Compiler, node: Node & { op: 'call' | 'rca
     return callFunction(compiler, node, { name: qualified, isMethod: false }, compileAll(parts))
   }
   const compileArguments = (): Compiled[] => compileAll(parts)
-  // What is to be formatted may be of any types.
+  // The argument list of `format` may mix types.
   const args = name === 'format' ? compiler.mixed(compileArguments) : compileArguments()
   return withConstants(compiler, node, { name, isMethod: true, parts }, [compiler.compile(receiver, scope), ...args])
 }
@@ -93,7 +93,7 @@ function isKnown(name: string): boolean {
   return names.has(name)
 }
 
-/** The result's type; undefined when the arguments do not fit. */
+/** Returns the result type, or undefined if the arguments do not match the overload. */
 function resultOf(overload: Overload, types: readonly CelType[]): CelType | undefined {
   const bindings: Bindings = new Map()
   const fits = overload.args.every((wanted, index) => isAssignable(types[index] ?? DYN, wanted, bindings))
@@ -124,7 +124,7 @@ function isUncertain(type: CelType): boolean {
   return isDynamic(type) || type.kind === 'null' || (type.item !== undefined && isUncertain(type.item))
 }
 
-/** Whether a value is of that type; of a list the first item is looked at. */
+/** Reports whether a value has the type. For a list, only the first item is checked. */
 function fits(value: CelValue | undefined, type: CelType): boolean {
   if (value === undefined) return false
   return FITS[type.kind]?.(value, type) ?? true

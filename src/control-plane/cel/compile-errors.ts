@@ -1,4 +1,4 @@
-/** Do the rules of a definition's schema compile, can they have what they ask for, and may they cost that? */
+/** Checks that the validation rules of a CRD schema compile, use only available variables, and stay within the cost limits. */
 import { childPath, indexPath, invalidError, keyPath } from '../schema/field-error.ts'
 import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError, Schema, ValidationRule } from '../schema/schema.ts'
@@ -13,8 +13,8 @@ import { product } from './size.ts'
 import { formatIssues } from './syntax.ts'
 
 /**
- * `path` is where the schema is: `spec.versions[0].schema.openAPIV3Schema`. Its form must have been checked.
- * Findings come in the order of the schema, what is within before what is around. `isKept`: see `validateRuleTexts`.
+ * `path` is the location of the schema, such as `spec.versions[0].schema.openAPIV3Schema`. The schema must already be validated. Errors are
+ * returned in schema order, children before their parent. For `isKept`, see `validateRuleTexts`.
  */
 export function compileErrors(schema: JsonObject, path: string, isKept = false): FieldError[] {
   const budget = new CostBudget(isKept)
@@ -25,9 +25,9 @@ export function compileErrors(schema: JsonObject, path: string, isKept = false):
 interface At {
   readonly path: string
   readonly isRoot: boolean
-  /** The place above which old and new values cannot be told to be the same. */
+  /** The path of the ancestor that prevents old and new values from being correlated here. */
   readonly uncorrelatable: string | undefined
-  /** How many values there can be here at most; undefined: as many as fit into a request. */
+  /** The maximum number of values at this path. If undefined, only the request size limits it. */
   readonly occurrences: number | undefined
   readonly budget: CostBudget
 }
@@ -107,7 +107,7 @@ function checkMessage(rule: ValidationRule, { schema, type, at }: Subject, path:
   const problem = problemOf(text, result, STRING, 'must evaluate to a string')
   const field = childPath(path, 'messageExpression')
   if (problem !== undefined) return [ruleError(field, rule, `messageExpression ${problem}`)]
-  // Only the first message is made for a rule, however many values there are.
+  // A rule evaluates its message at most once, so the cost is not multiplied by the number of values.
   return at.budget.add(field, 'messageExpression', costOf(parts, schema))
 }
 

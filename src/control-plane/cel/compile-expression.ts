@@ -1,6 +1,5 @@
 /**
- * Compiles an expression against the types of its variables. All faults are found and reported together, worded as the
- * real server words them; what compiles is a tree of closures.
+ * Type-checks an expression and compiles it to a tree of closures. All errors are reported together, with the wording of kube-apiserver.
  */
 
 import { type CelType, ERROR, TYPE } from './cel-type.ts'
@@ -16,7 +15,7 @@ import { type Issue, type Node, parseExpression, positionOf, SyntaxFault } from 
 
 export interface Expression {
   readonly type: CelType
-  /** The names that it mentions, of those that were declared. */
+  /** The declared variables that the expression refers to. */
   readonly mentions: ReadonlySet<string>
   /** @throws CelError, CelCostError */
   evaluate(variables: Readonly<Record<string, CelValue | undefined>>, meter: CostMeter): CelValue
@@ -24,16 +23,16 @@ export interface Expression {
 
 export type Compilation =
   | { readonly ok: true; readonly expression: Expression }
-  /** Without issues, `always` says why every evaluation would fail. */
+  /** If `issues` is empty, `always` says why every evaluation would fail. */
   | { readonly ok: false; readonly issues: readonly Issue[]; readonly always?: string }
 
-/** The parts of an expression and their types, for those who look at it further. */
+/** The syntax tree of an expression and the type of each node, for further analysis. */
 export interface Parts {
   root?: Node
   readonly types: Map<Node, CelType>
 }
 
-/** @param parts filled when it compiles */
+/** @param parts filled in if compilation succeeds */
 export function compileExpression(
   text: string,
   variables: Readonly<Record<string, CelType>>,
@@ -45,7 +44,7 @@ export function compileExpression(
     return compileParsed(root, variables, parts?.types)
   } catch (error) {
     if (error instanceof SyntaxFault) return { ok: false, issues: [error] }
-    // The stack ran out: the text nests deeper than any honest rule.
+    // Stack overflow: the expression nests deeper than any legitimate rule.
     if (error instanceof RangeError) return { ok: false, issues: [TOO_DEEP] }
     throw error
   }
@@ -163,7 +162,7 @@ class ExpressionCompiler implements Compiler {
     return typeConstant(typeName)
   }
 
-  /** A name with dots that stands for a type. */
+  /** Compiles a dotted name that refers to a type. */
   #qualified(node: Node, scope: Scope): Compiled | undefined {
     const name = dottedName(node)
     const typeName = name === undefined ? undefined : TYPE_NAMES[name]
@@ -208,7 +207,7 @@ function typeConstant(name: string): Compiled {
   return { type: TYPE, run: () => value }
 }
 
-/** `a.b.c`, if the node is nothing but names. */
+/** Returns `a.b.c` if the node consists only of names. */
 export function dottedName(node: Node): string | undefined {
   if (node.op === 'id') return node.args
   if (node.op !== '.') return undefined

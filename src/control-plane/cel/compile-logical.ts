@@ -1,4 +1,4 @@
-/** `&&`, `||` and `? :`. A fault on one side of a logical operator does not matter when the other side decides. */
+/** `&&`, `||` and `? :`. A logical operator ignores an error in one operand if the other determines the result. */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import { BOOL, type CelType, formatType, isAssignable, joinTypes } from './cel-type.ts'
 import type { CelValue } from './cel-value.ts'
@@ -33,7 +33,7 @@ function faultOf(outcome: CelValue | CelError): CelError {
   return outcome instanceof CelError ? outcome : noSuchOverload()
 }
 
-/** The value, or the fault that was met; running out of budget is no such fault. */
+/** Returns the value or the evaluation error. A cost limit error is still thrown. */
 export function attempt(run: Run, frame: Frame): CelValue | CelError {
   try {
     return run(frame)

@@ -27,12 +27,12 @@ export type Scope = ReadonlyMap<string, Variable>
 
 export interface Compiler {
   compile(node: Node, scope: Scope): Compiled
-  /** Reports a fault at the operator of `node`; what cannot be compiled fits anywhere. */
+  /** Reports an error at the operator of `node`, and returns a placeholder that is assignable to any type. */
   fail(node: Node, message: string): Compiled
   /** The scope with one more variable. */
   declare(scope: Scope, name: string, type: CelType): { readonly scope: Scope; readonly slot: number }
   readonly issues: Issue[]
-  /** Runs `compile` where lists and maps may mix types. */
+  /** Runs `compile` with mixed types allowed in lists and maps. */
   mixed<T>(compile: () => T): T
   readonly allowsMixed: boolean
   /** Reports what would fail at every evaluation. */

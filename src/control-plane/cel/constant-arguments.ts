@@ -23,7 +23,7 @@ export function checkConstants(compiler: Compiler, name: string, parts: readonly
 
 const FOLDED: ReadonlySet<string> = new Set(['int', 'uint', 'double', 'bool'])
 
-/** The fault of a conversion of a constant, if it has one. */
+/** Returns the error message if converting a constant fails. */
 export function faultOfConstant(name: string, parts: readonly Node[], run: () => CelValue): string | undefined {
   const [part, ...others] = parts
   if (!FOLDED.has(name) || part === undefined || others.length > 0 || !isConstant(part)) return undefined
@@ -34,7 +34,7 @@ function isConstant(node: Node): boolean {
   return node.op === 'value' || (node.op === '-_' && node.args.op === 'value')
 }
 
-/** The message of the fault that was met. */
+/** Returns the message of the evaluation error that `run` throws, if any. */
 function problemIn(run: () => unknown): string | undefined {
   try {
     run()

@@ -1,4 +1,4 @@
-/** Which rules a definition may not have because they could be too dear. [k8s: estimated cost of validation rules] */
+/** Limits on the estimated cost of a CRD's validation rules. [k8s: estimated cost of validation rules] */
 import { forbiddenError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 import { plus } from './size.ts'
@@ -13,7 +13,7 @@ interface Expense {
   readonly cost: number
 }
 
-/** At most so many are named when all together are too dear, each of them with a share worth naming. */
+/** If the total exceeds the limit, at most this many expressions are reported, each costing at least `WORTH_NAMING`. */
 const MOST_EXPENSIVE = 4
 const WORTH_NAMING = SCHEMA_LIMIT / 100
 
@@ -23,12 +23,12 @@ export class CostBudget {
   readonly #expensive: Expense[] = []
   readonly #isKept: boolean
 
-  /** `isKept`: only the sum counts. */
+  /** With `isKept`, only the total is checked, not individual expressions. */
   constructor(isKept: boolean) {
     this.#isKept = isKept
   }
 
-  /** Counts one expression, and says whether it is too dear by itself. `what`: `rule` or `messageExpression`. */
+  /** Adds one expression, and returns an error if it alone exceeds the limit. `what` is `rule` or `messageExpression`. */
   add(path: string, what: string, cost: number): FieldError[] {
     this.#total = plus(this.#total, cost)
     if (cost >= WORTH_NAMING) this.#expensive.push({ path, cost })
@@ -37,7 +37,7 @@ export class CostBudget {
       : []
   }
 
-  /** `path`: of the schema. */
+  /** Checks the total cost. `path` is the path of the schema. */
   total(path: string): FieldError[] {
     if (this.#total <= SCHEMA_LIMIT) return []
     const worst = this.#expensive.toSorted((left, right) => right.cost - left.cost).slice(0, MOST_EXPENSIVE)

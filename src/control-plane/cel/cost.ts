@@ -10,10 +10,10 @@ export const CALL_COST_LIMIT = 1_000_000
 /** Limit of all rules of one request. */
 export const REQUEST_COST_LIMIT = 10_000_000
 
-/** However the units are spent, a request's rules take no longer: milliseconds of this process, which serves others too. */
+/** The time limit for all rules of a request, whatever their cost, because this process also serves other requests. */
 export const REQUEST_TIME_LIMIT_MS = 2000
 
-/** Looking at the clock costs more than a step. */
+/** The clock is read only once per this many units, because reading it is slower than an evaluation step. */
 const UNITS_PER_LOOK = 4096
 
 export class CostMeter {
@@ -22,7 +22,7 @@ export class CostMeter {
   readonly #deadline: number
   #nextLook = UNITS_PER_LOOK
 
-  /** `deadline` as `performance.now()` counts. */
+  /** `deadline` is a `performance.now()` time. */
   constructor(limit: number, deadline = Number.POSITIVE_INFINITY) {
     this.#limit = limit
     this.#deadline = deadline
@@ -65,7 +65,7 @@ const items: CostOf = ([list]) => Math.max(1, sizeOf(list))
 const squared: CostOf = ([list]) => Math.max(1, sizeOf(list) ** 2)
 const regex: CostOf = ([text, pattern]) => Math.max(1, tenth(sizeOf(text) + 1) * Math.ceil(sizeOf(pattern) * 0.25))
 
-/** Everything that a comparison may have to look at. */
+/** Returns the size of everything that a comparison may have to read. */
 function deepSize(value: CelValue | undefined): number {
   if (value instanceof ListValue) return value.items.reduce<number>((sum, item) => sum + 10 * deepSize(item), 1)
   if (value instanceof ObjectValue) return value.names.reduce((sum, name) => sum + 10 * deepSize(value.get(name)), 1)
@@ -82,7 +82,7 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   '_>=_': smaller,
   '_+_': both,
   '@in': ([item, list]) => (list instanceof ListValue ? sizeOf(list) * Math.max(1, tenth(deepSize(item))) : 1),
-  /** What it makes may be longer than what it reads. */
+  /** The result may be longer than the input. */
   replace: ([text, , to]) => Math.max(1, tenth(sizeOf(text)) * Math.max(1, tenth(sizeOf(to)))),
   contains: ([text, part]) => Math.max(1, tenth(sizeOf(text)) * tenth(sizeOf(part))),
   startsWith: ([, part]) => Math.max(1, tenth(sizeOf(part))),
@@ -105,7 +105,7 @@ const COSTS: Readonly<Record<string, CostOf>> = {
   'lists.range': ([count]) => (typeof count === 'bigint' ? Math.max(1, Number(count)) : 1),
 }
 
-/** Calls that look at their receiver as a text. */
+/** Calls that read their receiver as a string. */
 const TEXT_CALLS = [
   'charAt',
   'lowerAscii',
@@ -133,7 +133,7 @@ const TEXT_CALLS = [
 
 const TEXT_COSTS: ReadonlySet<string> = new Set(TEXT_CALLS)
 
-/** Texts grow in a call only in proportion to what the call costs, so that memory is bounded too. */
+/** A call can grow a string only in proportion to its cost, so the cost limit also bounds memory. */
 export function costOfCall(name: string): CostOf {
   return COSTS[name] ?? (TEXT_COSTS.has(name) ? receiver : one)
 }

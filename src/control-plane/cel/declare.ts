@@ -1,4 +1,4 @@
-/** The type that a schema gives to its values in expressions. A part without one cannot be used in rules. */
+/** Derives CEL types from schemas. Rules cannot access a field that has no type. */
 import type { Schema } from '../schema/schema.ts'
 import { BOOL, BYTES, type CelType, DOUBLE, DURATION, DYN, INT, listOf, mapOf, STRING, TIMESTAMP } from './cel-type.ts'
 import { escapeFieldName } from './field-names.ts'
@@ -6,7 +6,7 @@ import { escapeFieldName } from './field-names.ts'
 const declared = new WeakMap<Schema, CelType | typeof UNTYPED>()
 const UNTYPED = Symbol('untyped')
 
-/** `isResource`: apiVersion, kind and the object's names are accessible whatever the schema says of them. */
+/** With `isResource`, apiVersion, kind and the object's names are accessible regardless of the schema. */
 export function declareType(schema: Schema, isResource = isEmbedded(schema)): CelType | undefined {
   const known = isResource === isEmbedded(schema) ? declared.get(schema) : undefined
   if (known !== undefined) return known === UNTYPED ? undefined : known
@@ -64,14 +64,14 @@ function declareObject(schema: Schema): CelType | undefined {
   return { kind: 'object', name: `object${nextName}`, fields }
 }
 
-/** Two objects have one type when they have one schema. */
+/** Two objects have the same type if they have the same schema. */
 let nextName = 0
 
 const TEXT: Schema = { type: 'string' }
 
 const withFields = new WeakMap<Schema, Schema>()
 
-/** The schema of a whole resource as rules see it: of its metadata they see the names only. */
+/** Returns the schema of a resource as rules see it. Only the name fields of its metadata are visible. */
 export function withResourceFields(schema: Schema): Schema {
   const known = withFields.get(schema)
   if (known !== undefined) return known

@@ -40,7 +40,7 @@ function equalOptionals(left: OptionalValue, right: OptionalValue): boolean {
   return equalValues(left.value, right.value)
 }
 
-/** A text that only equal values share. */
+/** Returns a string that only equal values share. */
 function identityOf(value: CelValue): string | undefined {
   if (value instanceof Timestamp) return `time ${value.nanos}`
   if (value instanceof Duration) return `duration ${value.nanos}`
@@ -53,7 +53,7 @@ function numberOf(value: CelValue): bigint | number | undefined {
   return value instanceof Uint ? value.value : undefined
 }
 
-/** A list's own kind decides; items of a computed list have an order. */
+/** The list type of `left` determines the comparison. Computed lists are ordered. */
 function equalLists(left: ListValue, right: ListValue): boolean {
   if (left.items.length !== right.items.length) return false
   if (left.kind === 'atomic') return left.items.every((item, index) => equalAt(item, right.items[index]))
@@ -66,7 +66,7 @@ function equalAt(left: CelValue, right: CelValue | undefined): boolean {
   return right !== undefined && equalValues(left, right)
 }
 
-/** What identifies an item of a list map. */
+/** Returns the key that identifies an item of a map-type list. */
 export function itemKey(item: CelValue, keys: readonly string[]): string {
   if (!(item instanceof ObjectValue)) return ''
   return JSON.stringify(keys.map((key) => String(item.get(key))))
@@ -86,7 +86,10 @@ function equalMaps(left: MapValue, right: MapValue): boolean {
   return true
 }
 
-/** Negative, zero or positive. @throws CelError where the two have no order. */
+/**
+ * Returns a negative number, zero or a positive number.
+ * @throws CelError if the two values cannot be ordered
+ */
 export function compareValues(left: CelValue, right: CelValue): number {
   const [a, b] = [ordered(left), ordered(right)]
   if (a === undefined || b === undefined || a.family !== b.family) throw noSuchOverload()
@@ -110,7 +113,7 @@ function ordered(value: CelValue): Ordered | undefined {
   return value instanceof Uint8Array ? { family: 'bytes', value } : undefined
 }
 
-/** By code points, as UTF-8 sorts. */
+/** Compares by code point, which is UTF-8 byte order. */
 function compareText(left: string, right: string): number {
   if (left === right) return 0
   return Buffer.compare(Buffer.from(left), Buffer.from(right))

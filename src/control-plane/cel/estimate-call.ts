@@ -1,6 +1,6 @@
 /**
- * The most that a call costs, besides its arguments, by the sizes of what it looks at: 0.1 for each character that is read,
- * 1 for most else. [k8s: estimated cost of validation rules]
+ * Estimates the maximum cost of a call, excluding its arguments: 0.1 per character read, and 1 for most other calls. [k8s: estimated cost
+ * of validation rules]
  */
 import { type CelType, isDynamic } from './cel-type.ts'
 import { type CallEstimate, type EntrySize, type Estimate, sizeOf } from './estimate.ts'
@@ -19,7 +19,7 @@ import {
 } from './size.ts'
 
 export interface Call {
-  /** What a method is called on. */
+  /** The receiver of a method call. */
   readonly target: Estimate | undefined
   readonly args: readonly Estimate[]
   readonly sizeAt: (path: readonly string[]) => Size | undefined
@@ -28,14 +28,14 @@ export interface Call {
 type CostOf = (call: Call) => CallEstimate | undefined
 
 const PER_CHARACTER = 0.1
-/** An expression in a pattern is taken to have four characters. */
+/** Each regular expression element is assumed to be four characters long. */
 const PER_PATTERN_CHARACTER = 0.25
 const LIST_COST = 10
 
 const ONE: CallEstimate = { cost: 1 }
 const reading = (size: Size, times = 1): number => scaled(size.max, times * PER_CHARACTER)
 
-/** @param name as the language calls it; operators as `_+_` */
+/** @param name the CEL function name; operators are written like `_+_` */
 export function estimateCall(name: string, call: Call): CallEstimate {
   return CALLS[name]?.(call) ?? ONE
 }
@@ -46,7 +46,7 @@ const couldBe = ({ type }: { readonly type: CelType }, ...kinds: readonly CelTyp
 const isNot = ({ type }: Estimate, ...kinds: readonly CelType['kind'][]): boolean =>
   !isDynamic(type) && !kinds.includes(type.kind)
 
-/** The smaller of two is all that a comparison has to look at. */
+/** A comparison reads no more than the smaller operand. */
 const smaller = ({ args: [left, right] }: Call): number =>
   left && right ? scaled(Math.min(sizeOf(left).max, sizeOf(right).max), PER_CHARACTER) : 1
 
@@ -88,9 +88,9 @@ const isIn: CostOf = ({ args: [, container] }) => {
   return { cost: isDynamic(container.type) ? Math.max(1, cost) : cost }
 }
 
-/** Of a text that the call is made on, which is about as long as what it makes. */
+/** The cost of a call that reads its string receiver and returns a string of about the same length. */
 const onText: CostOf = ({ target }) => target && { cost: reading(sizeOf(target)), size: sizeOf(target) }
-/** Of a text that is its argument. */
+/** The cost of a call that reads its string argument. */
 const ofText: CostOf = ({ args: [text] }) => text && { cost: reading(sizeOf(text)) }
 const twiceOfText: CostOf = ({ args: [text] }) => text && { cost: reading(sizeOf(text), 2) }
 
@@ -117,7 +117,7 @@ const replace: CostOf = ({ target, args: [from, to] }) => {
 }
 
 function longestReplacement(text: Size, from: Size, to: Size): number {
-  // The empty text is found before and after each character.
+  // The empty string matches before and after each character.
   if (from.min === 0) return plus(product(plus(text.max, 1), to.max), text.max)
   if (to.max <= from.min) return text.max
   return product(Math.ceil(text.max / from.min), to.max)
@@ -139,13 +139,13 @@ const join: CostOf = (call) => {
   return { cost: reading(size), size }
 }
 
-/** Of the items of a list, as its schema says; undefined when `target` is none. */
+/** Returns the item size of a list according to its schema, or undefined if the target is not a list. */
 function itemSize({ sizeAt }: Call, { type, path }: Estimate): Size | undefined {
   if (type.kind !== 'list') return undefined
   return (path.length === 0 ? undefined : sizeAt([...path, ITEMS])) ?? UNKNOWN_SIZE
 }
 
-/** Goes through a list, or a text. */
+/** The cost of traversing a list or a string. */
 const traverse: CostOf = (call) => {
   const { target } = call
   if (target === undefined) return undefined
@@ -193,7 +193,7 @@ const containsAddress = (own: number): CostOf => {
   }
 }
 
-/** Of the pattern behind a named format. */
+/** The assumed length of the pattern behind a named format. */
 const FORMAT_PATTERN_SIZE = 128
 
 const toBytes: CostOf = ({ args: [text] }) => {

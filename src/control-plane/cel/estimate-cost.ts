@@ -1,7 +1,6 @@
 /**
- * The most that evaluating an expression can cost, told from the sizes that the schema allows. The real server refuses
- * definitions with rules that could be too dear by this measure, so the measure is its own, to the unit.
- * [k8s: estimated cost of validation rules]
+ * Estimates the maximum cost of an expression from the sizes that its schema allows. kube-apiserver rejects CRDs by this estimate, so it
+ * must match exactly. [k8s: estimated cost of validation rules]
  */
 import type { Schema } from '../schema/schema.ts'
 import { type CelType, DYN, itemOf } from './cel-type.ts'
@@ -16,13 +15,13 @@ import { ITEMS, sizeAt, VALUES } from './schema-size.ts'
 import { fixedSize, plus, type Size, uniteSizes } from './size.ts'
 import type { Node } from './syntax.ts'
 
-/** What compilation found out. */
+/** The typed syntax tree from compilation. */
 interface Analysis {
   readonly root: Node
   readonly types: ReadonlyMap<Node, CelType>
 }
 
-/** `schema`: of `self`, with what expressions see of it. */
+/** `schema` describes `self` as expressions see it. */
 export function estimateCost({ root, types }: Analysis, schema: Schema): number {
   return new ExpressionEstimator(types, schema).estimate(root, new Map()).cost
 }
@@ -143,7 +142,7 @@ class ExpressionEstimator implements Estimator {
 
   #operator(node: Node, locals: Locals): NodeEstimate {
     const nodes = Array.isArray(node.args) ? (node.args as unknown[]) : [node.args]
-    // The field of an optional selection is a text.
+    // The field name in an optional selection is a string, not a node.
     const operands = nodes.filter((part) => typeof part === 'object').map((part) => this.estimate(part as Node, locals))
     const [first] = operands
     if (node.op === '&&' || node.op === '||') return { cost: plus(...costs(operands)), path: [] }

@@ -11,7 +11,7 @@ import type { Node } from './syntax.ts'
 type MethodCall = Node & { op: 'rcall' }
 type MacroEstimate = CallEstimate & { readonly path: readonly string[] }
 
-/** Undefined: the call is none of these. */
+/** Returns undefined if the call is not a macro. */
 export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate | undefined {
   const [name, , args] = node.args
   const key = `${name}/${args.length}`
@@ -20,11 +20,11 @@ export function estimateMacro(estimator: Estimator, node: MethodCall, locals: Lo
   return key === 'optMap/2' || key === 'optFlatMap/2' ? estimateOptional(estimator, node, locals) : undefined
 }
 
-/** Units for the parts that a loop is made of. */
+/** The cost of each part of a loop. */
 interface Loop {
   readonly variables: 1 | 2
   readonly before: number
-  /** For each element: besides the body, and without it when a filter leaves it out. */
+  /** The overhead per element: `step` in addition to the body, and `skip` if a filter excludes the element. */
   readonly step: number
   readonly skip: number
   readonly after: number
@@ -98,7 +98,7 @@ function variablesOf({ path, type, entry }: Estimate, count: 1 | 2): Local[] {
   return isList ? [value] : [{ ...key, path: [...path, KEYS] }]
 }
 
-/** Is there a value? Then a list of none to go through, the value again, what is made of it, and `optMap` wraps that. */
+/** Adds up the expansion: a presence test, a loop over an empty list, the value again, the body, and the wrapping by `optMap`. */
 function estimateOptional(estimator: Estimator, node: MethodCall, locals: Locals): MacroEstimate {
   const [name, receiver, [variable, body]] = node.args
   const operand = estimator.estimate(receiver, locals)

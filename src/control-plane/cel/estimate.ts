@@ -3,7 +3,7 @@ import type { CelType } from './cel-type.ts'
 import { type Size, UNKNOWN_SIZE } from './size.ts'
 import type { Node } from './syntax.ts'
 
-/** Sizes of what is in a list or map. */
+/** The sizes of the entries of a list or map. */
 export interface EntrySize {
   readonly container: 'list' | 'map'
   readonly key: Size
@@ -13,9 +13,9 @@ export interface EntrySize {
 export interface Estimate {
   readonly node: Node
   readonly type: CelType
-  /** The most that computing it costs. */
+  /** The maximum cost of evaluating the subexpression. */
   readonly cost: number
-  /** Where it comes from, from a variable on; empty: it is computed. */
+  /** The path of the value, starting at a variable. Empty for a computed value. */
   readonly path: readonly string[]
   readonly size?: Size | undefined
   readonly entry?: EntrySize | undefined
@@ -23,7 +23,7 @@ export interface Estimate {
 
 export const sizeOf = ({ size }: { readonly size?: Size | undefined }): Size => size ?? UNKNOWN_SIZE
 
-/** What a call adds to the cost of its arguments, and the size of what it makes. */
+/** The cost of a call, excluding its arguments, and the size of its result. */
 export interface CallEstimate {
   readonly cost: number
   readonly size?: Size

@@ -1,6 +1,6 @@
 /** How fields are named in expressions: `self.a__dot__b`. [doc: CRD validation rules] */
 
-/** Words of the language, which no field can be called. */
+/** Reserved words of CEL, which must be escaped as field names. */
 const RESERVED: ReadonlySet<string> = new Set(
   (
     'true false null in as break const continue else for function if import let loop package namespace return var ' +
@@ -15,7 +15,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '/': '__slash__',
 }
 
-/** The name in expressions; undefined when expressions cannot name it. */
+/** Returns the escaped name, or undefined if expressions cannot refer to the field. */
 export function escapeFieldName(name: string): string | undefined {
   if (RESERVED.has(name)) return `__${name}__`
   if (!/^[A-Za-z_./-][A-Za-z0-9_./-]*$/.test(name)) return undefined

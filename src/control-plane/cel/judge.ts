@@ -1,4 +1,4 @@
-/** One rule on one value: the finding, if any, as the real server words it. */
+/** Evaluates one rule on one value, and reports a failure with the wording of kube-apiserver. */
 import { childPath, duplicateError, forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
 import type { FieldError, Schema, ValidationRule } from '../schema/schema.ts'
 import { CelCostError, CelError } from './cel-error.ts'
@@ -11,7 +11,7 @@ export interface Subject {
   /** The value as JSON. */
   readonly value: unknown
   readonly self: CelValue
-  /** Undefined: there was none, or it cannot be told. */
+  /** Undefined if there is no old value or it cannot be correlated. */
   readonly oldSelf: CelValue | undefined
   readonly path: string
   readonly schema: Schema
@@ -19,7 +19,7 @@ export interface Subject {
 
 export interface Verdict {
   readonly error?: FieldError
-  /** The request's rules are over: nothing further is evaluated. */
+  /** No further rules of this request are evaluated. */
   readonly isFinal?: true
   /** The rule could not be evaluated. */
   readonly isFault?: true
@@ -63,7 +63,7 @@ function oldSelfOf({ isOldSelfOptional }: CompiledRule, { oldSelf }: Subject): C
   return oldSelf === undefined ? NONE : new OptionalValue(oldSelf)
 }
 
-/** What findings show instead of the value: it may be large. */
+/** Errors show the type instead of the value, which may be large. */
 function typeOf({ schema }: Subject): string {
   return schema.type ?? ''
 }
@@ -86,7 +86,7 @@ function outOfBudget(rule: ValidationRule, { path }: Subject, type: string): Ver
   return { error: invalidError(path, type, detail), isFinal: true }
 }
 
-/** A message that cannot be computed, or is not one line of text, gives way to the fixed one. */
+/** Falls back to the static message if `messageExpression` fails or does not return a single line. */
 function messageOf(compiled: CompiledRule, subject: Subject, meter: CostMeter): string | CelCostError {
   const { rule, messageExpression } = compiled
   const fallback =

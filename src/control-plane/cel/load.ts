@@ -1,4 +1,4 @@
-/** Where rules meet the rest: what they need is loaded when the first of them is. A server without rules never does. */
+/** The entry point to CEL validation. The evaluator is loaded on first use, so a server without rules never loads it. */
 
 import { createRequire } from 'node:module'
 import { extname } from 'node:path'
@@ -14,13 +14,13 @@ type CelModule = Pick<typeof Cel, 'compileErrors' | 'evaluateRules'>
 const require = createRequire(import.meta.url)
 let loaded: CelModule | undefined
 
-/** Synchronous, as the writes are that need it. The file's extension is that of this one: sources run unbuilt. */
+/** Loads synchronously, because the writes that need it are synchronous. Uses this file's extension, because sources run unbuilt. */
 function loadCel(): CelModule {
   loaded ??= require(`./index${extname(import.meta.url)}`) as CelModule
   return loaded
 }
 
-/** Any of these leaves rules unchecked: they could not rely on the form of the value. */
+/** Rules are skipped after any of these errors, because they could not rely on the shape of the value. */
 const BLOCKING: ReadonlySet<FieldError['reason']> = new Set([
   'FieldValueRequired',
   'FieldValueTooLong',
@@ -33,8 +33,8 @@ const UNCHECKED =
   'some validation rules were not checked because the object was invalid; correct the existing errors to complete validation'
 
 /**
- * What the rules say of `value`, a whole resource in which `found` was found already; `old`: what an update replaces.
- * Empty for a schema without rules.
+ * Evaluates the rules on `value`, a whole resource. `found` holds its schema errors, and `old` is the object that an update replaces.
+ * Returns no errors for a schema without rules.
  */
 export function* validateRules(
   schema: Schema,
@@ -48,8 +48,8 @@ export function* validateRules(
 }
 
 /**
- * Findings about the rules in a definition's schema, which is at `path` and structural. `isKept`: an update does not change
- * it, so single rules may be dearer than new ones.
+ * Validates the rules in the structural CRD schema at `path`. `isKept` means that an update leaves the schema unchanged; individual rules
+ * may then exceed the cost limit for new ones.
  */
 export function validateRuleTexts(schema: JsonObject, path: string, isKept = false): readonly FieldError[] {
   return mentionsRules(schema) ? loadCel().compileErrors(schema, path, isKept) : []

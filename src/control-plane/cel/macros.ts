@@ -1,6 +1,6 @@
 /**
- * What looks like a call but binds names or evaluates lazily: `all`, `exists`, `exists_one`, `map`, `filter`, their forms
- * with two variables, and the lazy operations of optional values.
+ * CEL macros, which look like calls but bind variables or evaluate lazily: `all`, `exists`, `exists_one`, `map`, `filter`, their
+ * two-variable forms, and the lazy operations on optional values.
  */
 import { CelError, noSuchOverload } from './cel-error.ts'
 import {
@@ -24,7 +24,7 @@ import type { Node } from './syntax.ts'
 
 type MethodCall = Node & { op: 'rcall' }
 
-/** Undefined: the call is none of these. */
+/** Returns undefined if the call is not a macro. */
 export function compileMacro(
   compiler: Compiler,
   node: Node & { op: 'call' | 'rcall' },
@@ -95,7 +95,7 @@ function compileLoop(compiler: Compiler, node: MethodCall, scope: Scope, shape: 
 }
 
 interface RangeTypes {
-  /** Of the variable of a loop that has one. */
+  /** The type of the variable in a one-variable loop. */
   readonly single: CelType
   readonly key: CelType
   readonly item: CelType

@@ -1,7 +1,7 @@
 /**
- * Evaluates the rules of a schema (`x-kubernetes-validations`) on a value, from the outside in, fields in the order of
- * the schema. A rule with `oldSelf` runs where the value that was before can be told; what an update has left as it
- * was need not satisfy other rules. [doc: CRD validation rules, transition rules, validation ratcheting]
+ * Evaluates the rules of a schema (`x-kubernetes-validations`) top-down, with fields in schema order. A rule that uses `oldSelf` runs where
+ * the old value can be correlated. Values that an update leaves unchanged need not satisfy the other rules. [doc: CRD validation rules,
+ * transition rules, validation ratcheting]
  */
 
 import { type Correlated, correlateField, isUnchanged, itemCorrelator } from '../schema/correlate.ts'
@@ -17,14 +17,14 @@ import { type CompiledRule, compiledRules } from './schema-rules.ts'
 import { toCelValue } from './values.ts'
 
 export interface RuleRequest {
-  /** Of the whole resource. */
+  /** The schema of the whole resource. */
   readonly schema: Schema
   readonly value: unknown
-  /** What an update replaces. */
+  /** The object that an update replaces. */
   readonly old?: unknown
 }
 
-/** Findings of every rule. After one that ran out of budget there are no more. */
+/** Returns the errors of all rules. Evaluation stops when a rule exhausts the budget. */
 export function* evaluateRules({ schema, value, old }: RuleRequest): Steps<FieldError[]> {
   if (!hasRulesBelow(schema)) return []
   const walk: Walk = {
@@ -39,7 +39,7 @@ export function* evaluateRules({ schema, value, old }: RuleRequest): Steps<Field
 
 interface Walk {
   readonly errors: FieldError[]
-  /** Budget left for the request; negative: exhausted. */
+  /** The remaining cost budget of the request; negative once exhausted. */
   remaining: number
   /** Time spent on other requests does not count. */
   deadline: number
@@ -52,7 +52,7 @@ interface Place {
   readonly path: string
   readonly isRoot: boolean
   readonly depth: number
-  /** Whether the nearest enclosing value that corresponds to an old one is unchanged. Only a failed rule asks. */
+  /** Reports whether the nearest enclosing value that correlates with an old one is unchanged. Called only when a rule fails. */
   readonly isKept: () => boolean
 }
 

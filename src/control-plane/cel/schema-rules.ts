@@ -1,4 +1,4 @@
-/** The rules of one schema, compiled when they are first needed and once for as long as the schema is in use. */
+/** Compiles the rules of a schema on first use, and caches them while the schema is in use. */
 import type { Schema, ValidationRule } from '../schema/schema.ts'
 import { BOOL, type CelType, optionalOf } from './cel-type.ts'
 import { compileExpression, type Expression } from './compile-expression.ts'
@@ -6,7 +6,7 @@ import { declareType } from './declare.ts'
 
 export interface CompiledRule {
   readonly rule: ValidationRule
-  /** Undefined: it does not compile, which the definition's validation has let pass (it was stored before). */
+  /** Undefined if the rule does not compile, which is possible in a CRD that was stored earlier. */
   readonly expression: Expression | undefined
   readonly messageExpression: Expression | undefined
   /** A transition rule. */

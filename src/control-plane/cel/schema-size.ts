@@ -1,30 +1,30 @@
-/** How large the parts of a value can be, as far as its schema says: what estimates of costs start from. */
+/** The maximum sizes that a schema allows for its values. Cost estimates are based on them. */
 import type { Schema } from '../schema/schema.ts'
 import { declareType, withResourceFields } from './declare.ts'
 import { escapeFieldName } from './field-names.ts'
 import type { Size } from './size.ts'
 
-/** Bytes: no value is larger, as no request is. */
+/** The request size limit, which also bounds every value. */
 const MAX_REQUEST_BYTES = 3 * 1024 * 1024
-/** Of a text without a bound, less its quotes. */
+/** The maximum size of an unbounded string, without its quotes. */
 const MAX_TEXT_BYTES = MAX_REQUEST_BYTES - 2
-/** A character takes up to so many bytes. */
+/** The maximum length of a character in UTF-8. */
 const BYTES_PER_CHARACTER = 4
 
-/** What a path goes through besides fields. */
+/** The path segments that are not field names. */
 export const ITEMS = '@items'
 export const INDICES = '@indices'
 export const VALUES = '@values'
 export const KEYS = '@keys'
 
-/** The schema with what expressions see of a whole resource. */
+/** Returns the schema with the resource fields that expressions can access. */
 export function exposedSchema(schema: Schema, isRoot: boolean): Schema {
   return isRoot || schema['x-kubernetes-embedded-resource'] === true ? withResourceFields(schema) : schema
 }
 
 /**
- * Size of what is at `path` in a value of `schema`; undefined when the schema does not say. The path's first name is that
- * of the variable. Scalars other than texts, and objects, have no size: 0.
+ * Returns the size of the value at `path`, or undefined if the schema does not describe it. The first segment is the variable name. Objects
+ * and non-string scalars have size 0.
  */
 export function sizeAt(schema: Schema, path: readonly string[]): Size | undefined {
   if (path.length === 0) return undefined
@@ -44,13 +44,13 @@ function partOf(schema: Schema, name: string): Schema | 'key' | undefined {
   return found && exposed(found[1])
 }
 
-/** Of a list or a map. */
+/** Returns the element schema of a list or map. */
 function elementOf({ type, items, additionalProperties }: Schema): Schema | undefined {
   if (type === 'array') return items
   return typeof additionalProperties === 'object' ? additionalProperties : undefined
 }
 
-/** Undefined: expressions do not see it. */
+/** Returns undefined if expressions cannot access the value. */
 function exposed(schema: Schema): Schema | undefined {
   return declareType(schema) === undefined ? undefined : exposedSchema(schema, false)
 }
@@ -101,7 +101,7 @@ const MIN_BYTES: Readonly<Record<string, number>> = {
   'string/date-time': 21,
 }
 
-/** Of the shortest JSON of a value. */
+/** Returns the length of the shortest JSON encoding of a value. */
 function minBytes(schema: Schema | undefined): number {
   if (schema === undefined || schema['x-kubernetes-int-or-string'] === true) return 1
   const type = schema.type ?? ''
@@ -117,12 +117,12 @@ function minBytes(schema: Schema | undefined): number {
   )
 }
 
-/** How often a value of `schema` fits into a request. */
+/** Returns how many values of `schema` fit into a request. */
 export function maxOccurrences(schema: Schema): number {
   return Math.floor(MAX_REQUEST_BYTES / (minBytes(schema) + 1))
 }
 
-/** How many parts a value of `schema` may have at each place below it; undefined: as many as fit. */
+/** Returns the maximum number of values for each child schema, or undefined if only the request size limits it. */
 export function maxParts({ type, additionalProperties, maxProperties, maxItems }: Schema): number | undefined {
   if (type === 'array') return atLeastZero(maxItems)
   if (type !== 'object' || additionalProperties === undefined) return 1

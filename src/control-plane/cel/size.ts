@@ -1,11 +1,11 @@
-/** How large a value may be, and what going through it costs at most. Nothing overflows: what is beyond `UNBOUNDED` is that. */
+/** Bounds on sizes and costs. The arithmetic saturates at `UNBOUNDED` instead of overflowing. */
 
 export interface Size {
   readonly min: number
   readonly max: number
 }
 
-/** As the real server's largest number: a cost of this stands for every higher one. */
+/** Matches the largest cost in kube-apiserver, and represents every higher cost too. */
 export const UNBOUNDED = 2 ** 64
 
 export const UNKNOWN_SIZE: Size = { min: 0, max: UNBOUNDED }
@@ -31,7 +31,7 @@ export const multiplySizes = (left: Size, right: Size): Size => ({
   max: product(left.max, right.max),
 })
 
-/** Covers both. */
+/** Returns the smallest range that covers both sizes. */
 export const uniteSizes = (left: Size, right: Size): Size => ({
   min: Math.min(left.min, right.min),
   max: Math.max(left.max, right.max),

@@ -1,14 +1,14 @@
-/** Expressions as trees, and where in the text their parts are. The grammar is the library's. */
+/** Syntax trees of expressions and the source positions of their nodes. The CEL library does the parsing. */
 import { type ASTNode, Environment, ParseError } from '@marcbachmann/cel-js'
 
 export type Node = ASTNode
 
-/** Hostile expressions are refused before they are looked at closely. */
+/** Parser limits that reject hostile expressions before any further analysis. */
 const LIMITS = { maxAstNodes: 10_000, maxDepth: 200, maxListElements: 1000, maxMapEntries: 1000, maxCallArguments: 32 }
 
 const environment = new Environment({ enableOptionalTypes: true, unlistedVariablesAreDyn: true, limits: LIMITS })
 
-/** One fault of an expression, at a position in its text (UTF-16 units). */
+/** An error in an expression, at an offset in UTF-16 units. */
 export interface Issue {
   readonly position: number
   readonly message: string
@@ -37,7 +37,7 @@ export function parseExpression(text: string): Node {
 const OPERANDS =
   "{'[', '{', '(', '.', '-', '!', 'true', 'false', 'null', NUM_FLOAT, NUM_INT, NUM_UINT, STRING, BYTES, IDENTIFIER}"
 
-/** The commonest faults in the words of the real server; of others the place is the same. */
+/** Rewords the most common syntax errors as kube-apiserver does. For others, only the position matches. */
 function faultOf(text: string, error: ParseError): SyntaxFault {
   const position = error.range?.start ?? 0
   const isEnd = position >= text.length
@@ -54,7 +54,7 @@ function describe(error: ParseError, isEnd: boolean, char: string): string {
   return error.summary
 }
 
-/** Where the operator of `node` is: what faults about it point at. */
+/** Returns the position of the node's operator, where its errors are reported. */
 export function positionOf(node: Node): number {
   const { input } = node
   switch (node.op) {
@@ -82,13 +82,13 @@ export function positionOf(node: Node): number {
   }
 }
 
-/** The parenthesis after `.name`. */
+/** Returns the position of the parenthesis after `.name`. */
 function openingOf(input: string, from: number, name: string): number {
   const dot = skipTo(input, from)
   return skipBlank(input, skipBlank(input, dot + 1) + name.length)
 }
 
-/** Past the parentheses that close the operand before. */
+/** Skips white space and the closing parentheses of the previous operand. */
 function skipTo(input: string, from: number): number {
   let at = skipBlank(input, from)
   while (input[at] === ')') at = skipBlank(input, at + 1)
@@ -110,7 +110,7 @@ function lineEnd(input: string, from: number): number {
   return end < 0 ? input.length : end
 }
 
-/** The issues as one text: each with its line, and a mark below the place. */
+/** Formats the issues, each with its source line and a marker below the position. */
 export function formatIssues(text: string, issues: readonly Issue[]): string {
   const sorted = [...issues].sort((left, right) => left.position - right.position)
   return sorted.map((issue) => formatIssue(text, issue)).join('\n')

@@ -3,7 +3,7 @@ import { Duration, Timestamp } from './cel-value.ts'
 
 const TIMESTAMP = /^(\d{4}-\d\d-\d\d)[Tt](\d\d:\d\d:\d\d)(?:\.(\d{1,9})\d*)?([Zz]|[+-]\d\d:\d\d)$/
 
-/** Undefined: no timestamp. */
+/** Returns undefined for an invalid timestamp. */
 export function parseTimestamp(text: string): Timestamp | undefined {
   const match = TIMESTAMP.exec(text)
   if (match === null) return undefined
@@ -19,7 +19,7 @@ function offsetOf(zone: string): number {
   return (Number(hours) * 60 + Number(minutes)) * (sign === '-' ? -1 : 1)
 }
 
-/** RFC 3339 in the zone that it was written in, with as many digits of a second as there are. */
+/** Formats as RFC 3339 in the original zone, with as many fractional digits as needed. */
 export function formatTimestamp({ nanos, offsetMinutes }: Timestamp): string {
   const second = 1_000_000_000n
   const fraction = ((nanos % second) + second) % second
@@ -47,7 +47,7 @@ const UNITS: Readonly<Record<string, bigint>> = {
   h: 3_600_000_000_000n,
 }
 
-/** Undefined: no duration. */
+/** Returns undefined for an invalid duration. */
 export function parseDuration(text: string): Duration | undefined {
   const [, sign, rest = ''] = /^([+-]?)(.+)$/s.exec(text) ?? []
   if (rest === '0') return new Duration(0n)

@@ -1,4 +1,4 @@
-/** JSON as values of the expression language, by its schema. Containers are converted as far as they are read. */
+/** Converts JSON to CEL values according to its schema. Containers are converted lazily. */
 import { type ExactInteger, isExactInteger } from '../schema/exact-integer.ts'
 import { isObject, type JsonObject, own } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'
@@ -7,7 +7,7 @@ import { withResourceFields } from './declare.ts'
 import { escapeFieldName } from './field-names.ts'
 import { parseDuration, parseTimestamp } from './time-text.ts'
 
-/** `isResource`: a whole object, whose metadata shows its names only. */
+/** `isResource` marks a whole object, whose metadata exposes only its names. */
 export function toCelValue(value: unknown, schema: Schema, isResource = isEmbedded(schema)): CelValue {
   if (Array.isArray(value)) return toList(value, schema)
   if (typeof value === 'string') return toTextValue(value, schema)
@@ -85,7 +85,7 @@ interface Field {
 
 const knownFields = new WeakMap<Schema, ReadonlyMap<string, Field>>()
 
-/** By the names that expressions use. */
+/** Returns the fields keyed by their escaped CEL names. */
 function fieldsOf(schema: Schema): ReadonlyMap<string, Field> {
   const known = knownFields.get(schema)
   if (known !== undefined) return known

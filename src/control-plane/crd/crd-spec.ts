@@ -42,8 +42,8 @@ export function hasCondition(crd: unknown, type: string): boolean {
 }
 
 /**
- * The real server reports what all versions have in common once, under an older name directly below `spec`.
- * With one version that is everything.
+ * If all versions share a field, kube-apiserver reports its errors once, under a legacy name directly below `spec`. With a single version,
+ * every field is shared.
  */
 export function isShared(versions: readonly JsonObject[], field: string): boolean {
   const first = versions[0]

@@ -41,13 +41,13 @@ describe('definitionsOfCrd', () => {
     ])
   })
 
-  it('completes the schema with the fields of every object', () => {
+  it('adds the standard object fields to the schema', () => {
     const schema = definitionsOfCrd(widgetCrd())[0]!.schema()
     expect(Object.keys(schema.properties!)).toEqual(['apiVersion', 'kind', 'metadata', 'spec', 'status'])
     expect(schema.properties!['metadata']).toEqual({ type: 'object' })
   })
 
-  it('leaves out versions that are not served, and names the stored one', () => {
+  it('omits versions that are not served, and reports the storage version', () => {
     const crd = widgetCrd(({ spec }) => {
       spec.versions.push(widgetVersion('v2'))
       Object.assign(spec.versions[0]!, { served: false })

@@ -63,7 +63,7 @@ function webhookVersionsOf(
   return { webhookVersions: new Set(others.map((other) => textAt(other, 'name'))) }
 }
 
-/** A deprecated version that says nothing itself points to the newest stable one that is better. */
+/** The default warning for a deprecated version recommends the newest stable version that ranks above it. */
 function deprecationOf(
   spec: JsonObject,
   version: JsonObject,

@@ -4,12 +4,12 @@ import { schemaOf } from './crd-spec.ts'
 
 export function haveSameFields(left: JsonObject, right: JsonObject): boolean {
   const [one, other] = [schemaOf(left), schemaOf(right)]
-  // A schema that names no field tells nothing of the objects.
+  // A schema without properties says nothing about the fields of its objects.
   if (!isObject(one?.['properties']) || other === undefined) return false
   return equalJson(fieldsOf(one), fieldsOf(other))
 }
 
-/** What shapes a value; rules, defaults and prose may differ. */
+/** The keywords that determine the shape of a value. Rules, defaults and descriptions may differ. */
 const SHAPING = ['type', 'nullable', 'x-kubernetes-int-or-string', 'x-kubernetes-preserve-unknown-fields']
 
 function fieldsOf(schema: unknown): unknown {

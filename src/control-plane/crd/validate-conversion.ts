@@ -16,7 +16,7 @@ const PATH = 'spec.conversion'
 const CLIENT = childPath(PATH, 'webhookClientConfig')
 const REVIEWS = childPath(PATH, 'conversionReviewVersions')
 const STRATEGIES = ['None', 'Webhook']
-/** Review versions that this server speaks. */
+/** The ConversionReview versions that this server accepts. */
 const ACCEPTED_REVIEWS = ['v1', 'v1beta1']
 
 export function checkConversion(conversion: JsonObject | undefined, preserves: boolean): FieldError[] {

@@ -209,7 +209,7 @@ describe('validateCrd', () => {
       'fields of the wrong type',
       { metadata: 1, spec: { names: [], versions: [1, { schema: 'x', selectableFields: {} }] }, status: [] },
     ],
-  ])('survives %s', (_what, crd) => {
+  ])('does not throw on %s', (_what, crd) => {
     expect(validateCrd(crd).length).toBeGreaterThan(0)
   })
 })
@@ -274,13 +274,13 @@ describe('rules that could be too dear', () => {
     },
   })
 
-  it('are refused in a new definition, with the factor', () => {
+  it('are rejected in a new CRD, with the factor by which they exceed it', () => {
     expect(texts(widgetCrd(dear))).toEqual([
       expect.stringContaining('Forbidden: estimated rule cost exceeds budget by factor of 1.100000x'),
     ])
   })
 
-  it('stay while an update leaves the schema as it is', () => {
+  it('are accepted in an update that does not change the schema', () => {
     const more = (crd: Widget) => {
       dear(crd)
       crd.spec.names['shortNames'] = ['wi']

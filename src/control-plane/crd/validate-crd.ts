@@ -12,7 +12,7 @@ import { checkConversion } from './validate-conversion.ts'
 import { checkGroup, checkNames, checkRequiredNames } from './validate-names.ts'
 import { checkSharedParts, checkVersions, type Versions } from './validate-versions.ts'
 
-/** Findings on creation, or, with `old`, on the update from it. Empty: valid. */
+/** Validates a new CRD, or an update if `old` is given. Returns no errors if it is valid. */
 export function validateCrd(crd: unknown, old?: unknown): FieldError[] {
   const spec = specOf(crd)
   return [
@@ -61,7 +61,7 @@ function checkScope(scope: string): FieldError[] {
   return SCOPES.includes(scope) ? [] : [notSupportedError('spec.scope', scope, SCOPES)]
 }
 
-/** A default needs pruning, so that it stays the only unwritten content of an object. */
+/** Defaults are allowed only when unknown fields are pruned. */
 function checkDefaultsAllowed(spec: JsonObject, versions: readonly JsonObject[]): FieldError[] {
   if (own(spec, 'preserveUnknownFields') !== true || !versions.some(hasDefaults)) return []
   return [invalidError('spec.preserveUnknownFields', true, 'must be false in order to use defaults in the schema')]
@@ -78,7 +78,7 @@ function nodeHasDefaults(node: JsonObject): boolean {
 
 const IMMUTABLE = 'field is immutable'
 
-/** Group and plural are in the name of the stored objects; scope and kind are in the objects, once there can be some. */
+/** Group and plural are immutable because storage keys contain them. Scope and kind become immutable once objects can exist. */
 function checkUnchanged(spec: JsonObject, old: JsonObject, established: boolean): FieldError[] {
   const fields = [...(established ? ['scope', 'names.kind'] : []), 'group', 'names.plural']
   return fields.flatMap((field) => {
@@ -95,7 +95,7 @@ function read(spec: JsonObject, field: string): unknown {
 function checkStatus(crd: unknown): FieldError[] {
   const status = isObject(crd) ? objectAt(crd, 'status') : undefined
   const accepted = objectAt(status, 'acceptedNames')
-  // A new definition has none yet: its names are accepted after it was stored.
+  // A new CRD has no accepted names yet, because they are set after it is stored.
   const judged = accepted !== undefined && textAt(accepted, 'plural') !== ''
   return [
     ...(judged ? checkNames(accepted, 'status.acceptedNames') : []),
@@ -107,7 +107,7 @@ function checkStoredVersions(stored: readonly string[], versions: readonly JsonO
   const path = 'status.storedVersions'
   if (stored.length === 0) return [invalidError(path, null, 'must have at least one stored version')]
   const names = new Set(versions.map((version) => textAt(version, 'name')))
-  // Of several storage versions, itself a mistake, the last one counts.
+  // If several versions are marked for storage, which is an error of its own, the last one is used.
   const last = versions.findLast((version) => own(version, 'storage') === true)
   const unlisted = last === undefined || stored.includes(textAt(last, 'name')) ? [] : [last]
   return [

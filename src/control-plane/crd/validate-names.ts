@@ -13,7 +13,7 @@ const SUBDOMAIN_PROBLEM =
   "with an alphanumeric character (e.g. 'example.com', regex used for validation is " +
   "'[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*')"
 
-/** What keeps a text from being a DNS label (RFC 1035). */
+/** Returns the reasons why a string is not a DNS label (RFC 1035). */
 export function labelProblems(text: string): string[] {
   const problems = text.length > 63 ? ['must be no more than 63 characters'] : []
   return /^[a-z](?:[-a-z0-9]*[a-z0-9])?$/.test(text) ? problems : [...problems, LABEL_PROBLEM]
@@ -38,7 +38,7 @@ export function checkRequiredNames(names: JsonObject): FieldError[] {
     .map((name) => requiredError(`spec.names.${name}`))
 }
 
-/** The syntax of the names that are there. */
+/** Validates the syntax of the names that are set. */
 export function checkNames(names: JsonObject, path: string): FieldError[] {
   const [kind, listKind] = [textAt(names, 'kind'), textAt(names, 'listKind')]
   return [

@@ -1,4 +1,4 @@
-/** The schema of one version: structural, and at its root only what a separate status can live with. */
+/** Checks that a version's schema is structural, and that its root is compatible with a status subresource. */
 import { validateRuleTexts } from '../cel/load.ts'
 import { childPath, forbiddenError, invalidError } from '../schema/field-error.ts'
 import { type JsonObject, own } from '../schema/json.ts'
@@ -34,13 +34,13 @@ const ROOT_KEYWORDS = [
 
 interface SchemaUse {
   readonly hasStatus: boolean
-  /** It is not changed: its rules may be as dear as they were. */
+  /** True if an update leaves the schema unchanged, so its rules may keep their current cost. */
   readonly isKept: boolean
 }
 
 export function checkSchema(schema: JsonObject, path: string, { hasStatus, isKept }: SchemaUse): FieldError[] {
   const errors = checkForm(schema, path, hasStatus)
-  // Rules are compiled against types, which only a sound schema has.
+  // Compiling rules needs types, which only a valid schema provides.
   return errors.length > 0 ? errors : [...validateRuleTexts(schema, path, isKept)]
 }
 

@@ -15,7 +15,7 @@ import { findFieldPath } from '../schema/schema-path.ts'
 const MAX_FIELDS = 8
 const SCALARS = ['string', 'boolean', 'integer']
 
-/** `schema` undefined: there is none, or (as the real server has it) none beside these fields, see `isShared`. */
+/** `schema` is undefined if there is none or, as in kube-apiserver, if it is not at the level of these fields. See `isShared`. */
 export function checkSelectableFields(
   fields: readonly string[],
   schema: JsonObject | undefined,

@@ -1,4 +1,4 @@
-/** The versions of a CRD: their names, the one that is stored, and what each says about its kind. */
+/** Validates the versions of a CRD: their names, the storage version, and the settings of each. */
 import { childPath, indexPath, invalidError, requiredError } from '../schema/field-error.ts'
 import { type JsonObject, own } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
@@ -11,7 +11,7 @@ import { checkScale } from './validate-subresources.ts'
 
 export interface Versions {
   readonly all: readonly JsonObject[]
-  /** On an update: whether a version's schema is what it was. */
+  /** Reports whether an update leaves the schema of a version unchanged. */
   readonly hasKeptSchema: (version: JsonObject | undefined) => boolean
 }
 
@@ -29,7 +29,7 @@ export function checkVersions(context: Versions): FieldError[] {
   return [...checkSchemaPresence(versions), ...perVersion, ...checkStorage(versions)]
 }
 
-/** What all versions say alike is reported once. */
+/** Errors in settings that all versions share are reported once. */
 export function checkSharedParts(context: Versions): FieldError[] {
   const { all: versions } = context
   const shared = PARTS.filter(({ field }) => isShared(versions, field))
@@ -40,7 +40,7 @@ interface Part {
   readonly field: string
   /** The field's name directly below `spec`. */
   readonly sharedAs: string
-  /** Of several versions the first is checked: they are alike in this part. */
+  /** Checks only the first of the given versions, because they are identical in this part. */
   readonly check: (versions: readonly JsonObject[], path: string, context: Versions) => FieldError[]
 }
 
@@ -115,7 +115,7 @@ function deprecationProblems(version: JsonObject, warning: string): string[] {
   return problems
 }
 
-/** The real server prints its internal form of the versions; what they all have in common is not in there. */
+/** kube-apiserver prints its internal form of the versions, which omits the settings that they all share. */
 function versionsError(versions: readonly JsonObject[], detail: string): FieldError {
   const shown = versions.map((version) => ({
     Name: textAt(version, 'name'),

@@ -40,7 +40,7 @@ const get = (path: string, accept = '*/*') => {
   return response && { ...response, json: JSON.parse(response.body) }
 }
 
-test('the aggregated answer carries all parameters in its content type', () => {
+test('the aggregated response has all parameters in its content type', () => {
   expect(get('/apis', KUBECTL)?.contentType).toBe(
     'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList',
   )
@@ -99,7 +99,7 @@ test('the category all holds the kinds that kubectl get all shows', () => {
   )
 })
 
-test('what is stored carries the hash of its storage version', () => {
+test('stored resources have a storage version hash', () => {
   const hashOf = (path: string, name: string): unknown =>
     get(path)?.json.resources.find((resource: { name: string }) => resource.name === name).storageVersionHash
   expect(hashOf('/api/v1', 'pods')).toBe('xPOwRZ+Yhw8=')

@@ -1,7 +1,6 @@
 /**
- * What is served, as clients discover it: `/api`, `/apis`, `/api/v1`, `/apis/G`, `/apis/G/V`. The first two also in the
- * aggregated form, which names everything in one answer; its content type must carry all parameters, or clients take the
- * answer for the old form.
+ * The discovery endpoints: `/api`, `/apis`, `/api/v1`, `/apis/G` and `/apis/G/V`. The first two also have an aggregated form that lists
+ * everything in one response. Its content type must include all parameters, or clients parse it as the legacy form.
  */
 import { createHash } from 'node:crypto'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -18,7 +17,7 @@ const JSON_TYPE = 'application/json'
 const AGGREGATED_VERSIONS = ['v2', 'v2beta1'] as const
 type AggregatedVersion = (typeof AGGREGATED_VERSIONS)[number]
 
-/** Undefined when the path is none of discovery, or names a group or version that is not served. `path` is without query. */
+/** Returns undefined if the path is not a discovery path, or its group or version is not served. `path` excludes the query. */
 export function discoveryResponse(
   path: string,
   accept: string,
@@ -52,7 +51,7 @@ function rootResponse(
 
 const PLAIN_TYPES = [JSON_TYPE, 'application/*', '*/*']
 
-/** The first acceptable form that is known here; undefined: the old one. */
+/** Returns the first supported aggregated version in `accept`, or undefined for the legacy form. */
 function acceptedVersion(accept: string): AggregatedVersion | undefined {
   for (const range of accept.split(',')) {
     const [type = '', ...parameters] = range.split(';').map((part) => part.trim())
@@ -105,7 +104,7 @@ function versionResponse(groups: readonly Group[], name: string, version: string
 function apiResourceList(group: string, { version, definitions }: GroupVersion): object {
   return {
     kind: 'APIResourceList',
-    // The core group's list has none: it is older than the field.
+    // The core group's list has no `apiVersion`, because it predates the field.
     ...(group !== '' && { apiVersion: 'v1' }),
     groupVersion: group === '' ? version : `${group}/${version}`,
     resources: definitions.flatMap((definition) => [mainResource(definition), ...subresources(definition)]),
@@ -127,7 +126,7 @@ function mainResource(definition: ResourceDefinition): object {
 
 /** Tells clients when the version that objects are stored in changes. */
 function storageVersionHash({ group, storageVersion, kind }: ResourceDefinition): string {
-  // Events are stored in their first group, whichever they come by.
+  // Events of both groups are stored in the core group.
   const storageGroup = group === 'events.k8s.io' ? '' : group
   // The real server still names the version that CRDs were first stored in.
   const version = group === 'apiextensions.k8s.io' ? 'v1beta1' : storageVersion
@@ -140,7 +139,7 @@ function subresources(definition: ResourceDefinition): object[] {
     name: `${definition.plural}/${name}`,
     singularName: '',
     namespaced: definition.namespaced,
-    // Of a kind of the resource's own group version these are left out.
+    // Group and version are omitted when they match those of the parent resource.
     ...((group !== definition.group || version !== definition.version) && { group, version }),
     kind,
     verbs,

@@ -3,7 +3,7 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { compareVersions } from './version-order.ts'
 
 export interface Group {
-  /** Empty: the core group. */
+  /** Empty for the core group. */
   readonly name: string
   /** The preferred version first. */
   readonly versions: readonly GroupVersion[]

@@ -5,11 +5,11 @@ import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import type { Steps } from '../turns.ts'
 
 interface Scope extends Pick<DeleteOptions, 'propagationPolicy'> {
-  /** `namespace/`, or empty for all. */
+  /** The key prefix: `namespace/`, or empty for all objects. */
   readonly prefix: string
 }
 
-/** Deletes, one a step, the objects of a kind that exist now and are not terminating already. */
+/** Deletes the existing objects of a kind that are not terminating yet, one per step. */
 export function* deleteAll(core: Core, definition: ResourceDefinition, { prefix, ...options }: Scope): Steps {
   const collection = core.store.collection(storageName(definition))
   for (const { key, object } of collection.entries(prefix)) {

@@ -42,7 +42,7 @@ describe('EventExpiry', () => {
     expect(core.store.collection('events').size).toBe(0)
   })
 
-  it('goes by the times in the events after a restart', () => {
+  it('uses the timestamps of the events after a restart', () => {
     const core = newCore()
     write(core, 'old')
     vi.setSystemTime(50 * MINUTE)

@@ -1,4 +1,4 @@
-/** Events go an hour after they were last written. One timer waits for the oldest. */
+/** Deletes Events an hour after their last write. A single timer waits for the oldest. */
 import type { Core } from '../registry/core.ts'
 import type { Entry } from '../store/entry.ts'
 
@@ -15,7 +15,7 @@ interface Expiring {
 
 export class EventExpiry {
   readonly #core: Core
-  /** In the order of expiry, since all live equally long. */
+  /** Ordered by expiry, because all events have the same TTL. */
   #pending: Expiring[] = []
   #timer: NodeJS.Timeout | undefined
   #stopped = false
@@ -60,7 +60,7 @@ export class EventExpiry {
     this.#schedule()
   }
 
-  /** Written again since: a later place in the queue stands for it. */
+  /** Skips an event that was written again, because it has a later entry in the queue. */
   #remove(key: string, revision: number): void {
     const entry = this.#core.store.get(EVENTS, key)
     if (entry?.revision !== revision) return
@@ -72,7 +72,7 @@ export class EventExpiry {
   }
 }
 
-/** After a restart the times in the event itself are all there is. */
+/** After a restart, only the event's own timestamps are available. */
 function lastWritten(entry: Entry, now: number): number {
   const { metadata, lastTimestamp } = entry.object
   const text = typeof lastTimestamp === 'string' ? lastTimestamp : metadata.creationTimestamp

@@ -1,11 +1,11 @@
 /**
  * Owner references.
  *
- * - An object whose owners are all gone is deleted; if some live, the references to the dead ones are dropped.
+ * - An object whose owners are all gone is deleted; if some remain, the references to the others are dropped.
  * - An owner deleted in the foreground stays until the dependents that block it are gone.
  * - An owner deleted with `orphan` stays until no dependent names it any more.
  *
- * An owner is the same only if its UID is: one of the same name that came later is another object.
+ * Owners are matched by UID, so a recreated object with the same name is not the owner.
  */
 
 import { ApiError } from '../errors.ts'
@@ -40,7 +40,7 @@ export class GarbageCollector {
     this.#examineAll()
   }
 
-  /** What an earlier process left half done goes on. */
+  /** Resumes the work that an earlier process left unfinished. */
   #examineAll(): void {
     const { store } = this.#core
     for (const resource of store.resources()) {
@@ -89,7 +89,7 @@ export class GarbageCollector {
     const states = owners.map((owner) => this.#stateOf(owner, definition, entry))
     if (states.some((state) => state === 'unknown')) return
     if (states.includes('alive')) {
-      // A dead owner's name must not come back to life as the owner of this object, and one that waits is not to wait for it.
+      // Drop the references to deleted owners, and to owners in foreground deletion so that they do not wait for this object.
       if (states.some((state) => state !== 'alive')) {
         this.#dropOwners(definition, entry, (_, index) => states[index] !== 'alive')
       }
@@ -110,7 +110,7 @@ export class GarbageCollector {
     return entry !== undefined && isHeld(entry) && hasFinalizer(entry, FOREGROUND)
   }
 
-  /** Owners that own each other would wait for each other for ever: this one is no longer waited for. */
+  /** Clears `blockOwnerDeletion`, because objects in an ownership cycle would otherwise wait for each other forever. */
   #unblock(definition: ResourceDefinition, entry: Entry): Entry {
     if (ownersOf(entry).every(({ blockOwnerDeletion }) => blockOwnerDeletion !== true)) return entry
     const object = entry.copy()
@@ -123,7 +123,7 @@ export class GarbageCollector {
     if (this.#graph.isGone(owner.uid)) return 'gone'
     const kind = this.#core.registry.findKind(owner)
     if (kind === undefined) return 'unknown'
-    // A cluster-scoped object cannot be owned from inside a namespace: nobody could say from which one.
+    // A cluster-scoped object cannot have a namespaced owner, because the reference has no namespace.
     if (kind.namespaced && !definition.namespaced) return 'unknown'
     const found = this.#find(owner, dependent)
     if (found === undefined) return this.#isDamaged(kind, owner, dependent) ? 'unknown' : 'gone'
@@ -131,7 +131,7 @@ export class GarbageCollector {
     return deletionTimestamp !== undefined && hasFinalizer(found.entry, FOREGROUND) ? 'waiting' : 'alive'
   }
 
-  /** It cannot be read, so nobody knows whether it is the owner that is meant. */
+  /** A damaged object cannot be read, so it is unknown whether its UID matches the reference. */
   #isDamaged(kind: ResourceDefinition, owner: OwnerReference, { object }: Entry): boolean {
     const key = keyOf(kind.namespaced ? object.metadata.namespace : undefined, owner.name)
     return this.#core.store.damaged.find(storageName(kind), key) !== undefined
@@ -201,13 +201,13 @@ export class GarbageCollector {
   }
 
   #delete(definition: ResourceDefinition, entry: Entry, fallback: 'Foreground' | 'Background'): void {
-    // The object's own finalizers say what is to become of its dependents.
+    // The object's own finalizers determine the propagation policy.
     const own = hasFinalizer(entry, ORPHAN) ? 'Orphan' : hasFinalizer(entry, FOREGROUND) ? 'Foreground' : fallback
     const { uid, resourceVersion } = entry.object.metadata
     try {
       deleteObject(this.#core, definition, entry, { propagationPolicy: own, uid, resourceVersion })
     } catch (error) {
-      // Changed meanwhile: its own event brings it back into the queue.
+      // On a conflict the object has changed, and its watch event requeues it.
       if (!(error instanceof ApiError && error.code === 409)) throw error
     }
   }
@@ -217,7 +217,7 @@ function hasFinalizer(entry: Entry, finalizer: string): boolean {
   return entry.object.metadata.finalizers?.includes(finalizer) ?? false
 }
 
-/** Waits for the collector. */
+/** Reports whether the object's deletion is waiting for the garbage collector. */
 function isHeld(entry: Entry): boolean {
   if (!entry.text.includes('"deletionTimestamp"')) return false
   return (

@@ -1,6 +1,6 @@
 /**
- * The end of a namespace: its content is deleted, pods first; when nothing is left the `kubernetes` finalizer goes, and
- * the namespace with it. Until then its conditions say what still holds it.
+ * Namespace deletion. The contents are deleted, pods first. When nothing is left, the `kubernetes` finalizer and the namespace are removed.
+ * Until then, its conditions report what remains.
  */
 
 import type { Core } from '../registry/core.ts'
@@ -59,7 +59,7 @@ export class NamespaceCleaner {
     const kinds = this.#contentKinds()
     const pods = kinds.filter((kind) => storageName(kind) === 'pods')
     yield* this.#deleteAll(pods, name)
-    // Pods end first: what they use stays until then `[k8s OrderedNamespaceDeletion]`.
+    // Delete pods first, so that the objects they use outlive them `[k8s OrderedNamespaceDeletion]`.
     if ((yield* this.#left(pods, name)).length === 0) yield* this.#deleteAll(kinds, name)
     const left = yield* this.#left(kinds, name)
     if (!this.#terminating.has(name)) return

@@ -9,7 +9,7 @@ interface Condition {
   readonly lastTransitionTime: string
 }
 
-/** `before`: the conditions so far; a time moves only with its status. */
+/** `before` holds the current conditions. A transition time changes only when the status does. */
 export function remainingConditions(
   left: readonly StoredObject[],
   time: string,

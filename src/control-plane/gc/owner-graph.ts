@@ -1,4 +1,4 @@
-/** Which stored objects name which owners: kept up with every event, so that nothing has to be searched. */
+/** An index of dependents by owner, updated on every event so that the store need not be scanned. */
 import type { StoredObject } from '../registry/resource-definition.ts'
 import type { Entry, StoreEvent } from '../store/entry.ts'
 
@@ -16,7 +16,7 @@ export function splitAddress(address: Address): { resource: string; key: string 
 
 export type OwnerReference = NonNullable<StoredObject['metadata']['ownerReferences']>[number]
 
-/** Looks at the text first: most objects have no owner, and are then not parsed for it. */
+/** Checks the JSON text first, which avoids parsing the majority of objects that have no owner. */
 export function ownersOf(entry: Entry | undefined): readonly OwnerReference[] {
   if (entry === undefined || !entry.text.includes('"ownerReferences"')) return []
   return entry.object.metadata.ownerReferences ?? []
@@ -24,7 +24,7 @@ export function ownersOf(entry: Entry | undefined): readonly OwnerReference[] {
 
 export class OwnerGraph {
   readonly #dependents = new Map<string, Set<Address>>()
-  /** UIDs of removed objects that something still names. */
+  /** The UIDs of deleted objects that are still referenced as owners. */
   readonly #gone = new Set<string>()
 
   /** Addresses of objects that name this UID as an owner. */
@@ -32,7 +32,7 @@ export class OwnerGraph {
     return [...(this.#dependents.get(uid) ?? [])]
   }
 
-  /** True when an object of this UID was seen to go. */
+  /** Reports whether the deletion of the object with this UID was observed. */
   isGone(uid: string): boolean {
     return this.#gone.has(uid)
   }

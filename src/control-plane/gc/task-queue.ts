@@ -4,9 +4,9 @@ import { advance, type Steps, startTurn } from '../turns.ts'
 export class TaskQueue {
   readonly #work: (key: string) => Steps
   readonly #onError: (error: unknown, key: string) => void
-  /** In the order in which they get a turn; without steps until the first one. */
+  /** Tasks in round-robin order. The value is undefined until the task first runs. */
   readonly #tasks = new Map<string, Steps | undefined>()
-  /** Added again after their task began. */
+  /** Keys that were added again while their task was running. */
   readonly #dirty = new Set<string>()
   #scheduled: NodeJS.Immediate | undefined
   #stopped = false

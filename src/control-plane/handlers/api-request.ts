@@ -1,4 +1,4 @@
-/** One request on a resource, and the answers to it. */
+/** The request and response types of resource handlers. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Authenticator } from '../auth/authenticate.ts'
@@ -23,7 +23,7 @@ export interface ApiRequest {
   readonly subresource?: string
   readonly query: URLSearchParams
   readonly user: UserInfo
-  /** What reviews are answered from. */
+  /** Used to evaluate token and access reviews. */
   readonly authenticator: Authenticator
   readonly rbac: Rbac
   readonly tokens: TokenService
@@ -36,13 +36,13 @@ export interface ApiRequest {
 export interface Answer {
   readonly status: number
   readonly contentType: string
-  /** Parts are asked for only as fast as the client reads them. */
+  /** A generator is consumed only as fast as the client reads. */
   readonly body: string | Buffer | Generator<string> | AsyncGenerator<string>
   /** Default: `no-cache, private`. */
   readonly cacheControl?: string
-  /** Epoch milliseconds until which a client may use its copy without asking. */
+  /** The time, in epoch milliseconds, until which a client may use its cached copy. */
   readonly expiresAt?: number
-  /** When a client that was refused may come back. */
+  /** How long a rejected client should wait before it retries. */
   readonly retryAfterSeconds?: number
   /** Texts of `Warning` headers. */
   readonly warnings?: readonly string[]
@@ -57,10 +57,13 @@ export function jsonAnswer(status: number, value: unknown): Answer {
   return { status, contentType: JSON_TYPE, body: JSON.stringify(value) }
 }
 
-/** The kind that the query parameters of a write make up. */
+/** The kind that represents the query parameters of a write. */
 export type OptionsKind = 'CreateOptions' | 'UpdateOptions' | 'PatchOptions' | 'DeleteOptions'
 
-/** Unless told otherwise the server warns of fields it drops. @throws ApiError 422 */
+/**
+ * Reads `fieldValidation`. By default, the server warns about fields that it drops.
+ * @throws ApiError 422
+ */
 export function findingsOf(query: URLSearchParams, options: OptionsKind): FieldFindings {
   const mode = query.get('fieldValidation') || 'Warn'
   if (mode !== 'Strict' && mode !== 'Warn' && mode !== 'Ignore') {

@@ -1,4 +1,4 @@
-/** `PATCH` with `application/apply-patch+yaml`: server-side apply. Creates what is not there. */
+/** Server-side apply: `PATCH` with `application/apply-patch+yaml`. Creates the object if it does not exist. */
 
 import { conflictError } from '../apply/conflict-error.ts'
 import { applyForManager } from '../apply/last-applied.ts'
@@ -54,7 +54,10 @@ function isForced(text: string | null): boolean {
   return text !== null && !['', '0', 'false'].includes(text.toLowerCase())
 }
 
-/** The body is YAML, of which JSON is a part. @throws ApiError 400, 413 */
+/**
+ * Parses the body as YAML, which includes JSON.
+ * @throws ApiError 400, 413
+ */
 export async function readApplied({ http }: ApiRequest, findings: FieldFindings): Promise<JsonObject> {
   const text = (await readBody(http)).toString('utf8')
   const applied = /^\s*\{/.test(text) ? await parseJson(text, findings) : await parseYaml(text)
@@ -82,9 +85,12 @@ function* writeApplied(request: ApiRequest, apply: Apply): Steps<Written> {
   return yield* updateObject(core, { ...write, current, target: targetOf(request), isPatch: true }, outcome.object)
 }
 
-/** What is created. @throws ApiError 400 (another name), 409 (the caller expects an object that is gone) */
+/**
+ * Returns the object to create.
+ * @throws ApiError 400 (name mismatch), 409 (the caller expects an object that is gone)
+ */
 function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): JsonObject {
-  // A resourceVersion does not fence what is not there.
+  // A resourceVersion precondition is ignored when the object does not exist.
   const { resourceVersion: _any, ...metadata } = isObject(object['metadata']) ? object['metadata'] : {}
   const { name: stated, uid } = metadata
   if (typeof uid === 'string' && uid !== '') {
@@ -98,7 +104,10 @@ function newObject({ definition, name = '' }: ApiRequest, object: JsonObject): J
   throw badRequest(`the name of the object (${name} based on URL) was undeterminable: name must be provided`)
 }
 
-/** A built-in kind takes null for absent. @throws ApiError 422 */
+/**
+ * Rejects invalid nulls in a custom resource. Built-in kinds treat null as absent.
+ * @throws ApiError 422
+ */
 function refuseNulls(request: ApiRequest, object: JsonObject): void {
   const { definition, name = '' } = request
   if (definition.origin === 'builtin') return

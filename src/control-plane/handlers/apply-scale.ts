@@ -41,7 +41,7 @@ export async function applyScale(request: ApiRequest): Promise<Answer> {
   if (outcome.kind === 'conflict') throw conflictError(outcome.conflicts.map(inScale))
   const owners: FieldOwners = () => step(outcome.managedFields)
   const path = pathsOf(definition).specReplicasPath
-  // What is left out is not touched.
+  // If the applied Scale omits replicas, the current value is kept.
   const replicas = getAt(outcome.object, path) ?? getAt(live, path)
   return writeReplicas(request, { current, owners, scale: { ...applied, spec: { replicas } } })
 }
@@ -57,7 +57,7 @@ function wantedOf({ definition, name = '' }: ApiRequest, scale: JsonObject): Jso
   return wanted
 }
 
-/** Told in terms of the `Scale`, wherever the kind keeps its replicas. */
+/** Conflicts are reported with the field path in `Scale`, wherever the kind stores its replicas. */
 const inScale = ({ manager }: Conflict): Conflict => ({
   manager: {
     manager: manager.manager,

@@ -7,7 +7,7 @@ import { isObject } from '../schema/json.ts'
 import type { Answer, ApiRequest } from './api-request.ts'
 import { currentEntry } from './api-request.ts'
 
-/** @throws ApiError 404 (no such pod or node), 400 (on no node, or a simulated one), 500 (nothing answers there) */
+/** @throws ApiError 404 (no such pod or node), 400 (unscheduled, or on a simulated node), 500 (kubelet unreachable) */
 export async function askKubelet(request: ApiRequest): Promise<Answer> {
   const { core, definition, name = '', subresource = '' } = request
   const { spec } = currentEntry(request).object
@@ -27,7 +27,10 @@ function hasSimulatedRuntime(status: unknown): boolean {
   return isObject(info) && String(info['containerRuntimeVersion']).startsWith('simulated://')
 }
 
-/** Logs succeed, so that tools which collect them go on; a command must not seem to have run. @throws ApiError 400 */
+/**
+ * Log requests succeed, so that log collectors continue. Other requests fail, because nothing ran.
+ * @throws ApiError 400
+ */
 function simulated(name: string, node: string, subresource: string): Answer {
   const fact = `pod ${name} is simulated: no container runs on node ${node}`
   if (subresource === 'log') return { status: 200, contentType: 'text/plain', body: `${fact}, so there are no logs\n` }

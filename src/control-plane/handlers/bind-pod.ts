@@ -1,4 +1,4 @@
-/** `POST pods/NAME/binding`: gives a pod to a node. */
+/** `POST pods/NAME/binding`: assigns a pod to a node. */
 
 import { ApiError, badRequest, conflict } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'

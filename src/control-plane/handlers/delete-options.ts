@@ -50,7 +50,10 @@ export function deleteOptionsOf(body: Readonly<Record<string, unknown>>): Delete
   }
 }
 
-/** The old and the new way to say the same. @throws ApiError 422 */
+/**
+ * `orphanDependents` and its replacement `propagationPolicy` are mutually exclusive.
+ * @throws ApiError 422
+ */
 function refuseBoth(policy: unknown, orphan: unknown): void {
   if (typeof policy !== 'string' || typeof orphan !== 'boolean') return
   const why = 'orphanDependents and deletionPropagation cannot be both set'

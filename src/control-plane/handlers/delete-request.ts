@@ -16,7 +16,7 @@ export async function handleDelete(request: ApiRequest): Promise<Answer> {
   const options = await readDeleteOptions(request)
   if (isGivenUp(request, options)) return deleted(definition, { name: request.name ?? '' })
   const current = currentEntry(request)
-  // What cannot be shown in this version is not deleted through it either.
+  // An object that cannot be converted to this version cannot be deleted through it either.
   viewOf(definition, current)
   const { outcome, object } = deleteObject(core, definition, current, options)
   if (outcome === 'pending' || isAnsweredWhenDeleted(definition)) {
@@ -37,13 +37,13 @@ function deleted(definition: ResourceDefinition, object: { readonly name: string
   })
 }
 
-/** True: it was damaged. Who names a UID or a revision means one that was read, and this one cannot be. */
+/** Discards a damaged object and returns true. Never does so for a dry run, or with a precondition, which cannot be checked. */
 function isGivenUp({ core, definition, namespace, name = '' }: ApiRequest, options: DeleteOptions): boolean {
   if (options.uid !== undefined || options.resourceVersion !== undefined || options.dryRun === true) return false
   return core.store.damaged.giveUp(storageName(definition), keyOf(namespace, name))
 }
 
-/** Answers the objects as they were. */
+/** Responds with the objects as they were before the deletion. */
 export async function handleDeleteCollection(request: ApiRequest): Promise<Answer> {
   const { core, definition, namespace, query } = request
   const options = await readDeleteOptions(request)

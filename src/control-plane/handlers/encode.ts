@@ -1,4 +1,4 @@
-/** Writes objects and lists in the form that was asked for. */
+/** Encodes objects and lists in the negotiated format. */
 
 import { ApiError, badRequest } from '../errors.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -28,7 +28,7 @@ export async function answerObject(request: ApiRequest, status: number, entry: E
 /** Larger lists are encoded while they are sent, so that a connection never holds more than a part. */
 const PART_LENGTH = 128 * 1024
 
-/** A list without its items, and how to write those. */
+/** The envelope of a list, and how to encode its items. */
 interface ListForm {
   readonly envelope: object
   readonly field: 'items' | 'rows'
@@ -111,12 +111,12 @@ function listForm({ definition, media }: ApiRequest, meta: ListMeta): ListForm {
   return { envelope, field: 'items', itemTexts: (views) => views.map(itemText) }
 }
 
-/** Lists of custom kinds always name where to go on, be it nowhere. */
+/** Lists of custom resources always include `continue`, even when it is empty. */
 function listMeta({ origin }: ResourceDefinition, meta: ListMeta): ListMeta {
   return origin === 'custom' && meta.continue === undefined ? { continue: '', ...meta } : meta
 }
 
-/** In lists of built-in kinds the items do not repeat what the list says of them. */
+/** Items in lists of built-in kinds omit `apiVersion` and `kind`. */
 function itemTextOf({ origin, group, version, kind }: ResourceDefinition): (view: Entry) => string {
   if (origin === 'custom') return ({ text }) => text
   const prefix = `{"apiVersion":"${apiVersionOf(group, version)}","kind":"${kind}",`

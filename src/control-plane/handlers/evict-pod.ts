@@ -50,7 +50,7 @@ function markEvicted({ core, definition }: ApiRequest, current: Entry): Entry {
   return core.store.put(storageName(definition), current.key, pod, current)
 }
 
-/** A pod that does not run, or is going already, disrupts nothing `[k8s eviction]`. */
+/** Evicting a pod that is not running, or is already terminating, is not a disruption `[k8s eviction]`. */
 function needsBudget(pod: StoredObject): boolean {
   const phase = isObject(pod['status']) ? pod['status']['phase'] : undefined
   const idle = phase === 'Succeeded' || phase === 'Failed' || phase === 'Pending' || phase === undefined
@@ -93,10 +93,7 @@ function isReady(pod: StoredObject): boolean {
   return conditions.some((one) => isObject(one) && one['type'] === 'Ready' && one['status'] === 'True')
 }
 
-/**
- * A pod that is not Ready takes nothing from a budget that is healthy without it, or that says so
- * `[k8s unhealthyPodEvictionPolicy]`.
- */
+/** An unready pod uses no budget if the budget is healthy without it, or with `AlwaysAllow` `[k8s unhealthyPodEvictionPolicy]`. */
 function sparesUnready(budget: StoredObject, status: JsonObject): boolean {
   const policy = isObject(budget['spec']) ? budget['spec']['unhealthyPodEvictionPolicy'] : undefined
   if (policy === 'AlwaysAllow') return true
@@ -104,12 +101,12 @@ function sparesUnready(budget: StoredObject, status: JsonObject): boolean {
   return desired > 0 && Number(status['currentHealthy'] ?? 0) >= desired
 }
 
-/** The status is of an older spec. */
+/** Reports whether the status is from an older generation. */
 function isBehind({ metadata }: StoredObject, status: JsonObject): boolean {
   return Number(status['observedGeneration'] ?? 0) < (metadata.generation ?? 0)
 }
 
-/** The last disruption was spent. */
+/** Returns the conditions of a budget whose last allowed disruption was just used. */
 function exhaustedConditions({ metadata }: StoredObject, status: JsonObject, time: string): unknown[] {
   const conditions: unknown[] = Array.isArray(status['conditions']) ? status['conditions'] : []
   const others = conditions.filter((one) => !isObject(one) || one['type'] !== 'DisruptionAllowed')

@@ -7,7 +7,7 @@ function manager(query: string, userAgent?: string): string {
   return fieldManagerOf({ query: new URLSearchParams(query), http } as unknown as ApiRequest, 'PatchOptions')
 }
 
-describe('who writes', () => {
+describe('the field manager', () => {
   it.each([
     ['the one that the request names', 'fieldManager=me', 'kubectl/v1', 'me'],
     ['else what the client calls itself, up to the first slash', '', 'kubectl/v1.36.0 (linux/amd64)', 'kubectl'],
@@ -26,11 +26,11 @@ describe('who writes', () => {
     ['letters of two bytes that are too many together', 'ä'.repeat(65), 1],
     ['a name with a line break', 'a\nb', 1],
     ['a name with a blank', 'a b', 0],
-  ])('%s is refused or not', (_what, name, findings) => {
+  ])('validates %s', (_what, name, findings) => {
     expect(checkFieldManager(name)).toHaveLength(findings)
   })
 
-  it('a name that is refused is told with its field', () => {
+  it('reports an invalid name with its field', () => {
     expect(() => manager(`fieldManager=${'x'.repeat(129)}`)).toThrow(/fieldManager/)
   })
 })

@@ -1,4 +1,4 @@
-/** In whose name a request writes. */
+/** Determines the field manager of a request. */
 import { invalidOptions } from '../errors.ts'
 import { formatTime } from '../registry/core.ts'
 import type { FieldOwners } from '../registry/field-owners.ts'
@@ -10,7 +10,10 @@ import type { ApiRequest, OptionsKind } from './api-request.ts'
 const MAX_BYTES = 128
 const UNPRINTABLE = /[^\p{L}\p{M}\p{N}\p{P}\p{S} ]/u
 
-/** The query parameter, or else what the client calls itself: its User-Agent up to the first slash. @throws ApiError 422 */
+/**
+ * Returns the `fieldManager` parameter, or else the User-Agent up to the first slash.
+ * @throws ApiError 422
+ */
 export function fieldManagerOf({ query, http }: ApiRequest, options: OptionsKind): string {
   const stated = query.get('fieldManager') ?? ''
   const findings = checkFieldManager(stated)
@@ -40,7 +43,7 @@ function nameOfClient(userAgent: string): string {
 type UpdateOwnership = typeof import('../apply/update-ownership.ts').updateOwnership
 let loaded: Promise<UpdateOwnership> | undefined
 
-/** Loaded with the first write of a client, not with the server. */
+/** The module is loaded on the first client write, not at startup. */
 async function load(): Promise<UpdateOwnership> {
   const { updateOwnership } = await import('../apply/update-ownership.ts')
   return updateOwnership

@@ -1,4 +1,4 @@
-/** Which handler serves which verb of which part of a resource. */
+/** Routes each verb of a resource or subresource to its handler. */
 import { methodNotAllowed, noSuchPath, notFound } from '../errors.ts'
 import { storageName } from '../registry/kind-traits.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -28,7 +28,7 @@ const SCALE: Readonly<Record<string, Handler>> = {
   patch: async (request) => (await import('./patch-scale.ts')).patchScale(request),
 }
 
-/** Kinds that are questions: nothing is stored. */
+/** Review kinds, which are evaluated but never stored. */
 const REVIEWS: ReadonlySet<string> = new Set([
   'selfsubjectreviews.authentication.k8s.io',
   'selfsubjectaccessreviews.authorization.k8s.io',
@@ -62,7 +62,7 @@ const OTHERS: Readonly<Record<string, Readonly<Record<string, Handler>>>> = {
 }
 
 interface Wanted {
-  /** Empty: the resource itself. */
+  /** Empty for the main resource. */
   readonly subresource: string
   readonly verb: string
   readonly name?: string

@@ -17,7 +17,7 @@ describe('negotiate', () => {
     ['application/json;as=Other;v=v1;g=meta.k8s.io, application/json', 'object v1 json'],
     ['application/yaml;q=0.5, application/json', 'object v1 json'],
     ['APPLICATION/JSON; charset=utf-8', 'object v1 json'],
-  ])('takes %j as %s', (accept, expected) => {
+  ])('negotiates %j as %s', (accept, expected) => {
     const { form, version, encoding } = negotiate(accept, true)
     expect(`${form} ${version} ${encoding}`).toBe(expected)
   })
@@ -29,7 +29,7 @@ describe('negotiate', () => {
     },
   )
 
-  it('offers tables only of what has metadata', () => {
+  it('offers tables only for responses with metadata', () => {
     expect(() => negotiate(TABLE, false)).toThrowError(expect.objectContaining({ code: 406 }))
   })
 })

@@ -1,12 +1,12 @@
-/** Which of the acceptable forms an answer takes: plain objects, a Table, or metadata only. */
+/** Negotiates the response format: plain objects, a Table, or metadata only. */
 import { notAcceptable } from '../errors.ts'
 
 export interface MediaChoice {
   readonly form: 'object' | 'table' | 'metadata'
-  /** Version of `meta.k8s.io` that a Table or metadata answer is written in. */
+  /** The `meta.k8s.io` version of a Table or metadata response. */
   readonly version: 'v1' | 'v1beta1'
   readonly encoding: 'json' | 'yaml'
-  /** Of a metadata answer: whether that of one object or of a list was asked for. A watch is answered to either. */
+  /** Whether the client asked for the metadata of an object or of a list. A watch accepts either. */
   readonly of?: 'object' | 'list'
 }
 

@@ -1,4 +1,4 @@
-/** `PATCH`: JSON patch, merge patch, strategic merge patch; server-side apply is handed on. */
+/** `PATCH` with a JSON patch, merge patch or strategic merge patch. Server-side apply is delegated. */
 
 import { ApiError, badRequest, invalidOptions, unsupportedMediaType } from '../errors.ts'
 import type { FieldFindings } from '../registry/field-findings.ts'
@@ -17,7 +17,7 @@ import { answerWritten, targetOf } from './write-object.ts'
 
 interface ApplyPatch {
   (document: object): unknown
-  /** How findings about the result show the patch. Default: the result. */
+  /** Formats the patch for validation errors. By default, they show the patched object. */
   readonly print?: () => string
   /** The document is not modified, and the result shares its untouched parts. */
   readonly shares?: true
@@ -52,7 +52,7 @@ async function patchObject(request: ApiRequest, run: RunWrite): Promise<Answer> 
   return { ...(await answerWritten(request, 200, written)), warnings: findings.warnings() }
 }
 
-/** Decoding modifies the body in place, but has nothing to change in the stored parts of such an object. */
+/** Reports whether in-place decoding would leave the stored parts of an object unchanged. */
 function isAlreadyNormal({ origin, version, storageVersion }: ResourceDefinition): boolean {
   return origin === 'custom' && version === storageVersion
 }
@@ -61,7 +61,10 @@ export function isApply({ http }: ApiRequest): boolean {
   return contentTypeOf(http) === APPLY_PATCH
 }
 
-/** Only an apply can take fields over. @throws ApiError 422 */
+/**
+ * Only server-side apply accepts `force`.
+ * @throws ApiError 422
+ */
 function refuseForce(query: URLSearchParams): void {
   if (!query.has('force')) return
   throw invalidOptions('PatchOptions', [forbiddenError('force', 'may not be specified for non-apply patch')])
@@ -88,7 +91,7 @@ async function parsePatch(text: string, findings: FieldFindings): Promise<unknow
 }
 
 function requirePatchType(type: string, definition: ResourceDefinition): void {
-  // A custom kind has no merge keys: the real server refuses strategic patches of it too.
+  // Custom resources have no merge keys, so kube-apiserver also rejects strategic merge patches for them.
   const isCustom = definition.origin === 'custom'
   const accepted = isCustom ? [JSON_PATCH, MERGE_PATCH] : [JSON_PATCH, MERGE_PATCH, STRATEGIC_PATCH]
   if (accepted.includes(type)) return
@@ -96,7 +99,7 @@ function requirePatchType(type: string, definition: ResourceDefinition): void {
   throw new ApiError(415, 'UnsupportedMediaType', '415: Unsupported Media Type', { details: {} })
 }
 
-/** Kept: nearly every patch of a controller is one, and even a repeated import takes part of what the write takes. */
+/** The import is cached: controllers mostly send merge patches, and even a repeated import adds noticeably to a write. */
 let mergePatch: Promise<typeof import('../patch/merge-patch.ts')> | undefined
 
 async function applierOf(type: string, patch: unknown, definition: ResourceDefinition): Promise<ApplyPatch> {
@@ -139,7 +142,7 @@ interface PatchFailure {
   readonly message: string
 }
 
-/** By shape, so that the module of the error need not be loaded before the first patch. */
+/** Checks the shape instead of the class, so that the error's module need not be loaded before the first patch. */
 function isPatchError(error: unknown): error is PatchFailure & Error {
   return error instanceof Error && error.name === 'PatchError' && 'status' in error && 'code' in error
 }
@@ -150,7 +153,7 @@ function patchRefused(error: PatchFailure): ApiError {
     413: 'RequestEntityTooLarge',
     422: 'Invalid',
   }
-  // The real server keeps to itself which operation failed `[k8s jsonPatcher]`.
+  // kube-apiserver does not report which operation failed `[k8s jsonPatcher]`.
   if (error.status === 422) {
     return new ApiError(422, 'Invalid', 'the server rejected our request due to an error in our request', {
       details: {},

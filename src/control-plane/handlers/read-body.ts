@@ -11,14 +11,14 @@ import { convertYaml } from '../yaml/convert-yaml.ts'
 import { scanJson } from './scan-json.ts'
 import { notAnObject, unrecognised } from './unrecognised.ts'
 
-/** What the real server takes `[k8s MaxRequestBodyBytes]`. */
+/** The limit of kube-apiserver `[k8s MaxRequestBodyBytes]`. */
 const BODY_LIMIT_BYTES = 3 * 1024 * 1024
-/** A body somewhat too large is read to its end: who is still sending would not see the answer. */
+/** An oversized body is drained up to this size, because a client that is still sending would miss the response. */
 const DRAIN_LIMIT_BYTES = 4 * BODY_LIMIT_BYTES
 
 const OBJECT_TYPES = ['application/json', 'application/yaml', 'application/vnd.kubernetes.protobuf']
 
-/** A write that has to start again reads its body a second time. */
+/** Bodies are cached, because a write that restarts reads its body again. */
 const bodies = new WeakMap<IncomingMessage, Promise<Buffer>>()
 
 /** @throws ApiError 413, 400 (the client went away) */
@@ -41,7 +41,7 @@ function receive(http: IncomingMessage): Promise<Buffer> {
       if (size > BODY_LIMIT_BYTES) reject(tooLarge(BODY_LIMIT_BYTES))
       else resolve(chunks.length === 1 && chunks[0] !== undefined ? chunks[0] : Buffer.concat(chunks))
     })
-    // Follows every request: after a whole one there is nothing to say, and an error costs a stack trace.
+    // `close` fires for every request. Create the error only for an incomplete body, because its stack trace is expensive.
     http.on('close', () => {
       if (!http.readableEnded) reject(badRequest('the connection was closed before the body was complete'))
     })
@@ -55,8 +55,8 @@ export function contentTypeOf(http: IncomingMessage): string {
 }
 
 /**
- * The body as plain data.
- * @param kind of the object that it must be; absent: anything will do
+ * Returns the body as plain data.
+ * @param kind the expected kind; if omitted, any kind is accepted
  * @throws ApiError 400, 413, 415
  */
 export async function readObject(http: IncomingMessage, findings?: FieldFindings, kind = ''): Promise<unknown> {
@@ -122,7 +122,7 @@ async function parseProtobuf(body: Buffer): Promise<unknown> {
   }
 }
 
-/** A body that cannot be parsed; `why` is how the real server puts it. */
+/** A body that cannot be parsed. `why` is the wording of kube-apiserver. */
 export class SyntaxProblem extends ApiError {
   readonly problem: string
   readonly why: string

@@ -46,7 +46,10 @@ export async function listObjects(request: ApiRequest): Promise<Answer> {
   return await answerPage(request, page, start.revision, matches === undefined)
 }
 
-/** 0: no limit. A list of any state is answered whole, as from the real server's cache. @throws ApiError 400 */
+/**
+ * Returns 0 for no limit. With `resourceVersion=0` the limit is ignored, as in kube-apiserver's cache.
+ * @throws ApiError 400
+ */
 function limitOf(query: URLSearchParams): number {
   const text = query.get('limit') ?? ''
   if (text === '' || query.get('resourceVersion') === '0') return 0
@@ -64,7 +67,7 @@ function startOf({ core, query }: ApiRequest, collection: Collection): Start {
   const text = query.get('continue') ?? ''
   if (text !== '') return continued(core.store.revision, collection, readToken(text, revision))
   if (revision !== undefined) requireReached(core, revision)
-  // A page of a stated revision has always meant exactly that one.
+  // For compatibility, a paginated list with a resourceVersion and no match mode means `Exact`.
   const paged = match === undefined && limitOf(query) > 0
   if (revision !== undefined && revision > 0 && (match === 'Exact' || paged)) {
     if (revision < collection.compacted) throw expired(`The resourceVersion for the provided list is too old.`)
@@ -95,7 +98,7 @@ function answerPage(request: ApiRequest, page: Page, revision: number, countRest
   return answerList(request, page.entries, {
     resourceVersion: String(revision),
     ...(page.lastKey === undefined ? {} : { continue: encodeContinue({ revision, lastKey: page.lastKey }) }),
-    // With a selector the rest is not counted: the real server would have to read it all.
+    // With a selector, `remainingItemCount` is omitted: kube-apiserver would have to read every item to count it.
     ...(page.lastKey !== undefined && countRest ? { remainingItemCount: page.remaining } : {}),
   })
 }

@@ -1,4 +1,4 @@
-/** Kinds that ask a question: who am I, may I, may they. Answered from the authenticator and authorizer in use. */
+/** Identity and access reviews, which are evaluated by this server's authenticator and authorizer. */
 import { OWN_AUDIENCES } from '../auth/authenticate.ts'
 import { describeUser, type UserInfo } from '../auth/user.ts'
 import { badRequest } from '../errors.ts'

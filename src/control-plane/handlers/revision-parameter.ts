@@ -5,12 +5,15 @@ import { forbiddenError, notSupportedError } from '../schema/field-error.ts'
 import type { FieldError } from '../schema/schema.ts'
 
 export interface RevisionParameter {
-  /** Undefined: not stated, which means the most recent state. */
+  /** Undefined if the parameter is not set, which means the most recent state. */
   readonly revision: number | undefined
   readonly match: 'Exact' | 'NotOlderThan' | undefined
 }
 
-/** `reader`: a list answers 400 to what is no revision, the others 500 `[k8s]`. @throws ApiError 400, 422, 500 */
+/**
+ * An invalid revision is a 400 for a list, and a 500 for a get or watch `[k8s]`.
+ * @throws ApiError 400, 422, 500
+ */
 export function revisionParameter(query: URLSearchParams, reader: 'list' | 'get' | 'watch'): RevisionParameter {
   const text = query.get('resourceVersion') ?? ''
   const match = query.get('resourceVersionMatch') ?? ''
@@ -56,7 +59,7 @@ function watchMatchErrors(query: URLSearchParams, match: string): FieldError[] {
   ]
 }
 
-/** @throws ApiError 504 when the state asked for has not happened yet */
+/** @throws ApiError 504 if the store has not reached the revision yet */
 export function requireReached(core: Core, revision: number): void {
   if (revision > core.store.revision) throw revisionTooLarge(revision, core.store.revision)
 }

@@ -1,4 +1,4 @@
-/** `Scale` as a resource of its own, for what a patch needs to know of it. */
+/** A minimal resource definition of `Scale`, for applying patches. */
 import type { PrinterColumn, ResourceDefinition } from '../registry/resource-definition.ts'
 import { isObject } from '../schema/json.ts'
 import type { Schema } from '../schema/schema.ts'

@@ -54,7 +54,7 @@ function scalable(definition: ResourceDefinition, current: Entry): StoredObject 
 interface ScaleWrite {
   readonly current: Entry
   readonly owners: FieldOwners
-  /** What the client wants, a `Scale`. */
+  /** The desired `Scale` from the client. */
   readonly scale: unknown
 }
 
@@ -114,7 +114,7 @@ function scaleOf(definition: ResourceDefinition, object: StoredObject): JsonObje
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, ...(namespace === undefined ? {} : { namespace }), uid, resourceVersion, creationTimestamp },
-    // None are not written.
+    // Zero replicas are omitted.
     spec: typeof replicas === 'number' && replicas !== 0 ? { replicas } : {},
     status: {
       replicas: typeof observed === 'number' ? observed : 0,
@@ -154,7 +154,7 @@ function expressionText(expression: unknown): string {
   }
 }
 
-/** `.spec.replicas` */
+/** Splits a path such as `.spec.replicas`. */
 function namesOf(path: string): string[] {
   return path.split('.').filter((name) => name !== '')
 }

@@ -1,4 +1,4 @@
-/** Label and field selectors of a list or watch as one test of an object. */
+/** Combines the label and field selectors of a list or watch into one predicate. */
 
 import { badRequest } from '../errors.ts'
 import type { ResourceDefinition, StoredObject } from '../registry/resource-definition.ts'
@@ -10,7 +10,10 @@ import type { Entry } from '../store/entry.ts'
 
 export type Matches = (object: StoredObject) => boolean
 
-/** Undefined: everything is selected. @throws ApiError 400 */
+/**
+ * Returns undefined if every object is selected.
+ * @throws ApiError 400
+ */
 export function selectionOf(definition: ResourceDefinition, query: URLSearchParams): Matches | undefined {
   const labelText = query.get('labelSelector') ?? ''
   const fieldText = query.get('fieldSelector') ?? ''

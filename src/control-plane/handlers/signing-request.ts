@@ -27,7 +27,7 @@ export async function createSigningRequest(request: ApiRequest): Promise<Answer>
   return { ...(await answerWritten(request, 201, written)), warnings: findings.warnings() }
 }
 
-/** Whatever the client says about that is dropped. */
+/** Sets the requester in the spec, replacing any values that the client sent. */
 function askedBy(user: UserInfo, body: unknown): unknown {
   if (!isObject(body) || !isObject(body['spec'])) return body
   const { username: _name, uid: _uid, groups: _groups, extra: _extra, ...spec } = body['spec']

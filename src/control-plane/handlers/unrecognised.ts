@@ -1,9 +1,9 @@
-/** Refusals of bodies that are no object at all, worded as the real server words them `[k8s transformDecodeError]`. */
+/** Errors for bodies that are not objects, with the wording of kube-apiserver `[k8s transformDecodeError]`. */
 import { type ApiError, badRequest } from '../errors.ts'
 
 const EXCERPT_BYTES = 30
 
-/** `kind`: what the body should have been. */
+/** `kind` is the expected kind of the body. */
 export function unrecognised(kind: string, why: string, body: Buffer, cause?: unknown): ApiError {
   return badRequest(`the object provided is unrecognized (must be of type ${kind}): ${why} (${excerpt(body)})`, cause)
 }

@@ -1,4 +1,4 @@
-/** Writes watch events as lines of JSON in the form that was asked for. */
+/** Encodes watch events as JSON lines in the negotiated format. */
 
 import type { StoredObject } from '../registry/resource-definition.ts'
 import { apiVersionOf } from '../registry/resource-definition.ts'
@@ -32,7 +32,7 @@ function line(type: string, text: string): Buffer {
 
 let last: { type: string; view: Entry; bytes: Buffer } | undefined
 
-/** All watchers of an event are told one after the other: what was written for the first serves the rest. */
+/** Watchers of an event are notified consecutively, so the line encoded for the first is reused for the rest. */
 function objectLine(type: WatchEventType, view: Entry): Buffer {
   if (last?.view === view && last.type === type) return last.bytes
   const bytes = line(type, view.text)
@@ -69,7 +69,7 @@ export function errorLine(status: Record<string, unknown>): Buffer {
   return line('ERROR', JSON.stringify(status))
 }
 
-/** The earlier state under the revision of the event that made it leave the selection. */
+/** Returns the previous state with the revision of the event that removed it from the selection. */
 export function withRevision(view: Entry, revision: number): Entry {
   const object: StoredObject = view.copy()
   object.metadata.resourceVersion = String(revision)

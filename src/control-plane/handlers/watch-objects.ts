@@ -1,4 +1,4 @@
-/** `?watch=true`: what happened to the objects of a list since a revision, and goes on happening. */
+/** `?watch=true`: streams the changes to a collection after a revision. */
 
 import { randomInt } from 'node:crypto'
 import { ApiError, expired, invalid, notAcceptable } from '../errors.ts'
@@ -12,15 +12,15 @@ import { selectionOf } from './selection.ts'
 import { bookmarkEntry, errorLine, watchEncoder, withRevision } from './watch-encoder.ts'
 import { type Line, openWatchOutput, WatchStream } from './watch-stream.ts'
 
-/** Without a wish a watch ends after 30 to 60 minutes, spread so that clients do not come back all at once. */
+/** By default, a watch ends after a random 30 to 60 minutes, so that clients do not all reconnect at once. */
 const MIN_TIMEOUT_SECONDS = 1800
-/** A timer holds no more than 24 days. */
+/** The timeout is capped because a timer cannot exceed 24 days. */
 const MAX_TIMEOUT_SECONDS = 86_400
 
 interface Scope {
   readonly request: ApiRequest
   readonly storage: string
-  /** The event as this client sees it; undefined when it concerns none of its objects. */
+  /** Returns the event as this client sees it, or undefined if it matches none of the client's objects. */
   readonly see: (event: StoreEvent) => Line | undefined
 }
 
@@ -47,7 +47,7 @@ export async function watchObjects(request: ApiRequest): Promise<undefined> {
   return undefined
 }
 
-/** An object that cannot be shown in this version ends the watch with the reason: left out, it would be missed by nobody. */
+/** An object that cannot be converted to this version ends the watch with an error, because skipping it would go unnoticed. */
 function shown<T>(stream: WatchStream, show: () => T): T | undefined {
   try {
     return show()
@@ -109,7 +109,7 @@ function scopeOf(request: ApiRequest): Scope {
   }
 }
 
-/** An object that starts to match appears, one that stops to match disappears. */
+/** An object that starts to match is sent as ADDED, and one that stops matching as DELETED. */
 function seenAs({ definition }: ApiRequest, event: StoreEvent, selects: (entry: Entry) => boolean): Line | undefined {
   const { type, entry, previous } = event
   const was = previous !== undefined && selects(previous)

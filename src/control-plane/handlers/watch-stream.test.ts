@@ -8,7 +8,7 @@ import { WatchHub } from '../registry/watch-hub.ts'
 import { Entry } from '../store/entry.ts'
 import { WatchStream } from './watch-stream.ts'
 
-/** A connection that takes nothing until it is told to. */
+/** A connection that accepts no data until the test drains it. */
 class StuckResponse extends EventEmitter {
   writableNeedDrain = true
   destroyed = false
@@ -77,7 +77,7 @@ describe('WatchStream', () => {
     server.close()
   })
 
-  it('ends for a client that does not read the end', () => {
+  it('closes the connection if the client does not read the end of the stream', () => {
     vi.useFakeTimers()
     const response = new StuckResponse()
     response.end = () => true
@@ -89,7 +89,7 @@ describe('WatchStream', () => {
     vi.useRealTimers()
   })
 
-  it('sends no bookmark while events are waiting: it would claim that they were seen', () => {
+  it('sends no bookmark while events are queued, because it would mark them as seen', () => {
     const response = new StuckResponse()
     const { stream } = open(response, true)
     stream.push({ type: 'ADDED', view: new Entry('a', 1, '{}') })

@@ -1,6 +1,6 @@
 /**
- * One open watch. Events are queued as references and written while the connection takes them; a client that falls
- * too far behind loses its watch, not the server its memory (it comes back with the last revision it saw).
+ * An open watch. Events are queued by reference and written as the connection accepts them. A client that falls too far behind is
+ * disconnected to bound memory, and resumes from the last revision that it saw.
  */
 
 import type { Writable } from 'node:stream'
@@ -23,16 +23,16 @@ interface WatchStreamOptions {
   readonly response: WatchOutput
   readonly encode: WatchEncoder
   readonly timeoutMs: number
-  /** Absent: the client did not ask for bookmarks. */
+  /** Undefined if the client did not request bookmarks. */
   readonly makeBookmark: (() => Entry) | undefined
 }
 
 const MAX_QUEUED = 4096
-/** Of what is queued, in characters; a single event may be longer. */
+/** The limit on queued events, in characters. A single event may be longer. */
 const MAX_QUEUED_LENGTH = 16 * 1024 * 1024
-/** Who reads nothing would keep a response from ever ending. */
+/** The timeout for ending a response, which a client that stops reading would otherwise block forever. */
 const END_MS = 10_000
-/** A watch that is asked to be shorter gets no last bookmark: the real server makes them this long before the end. */
+/** Shorter watches get no final bookmark, because kube-apiserver sends it this long before the timeout. */
 const BOOKMARKED_FROM_MS = 2000
 
 export class WatchStream implements OpenWatch {
@@ -51,14 +51,17 @@ export class WatchStream implements OpenWatch {
     this.#options = options
     this.storage = options.storage
     const { response } = options
-    // The socket's own: that of a response is not told what is held back after it was corked.
+    // Also listen on the socket: the response's own `drain` misses data that was buffered while it was corked.
     response.socket?.on('drain', this.#pump)
     response.on('drain', this.#pump)
     response.on('close', () => this.#release())
     this.#timer = setTimeout(() => this.end(), options.timeoutMs).unref()
   }
 
-  /** Sends `initial` (undefined: an object that is not selected), then what `subscribe` brings. Nothing may happen between the two: both are synchronous. */
+  /**
+   * Sends `initial`, in which undefined marks an unselected object, and then the events from `subscribe`. Both are set up synchronously, so
+   * no event is missed in between.
+   */
   start(initial: Iterable<Line | undefined>, subscribe: () => () => void): void {
     this.#initial = initial[Symbol.iterator]()
     this.#unsubscribe = subscribe()
@@ -85,7 +88,7 @@ export class WatchStream implements OpenWatch {
     if (entry !== undefined && this.#queue.length === 0) this.push({ type: 'BOOKMARK', view: entry })
   }
 
-  /** Sends a last line that is no event, and ends. */
+  /** Sends a final error line and ends the stream. */
   fail(bytes: Buffer): void {
     if (this.#ended) return
     this.#options.response.write(bytes)
@@ -98,7 +101,7 @@ export class WatchStream implements OpenWatch {
     if (this.#ended) return
     if (this.#options.timeoutMs > BOOKMARKED_FROM_MS) this.bookmark()
     this.#release()
-    // Ended while corked, a response loses what it holds.
+    // A response that is ended while corked loses its buffered data.
     this.#uncork()
     this.#finish()
   }
@@ -154,7 +157,7 @@ export class WatchStream implements OpenWatch {
     return next
   }
 
-  /** Events of one turn of the loop leave in one packet. */
+  /** Batches the events of one event loop iteration into one packet. */
   #cork(): void {
     if (this.#corked) return
     this.#corked = true

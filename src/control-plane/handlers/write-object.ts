@@ -51,7 +51,7 @@ export function targetOf({ definition, subresource = '' }: ApiRequest): UpdateRe
     : (definition.strategy?.parts?.[subresource] ?? 'object')
 }
 
-/** An object that was not stored (dry run) is written out like one that was. */
+/** A dry-run object is encoded like a stored one. */
 export async function answerWritten(request: ApiRequest, status: number, written: Written): Promise<Answer> {
   const { object, entry } = written
   // Storing a large object is the longest step of its write; sending it back should not add to that turn.

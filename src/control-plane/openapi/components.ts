@@ -9,7 +9,7 @@ export const STATUS = `${META}.Status`
 export const PATCH = `${META}.Patch`
 export const DELETE_OPTIONS = `${META}.DeleteOptions`
 
-/** What each document holds whatever its kinds are. */
+/** The schemas that every document includes. */
 const ALWAYS = [STATUS, PATCH, DELETE_OPTIONS, `${META}.ObjectMeta`, `${META}.ListMeta`]
 
 export const refTo = (name: string): Schema => ({ $ref: `${REF_PREFIX}${name}` })
@@ -28,7 +28,7 @@ export function componentsOf(definitions: readonly ResourceDefinition[]): Record
   for (const definition of definitions) {
     if (definition.origin === 'custom') addCustom(schemas, definition)
   }
-  // Of a custom resource only its subresources have built-in kinds.
+  // For a custom resource, only the subresources have built-in kinds.
   const pending = [...ALWAYS, ...definitions.flatMap(kindNames)]
   for (let name = pending.pop(); name !== undefined; name = pending.pop()) {
     if (schemas[name] !== undefined) continue

@@ -46,7 +46,7 @@ test('references lead to definitions of the same document', () => {
   expect(text).not.toContain('#/components/')
 })
 
-test('what version 2 does not know is left out', () => {
+test('omits keywords that OpenAPI v2 does not support', () => {
   expect(swagger.definitions['com.example.v1.Widget']!.properties!['spec']).toEqual({
     type: 'object',
     properties: { size: { 'x-kubernetes-int-or-string': true } },
@@ -71,7 +71,7 @@ test('the protobuf form holds the same definitions and paths', () => {
   expect(names(8, 2)).toEqual(Object.keys(swagger.paths))
 })
 
-test('a form that is not known is not answered', () => {
+test('returns no document for an unsupported media type', () => {
   expect(openapiV2('text/html', definitions)).toBeUndefined()
   expect(openapiV2('application/json', definitions)?.contentType).toBe('application/json')
   expect(openapiV2('', definitions)?.contentType).toBe('application/json')

@@ -1,7 +1,4 @@
-/**
- * The older single document of everything, `/openapi/v2`, made from the parts of the newer ones: as JSON, or as protobuf,
- * which is the only form that kubectl asks for.
- */
+/** Builds the single `/openapi/v2` document from the v3 parts, as JSON or as protobuf. kubectl requests only protobuf. */
 
 import { resourceTable } from '../builtin/tables.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
@@ -11,7 +8,7 @@ import { pathsOf } from './paths.ts'
 import type { PathItem, Swagger } from './swagger.ts'
 import { encodeSwagger } from './swagger-protobuf.ts'
 
-/** As answered. Clients still ask for it with `@` before the version, which is not a valid media type. */
+/** The media type of the response. Clients still request it with `@` before the version, which is not a valid media type. */
 export const OPENAPI_V2_PROTOBUF = 'application/com.github.proto-openapi.spec.v2.v1.0+protobuf'
 const ACCEPTED_PROTOBUF = /application\/com\.github\.proto-openapi\.spec\.v2[@.]v1\.0\+protobuf/
 
@@ -58,7 +55,7 @@ const REPLACED: Readonly<Record<string, Schema>> = {
   'io.k8s.apimachinery.pkg.api.resource.Quantity': { type: 'string' },
 }
 
-/** Keys that version 2 does not know. */
+/** Keywords that OpenAPI v2 does not support. */
 const NEWER = ['oneOf', 'anyOf', 'not', 'nullable'] as const
 
 function toDefinition(schema: Schema): Schema {

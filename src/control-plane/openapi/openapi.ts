@@ -17,10 +17,10 @@ interface Documents {
 
 /** The caller passes the same array until what is served changes. */
 const cache = new WeakMap<readonly ResourceDefinition[], Documents>()
-/** Documents without custom kinds never change; they outlive a change of the custom ones. */
+/** Documents without custom kinds never change, so they stay cached when CRDs change. */
 const builtinDocuments = new Map<string, string>()
 
-/** The answer to `/openapi/v3`: every document with its URL. */
+/** Returns the `/openapi/v3` index, which lists the URL of every document. */
 export function openapiIndex(definitions: readonly ResourceDefinition[]): string {
   const documents = documentsOf(definitions)
   documents.index ??= JSON.stringify({
@@ -85,7 +85,7 @@ function hashOf(path: string, definitions: readonly ResourceDefinition[]): strin
 
 const fingerprints = new WeakMap<ResourceDefinition, string>()
 
-/** All that the document shows of a custom kind. */
+/** Returns a fingerprint of everything that the document shows of a custom kind. */
 function fingerprint(definition: ResourceDefinition): string {
   const known = fingerprints.get(definition)
   if (known !== undefined) return known

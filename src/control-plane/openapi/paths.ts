@@ -148,7 +148,7 @@ function requestBody({ definition, kind }: Endpoint, action: string): Json | und
 
 const PATCH_TYPES = ['application/apply-patch+yaml', 'application/json-patch+json', 'application/merge-patch+json']
 
-/** Without the strategic type among them kubectl logs that it is not supported and asks for the old document. */
+/** If the strategic type is missing, kubectl logs that it is unsupported and falls back to the v2 document. */
 function patchContent({ origin }: ResourceDefinition): Json {
   const types = origin === 'builtin' ? [...PATCH_TYPES, 'application/strategic-merge-patch+json'] : PATCH_TYPES
   return Object.fromEntries(types.map((type) => [type, { schema: refTo(PATCH) }]))
@@ -160,7 +160,7 @@ function responseContent({ definition, kind }: Endpoint, action: string): Json {
   return { 'application/json': { schema: schemaOf(definition, shown) } }
 }
 
-/** Bodies of subresources such as `scale` are built-in kinds, those of a custom resource too; streams have none. */
+/** Subresources such as `scale` use built-in kinds, even on a custom resource. Streaming subresources have no schema. */
 function schemaOf(definition: ResourceDefinition, kind: Endpoint['kind']): Schema {
   const isCustom = definition.origin === 'custom' && kind.group === definition.group
   const name = definitionName(kind, isCustom)

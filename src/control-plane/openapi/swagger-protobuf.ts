@@ -26,7 +26,7 @@ function message(field: number, ...parts: readonly Buffer[]): Buffer {
   return Buffer.concat([varint(field * 8 + 2), varint(length), ...parts])
 }
 
-/** Nothing for an absent or empty text: that is the default. */
+/** A missing or empty string is the protobuf default, so it is not encoded. */
 function text(field: number, value: unknown): Buffer {
   return typeof value === 'string' && value !== '' ? message(field, Buffer.from(value)) : NOTHING
 }
@@ -36,7 +36,7 @@ const NOTHING = Buffer.alloc(0)
 const flag = (field: number, value: unknown): Buffer =>
   value === true ? Buffer.concat([varint(field * 8), varint(1)]) : NOTHING
 
-/** A count; the negative ones that JSON Schema does not have are left out. */
+/** Encodes a count. Negative values, which JSON Schema does not allow, are omitted. */
 function count(field: number, value: unknown): Buffer {
   return typeof value === 'number' && value > 0 ? Buffer.concat([varint(field * 8), varint(value)]) : NOTHING
 }

@@ -1,6 +1,6 @@
 import type { Schema } from '../schema/schema.ts'
 
-/** A document of version 2, as far as it is needed here. */
+/** The subset of an OpenAPI v2 document that this server needs. */
 export interface Swagger {
   readonly swagger: '2.0'
   readonly info: { readonly title: string; readonly version: string }

@@ -27,8 +27,8 @@ export function mergeFailure(message: string): PatchError {
 }
 
 /**
- * A patch value taken over where there is nothing to merge with: nulls of objects and everything that carries a
- * directive are dropped. Returns undefined when the value itself is an instruction.
+ * Returns a patch value that has nothing to merge with, without null fields and anything that carries a directive. Returns undefined if the
+ * value itself is a directive.
  */
 export function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDirectives).filter((item) => item !== undefined)

@@ -43,7 +43,7 @@ function listOf(object: JsonObject, field: string): unknown[] | undefined {
   return [...value]
 }
 
-/** What the patch sets must be named by the order, and in the same order; deletions need not be. */
+/** Every item that the patch sets must appear in the order directive, in the same order. Deleted items need not. */
 function checkOrder(change: readonly unknown[], order: readonly unknown[], mergeKey: string | undefined): void {
   if (change.length === 0 || order.length === 0) return
   const keyOf = itemKey(mergeKey)

@@ -14,7 +14,7 @@ const MAX_OPERATIONS = 10_000
 
 const KINDS: readonly Operation['op'][] = ['add', 'remove', 'replace', 'move', 'copy', 'test']
 
-/** Decoded one by one, so that an early operation's failure is reported before a later one's form. */
+/** Decodes lazily, so that a failing operation is reported before a later malformed one. */
 export function* decodeOperations(ops: unknown): Generator<Operation> {
   if (!Array.isArray(ops)) throw new PatchError('BadRequest', 'a JSON patch must be an array of operations')
   if (!ops.every(isObject)) throw new PatchError('BadRequest', 'each operation of a JSON patch must be an object')

@@ -119,7 +119,7 @@ describe('applyJsonPatch', () => {
     expect({}).not.toHaveProperty('polluted')
   })
 
-  it('stops copies of copies before they fill the memory', () => {
+  it('limits repeated copy operations before they exhaust memory', () => {
     const ops = Array.from({ length: 60 }, (_, index) => ({ op: 'copy', from: '', path: `/k${index}` }))
     const doubling = ops.map((op, index) => ({ ...op, from: '/a', path: `/a/k${index}` }))
     expect(() => applyJsonPatch({ a: { x: 'y'.repeat(1000) } }, doubling)).toThrow(/accumulated size increase of copy/)

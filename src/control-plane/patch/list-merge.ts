@@ -5,7 +5,7 @@ import { cleanObject, mergeFailure, PATCH, unknownPatchType } from './directives
 /** Merges a patch into the object with the same merge key. */
 type MergeItem = (original: JsonObject, patch: JsonObject) => JsonObject
 
-/** `mergeKey` undefined: a list of scalars. */
+/** `mergeKey` is undefined for a list of scalars. */
 export function mergeList(
   original: readonly unknown[],
   patch: readonly unknown[],
@@ -124,8 +124,8 @@ export function sortBy<T>(items: readonly T[], order: ReadonlyMap<unknown, numbe
 }
 
 /**
- * Merges what only the server has with what the patch has. Both keep their own order; an item of the server's comes
- * first only where the server's list had it before the next item of the patch.
+ * Interleaves the server-only items with the patched items, preserving the order of each. A server-only item comes first only if it
+ * preceded the next patched item in the server's list.
  */
 export function interleave<T>(
   serverOnly: readonly T[],

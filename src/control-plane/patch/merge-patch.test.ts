@@ -51,7 +51,7 @@ describe('applyMergePatch', () => {
     expect({}).not.toHaveProperty('polluted')
   })
 
-  it('refuses a patch nested without end', () => {
+  it('rejects a patch that is nested too deeply', () => {
     let patch: unknown = 1
     for (let depth = 0; depth < 100_000; depth++) patch = { a: patch }
     expect(() => applyMergePatch({}, patch)).toThrow(PatchError)

@@ -6,7 +6,7 @@
  */
 export class PatchError extends Error {
   readonly code: 'Invalid' | 'BadRequest' | 'TestFailed'
-  /** HTTP status of the answer. */
+  /** The HTTP status code of the response. */
   readonly status: number
 
   constructor(code: PatchError['code'], message: string, status?: number) {

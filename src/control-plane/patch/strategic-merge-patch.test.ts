@@ -202,7 +202,7 @@ describe('applyStrategicMergePatch', () => {
     expect((result as { containers: unknown[] }).containers).toHaveLength(20_000)
   })
 
-  it('refuses a patch nested without end', () => {
+  it('rejects a patch that is nested too deeply', () => {
     let patch: unknown = {}
     for (let depth = 0; depth < 100_000; depth++) patch = { a: patch }
     expect(() => patched({}, patch)).toThrow(PatchError)

@@ -32,7 +32,7 @@ export function applyStrategicMergePatch(doc: unknown, patch: unknown, schema: S
   return mergeMap(original, cloneJson(patch), schema, resolve)
 }
 
-/** Changes both arguments, which are copies, and answers the merged object. */
+/** Modifies both arguments, which are copies, and returns the merged object. */
 function mergeMap(
   original: JsonObject,
   patch: JsonObject,

@@ -72,7 +72,7 @@ const bytes = (field: number, ...content: Array<Buffer | string>): Buffer => {
 const frame = (apiVersion: string, kind: string, ...raw: Buffer[]): Buffer =>
   Buffer.concat([Buffer.from('k8s\0'), bytes(1, bytes(1, apiVersion), bytes(2, kind)), bytes(2, ...raw)])
 
-test('delete options come in the version of any group, and a zero grace period is kept', () => {
+test('decodes delete options in any group version, and keeps a zero grace period', () => {
   const body = frame(
     'apps/v1',
     'DeleteOptions',
@@ -91,7 +91,7 @@ test('delete options come in the version of any group, and a zero grace period i
   })
 })
 
-test('zeros of plain fields are absent, zeros of pointers are values', () => {
+test('omits zero values of plain fields, and keeps those of pointer fields', () => {
   const spec = bytes(2, number(1, 0), number(5, 0))
   expect(decodeProtobuf(frame('apps/v1', 'Deployment', spec))).toMatchObject({ spec: { replicas: 0 } })
   expect(decodeProtobuf(frame('apps/v1', 'Deployment', spec))['spec']).not.toHaveProperty('minReadySeconds')
@@ -110,7 +110,7 @@ test('numbers are signed and 64 bits wide, packed or not', () => {
   expect(decodeProtobuf(security(bytes(4, varint(1n), varint(300n))))).toMatchObject(expected)
 })
 
-test('times are texts, micro times keep six digits, and an empty time is absent', () => {
+test('decodes times as strings, keeps six digits of a MicroTime, and omits an empty time', () => {
   const lease = frame(
     'coordination.k8s.io/v1',
     'Lease',
@@ -205,7 +205,7 @@ describe('hostile bodies are refused with an error', () => {
     expect(() => decodeProtobuf(body)).toThrow(ProtobufError)
   })
 
-  test('nesting as deep as real schemas is fine', () => {
+  test('accepts the nesting depth of real schemas', () => {
     expect(() => decodeProtobuf(deep(60))).not.toThrow()
   })
 

@@ -14,7 +14,7 @@ import { specialMessages } from './special-messages.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, WireReader } from './wire.ts'
 
 const MAGIC = Buffer.from('k8s\0')
-/** Real objects nest less than 20 messages, a CRD's schema some more. */
+/** Real objects nest fewer than 20 messages; CRD schemas nest somewhat deeper. */
 const MAX_DEPTH = 100
 
 type Json = Record<string, unknown>
@@ -78,7 +78,7 @@ function embeddedJson(raw: Buffer, apiVersion: string, kind: string): Json {
 function messageOf(apiVersion: string, kind: string): string {
   const { kinds } = resourceTable()
   const key = apiVersion.includes('/') ? `${apiVersion}/${kind}` : `/${apiVersion}/${kind}`
-  // Delete options are sent in the version of whatever group is deleted from.
+  // Clients send DeleteOptions with the group and version of the resource that they delete.
   const name = Object.hasOwn(kinds, key) ? kinds[key] : undefined
   const found = name ?? (kind === 'DeleteOptions' ? kinds['meta.k8s.io/v1/DeleteOptions'] : undefined)
   if (found === undefined) {

@@ -5,22 +5,22 @@ import { ProtobufError } from './wire.ts'
 export interface Field {
   /** Name in JSON. */
   readonly name: string
-  /** A scalar's protobuf name, a message's full name, or of a map the type of its values. */
+  /** The protobuf name of a scalar, the full name of a message, or the value type of a map. */
   readonly type: string
   readonly repeated: boolean
-  /** The message's fields stand in the parent. */
+  /** The message's fields are inlined in the parent. */
   readonly inline: boolean
   /** A zero on the wire is a value: the field is a pointer, or always written. */
   readonly keepsZero: boolean
   readonly map: boolean
-  /** In JSON it is there even when it is zero or empty. */
+  /** The field appears in JSON even when it is zero or empty. */
   readonly alwaysWritten: boolean
 }
 
 type FieldRow = readonly [name: string, type: string, flags: number]
 type MessageRow = Readonly<Record<string, FieldRow>>
 
-/** The flags that the generator writes, added up. */
+/** The bit flags that the generator writes. */
 const REPEATED = 1
 const INLINE = 2
 const KEEPS_ZERO = 4

@@ -2,7 +2,7 @@
 import { parseExactJson } from '../schema/exact-integer.ts'
 import { ProtobufError, WIRE_BYTES, WIRE_VARINT, type WireReader } from './wire.ts'
 
-/** Decodes one kind of message; undefined: as if it were absent. */
+/** Decodes one message type. Returns undefined if the message counts as absent. */
 type SpecialDecoder = (reader: WireReader, decodeMessage: (type: string, reader: WireReader) => unknown) => unknown
 
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1'
@@ -25,7 +25,7 @@ export const specialMessages: ReadonlyMap<string, SpecialDecoder> = new Map<stri
   [`${EXTENSIONS}.JSONSchemaPropsOrStringArray`, (reader, decode) => schemaOr(reader, decode, 'texts')],
 ])
 
-/** The numbers and texts of a flat message, the last of each field. */
+/** Reads the numeric and byte fields of a flat message. The last occurrence of a field wins. */
 function scalars(reader: WireReader): { numbers: Map<number, number>; bytes: Map<number, Buffer> } {
   const numbers = new Map<number, number>()
   const bytes = new Map<number, Buffer>()
@@ -80,7 +80,7 @@ function embeddedJson(reader: WireReader): unknown {
   }
 }
 
-/** A schema (field 1; of a boolean's union field 2), or else what the other field holds. */
+/** Decodes a union of a schema and `other`. The schema is field 1, except in the boolean union, where it is field 2. */
 function schemaOr(
   reader: WireReader,
   decode: (type: string, reader: WireReader) => unknown,

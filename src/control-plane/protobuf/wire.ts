@@ -1,4 +1,7 @@
-/** The wire format of protocol buffers: tags, varints, lengths. Every length is checked against what is left, so no input makes it read on or allocate. */
+/**
+ * The protobuf wire format: tags, varints and lengths. Every length is checked against the remaining bytes, so no input can cause an
+ * overread or an allocation.
+ */
 
 /** Thrown for a body that is no valid message. */
 export class ProtobufError extends Error {

@@ -24,8 +24,8 @@ export class AggregatedRoles {
   }
 
   /**
-   * An aggregated role may be selected by another one, so a pass may make the next one necessary. Roles that select each
-   * other in a circle may never come to rest; they get as many passes as there are aggregated roles.
+   * An aggregated role may select another, so several passes may be needed. Roles that select each other in a cycle may never converge, so
+   * the passes are limited to the number of aggregated roles.
    */
   #settle(): void {
     this.#busy = true

@@ -21,14 +21,14 @@ export interface RoleRef {
 export interface Binding {
   readonly kind: 'ClusterRoleBinding' | 'RoleBinding'
   readonly name: string
-  /** Empty: in all namespaces. */
+  /** Empty for a cluster-wide binding. */
   readonly namespace: string
   readonly roleRef: RoleRef
   readonly subjects: readonly Subject[]
 }
 
 interface Subject {
-  /** Equal for what names the same user or group. */
+  /** The same for all subjects that name the same user or group. */
   readonly key: string
   readonly text: string
 }
@@ -47,7 +47,7 @@ export class BindingIndex {
     store.watch(BINDINGS, ({ entry }) => this.#scopes.delete(entry.key.split('/', 1)[0] ?? ''))
   }
 
-  /** Those for all namespaces first, then those of the namespace, each once. */
+  /** Yields the user's cluster-wide bindings, then those in the namespace, each once. */
   *of(user: UserInfo, namespace: string | undefined): Iterable<Binding> {
     const keys = subjectKeys(user)
     yield* bindingsOf(this.#scope(ALL_NAMESPACES), keys)
@@ -58,7 +58,7 @@ export class BindingIndex {
     let index = this.#scopes.get(namespace)
     if (index === undefined) {
       index = this.#indexScope(namespace)
-      // Requests may name any namespace: those without bindings must not fill the memory.
+      // Do not cache empty indexes: requests may name any namespace, which could exhaust memory.
       if (index.size > 0) this.#scopes.set(namespace, index)
     }
     return index
@@ -108,7 +108,7 @@ export function readRoleRef(value: unknown): RoleRef {
   return { kind: String(kind ?? ''), name: String(name ?? ''), apiGroup: String(apiGroup ?? '') }
 }
 
-/** A ServiceAccount without a namespace is one of the binding's own. */
+/** A ServiceAccount subject without a namespace defaults to the binding's namespace. */
 function toSubject({ kind, name, namespace }: JsonObject, bindingNamespace: string): Subject[] {
   if (typeof name !== 'string') return []
   if (kind === 'User') return [{ key: userKey(name), text: `User "${name}"` }]
@@ -128,7 +128,7 @@ function groupKey(name: string): string {
 
 const keysOfUsers = new WeakMap<UserInfo, readonly string[]>()
 
-/** Most users are the same object in each of their requests. */
+/** The keys are cached by user object, which most users keep across requests. */
 function subjectKeys(user: UserInfo): readonly string[] {
   let keys = keysOfUsers.get(user)
   if (keys === undefined) {

@@ -22,11 +22,11 @@ describe('uncovered', () => {
       [{ verbs: ['get'], nonResourceURLs: ['/a/*'] }],
       [{ verbs: ['get'], nonResourceURLs: ['/a/b/*'] }],
     ],
-  ])('is nothing where %s cover', (_what, held, wanted) => {
+  ])('is empty when the held rules cover the wanted ones: %s', (_what, held, wanted) => {
     expect(lines(held, wanted)).toEqual([])
   })
 
-  it('does not let one name, or one verb, stand for all', () => {
+  it('does not treat one name or verb as a wildcard', () => {
     expect(lines([rule('get', 'pods', '', ['a'])], [rule('get', 'pods')])).toEqual([
       '{APIGroups:[""], Resources:["pods"], Verbs:["get"]}',
     ])
@@ -35,7 +35,7 @@ describe('uncovered', () => {
     ])
   })
 
-  it('is told in one line per resource and name, and per URL and verb, sorted', () => {
+  it('is formatted as sorted lines, one per resource and name or per URL and verb', () => {
     const wanted = [
       rule('get,list', 'pods,nodes'),
       rule('get', 'pods', '', ['b', 'a']),

@@ -21,7 +21,7 @@ const KINDS = {
 
 type Plural = keyof typeof KINDS
 
-/** Creates what is missing; what is there stays as it is. */
+/** Creates the missing defaults and leaves existing ones unchanged. */
 export function createDefaults({ store, now }: WriteCore): void {
   const file = new URL('../generated/rbac-defaults.json', import.meta.url)
   const defaults = JSON.parse(readFileSync(file, 'utf8')) as Record<Plural, readonly DefaultObject[]>

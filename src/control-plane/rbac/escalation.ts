@@ -1,5 +1,5 @@
 /**
- * Nobody may grant what they do not hold: checked when a role or binding is written, unless the writer may `escalate`
+ * Prevents privilege escalation: a user who writes a role or binding must hold the permissions that it grants, unless they may `escalate`
  * roles or `bind` this one `[k8s registry/rbac policybased storage]`.
  */
 import type { Attributes } from '../auth/authorize.ts'
@@ -17,7 +17,7 @@ const GROUP = 'rbac.authorization.k8s.io'
 
 interface RoleWriter {
   readonly rbac: Rbac
-  /** Of the request: its resource is the role or binding. */
+  /** The attributes of the request that writes the role or binding. */
   readonly attributes: Attributes
 }
 
@@ -36,7 +36,7 @@ export function checkEscalation(
   }
 }
 
-/** What the garbage collector writes grants nothing. */
+/** Changes to the fields that the garbage collector writes grant no permissions. */
 function onlyCollectionFieldsChanged(object: StoredObject, old: StoredObject): boolean {
   return equalJson(withoutCollectionFields(object), withoutCollectionFields(old))
 }
@@ -62,7 +62,7 @@ function checkRole(
   }
 }
 
-/** An aggregated role may come to hold anything. */
+/** An aggregated role may gain any permission. */
 const EVERYTHING: readonly PolicyRule[] = [
   { verbs: ['*'], apiGroups: ['*'], resources: ['*'] },
   { verbs: ['*'], nonResourceURLs: ['*'] },

@@ -36,7 +36,7 @@ export class Evaluator {
     return { allowed: false, reason: missing.length === 0 ? '' : `RBAC: ${joinErrors(missing)}` }
   }
 
-  /** All rules that hold for a user: for all namespaces, and, when one is named, in that one. */
+  /** Returns the user's cluster-wide rules, plus those in `namespace` if it is given. */
   rulesFor(user: UserInfo, namespace: string | undefined): { rules: PolicyRule[]; missing: string[] } {
     const rules: PolicyRule[] = []
     const missing: string[] = []
@@ -48,7 +48,7 @@ export class Evaluator {
     return { rules, missing }
   }
 
-  /** Undefined: there is no such role. */
+  /** Returns undefined if the role does not exist. */
   rulesOfRole({ kind, name }: RoleRef, namespace: string): readonly PolicyRule[] | undefined {
     const clusterWide = kind === 'ClusterRole'
     const entry = this.#store.get(clusterWide ? CLUSTER_ROLES : ROLES, clusterWide ? name : keyOf(namespace, name))
@@ -60,7 +60,7 @@ function describeMissing({ kind, name }: RoleRef): string {
   return `${kind.toLowerCase()}.${RBAC_GROUP} "${name}" not found`
 }
 
-/** One as it is, several as a list without repetitions. */
+/** Returns a single error unchanged, or several as a list without duplicates. */
 export function joinErrors(errors: readonly string[]): string {
   const distinct = [...new Set(errors)]
   return distinct.length === 1 ? (distinct[0] ?? '') : `[${distinct.join(', ')}]`

@@ -1,4 +1,4 @@
-/** The definition of a resource as it is for someone who may not do everything: writing through it checks more. */
+/** Adds write-time authorization checks to a resource definition, for users without full permissions. */
 import { type Attributes, requireAllowed } from '../auth/authorize.ts'
 import type { ResourceDefinition } from '../registry/resource-definition.ts'
 import { checkEscalation } from './escalation.ts'
@@ -18,7 +18,7 @@ export function guardWrites(rbac: Rbac, definition: ResourceDefinition, attribut
     strategy: {
       ...strategy,
       prepareForCreate: (object) => {
-        // A PUT or an apply that finds nothing creates: that takes the permission to create too.
+        // A PUT or apply that creates the object also requires the `create` permission.
         if (mayCreate) requireAllowed(rbac.authorize, { ...attributes, verb: 'create' })
         if (grants) checkEscalation({ rbac, attributes }, definition, object)
         strategy?.prepareForCreate?.(object)

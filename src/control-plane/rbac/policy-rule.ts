@@ -17,7 +17,7 @@ export function readRules(role: { readonly [field: string]: unknown }): readonly
 
 const known = new WeakMap<object, readonly PolicyRule[]>()
 
-/** The rules of a stored role: nobody changes it. */
+/** Returns the rules of a stored role. They are cached, because stored objects are immutable. */
 export function rulesOf(role: { readonly [field: string]: unknown }): readonly PolicyRule[] {
   let rules = known.get(role)
   if (rules === undefined) {
@@ -55,7 +55,7 @@ function urlAllowed({ nonResourceURLs = [] }: PolicyRule, path: string): boolean
   return nonResourceURLs.some((pattern) => urlCovers(pattern, path))
 }
 
-/** A `*` at the end stands for anything, also for nothing; elsewhere it means itself. */
+/** A trailing `*` matches any suffix, including an empty one. Elsewhere, `*` is literal. */
 export function urlCovers(pattern: string, path: string): boolean {
   if (pattern === path || pattern === '*') return true
   return pattern.endsWith('*') && path.startsWith(pattern.replace(/\*+$/, ''))

@@ -48,7 +48,7 @@ const getPods = (name: string, namespace?: string): Attributes => ({
 })
 
 describe('Rbac', () => {
-  it('creates nothing as long as only members of system:masters ask', async () => {
+  it('creates no default roles while all requests come from system:masters', async () => {
     const { store, rbac } = world()
     const request = { ...getPods('root'), user: { name: 'root', groups: ['system:masters'] } }
     expect(rbac.authorize(request)).toEqual({ allowed: true, reason: '' })
@@ -115,7 +115,7 @@ describe('aggregated roles', () => {
     expect(rulesAt('outer')).toEqual([GET_PODS])
   })
 
-  it('come to an end when they select each other in a circle', async () => {
+  it('terminate when they select each other in a cycle', async () => {
     const { put, rbac, store } = world()
     put(CLUSTER_ROLES, 'a', { rules: [GET_PODS], ...select('b') }, { a: 'yes' })
     put(CLUSTER_ROLES, 'b', { rules: [LIST_PODS], ...select('c') }, { b: 'yes' })
@@ -126,7 +126,7 @@ describe('aggregated roles', () => {
     expect(store.revision - before).toBeLessThan(50)
   })
 
-  it('of a fresh server make view, edit and admin', async () => {
+  it('provide view, edit and admin on a new server', async () => {
     const { rbac, rulesAt } = world()
     await rbac.load()
     expect(['view', 'edit', 'admin'].map((name) => (rulesAt(name) as unknown[]).length)).toEqual([12, 27, 29])

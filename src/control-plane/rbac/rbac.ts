@@ -27,7 +27,7 @@ export class Rbac {
     return this.#loading
   }
 
-  /** @throws Error when it was not loaded and is asked about others than members of `system:masters` */
+  /** @throws Error if the evaluator is not loaded and the user is not in `system:masters` */
   readonly authorize: Authorizer = (attributes) =>
     attributes.user.groups.includes(MASTERS_GROUP) ? MASTERS : this.evaluator.decide(attributes)
 
@@ -37,7 +37,7 @@ export class Rbac {
     return this.#evaluator
   }
 
-  /** Loaded with the first request that wants it. */
+  /** Loads the impersonation code on first use. */
   impersonation(): Promise<Impersonation> {
     this.#impersonation ??= import('../auth/impersonate.ts').then((module) => new module.Impersonation(this.authorize))
     return this.#impersonation

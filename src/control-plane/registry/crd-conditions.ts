@@ -1,4 +1,4 @@
-/** The conditions and finalizer that say where a CRD is in its life. */
+/** The conditions and finalizer that track the lifecycle of a CRD. */
 import type { StoredObject } from './resource-definition.ts'
 
 export const CRD_RESOURCE = 'customresourcedefinitions.apiextensions.k8s.io'
@@ -16,7 +16,7 @@ interface StoredCondition extends CrdCondition {
   readonly lastTransitionTime: string
 }
 
-/** Sets a condition in `status.conditions` in place; its time moves only when its status does. */
+/** Sets a condition in `status.conditions` in place. Its transition time changes only when its status does. */
 export function setCrdCondition(crd: StoredObject, condition: CrdCondition, time: string): void {
   const status = (crd['status'] ?? {}) as { conditions?: StoredCondition[] }
   const conditions = [...(status.conditions ?? [])]

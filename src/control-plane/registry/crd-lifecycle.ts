@@ -1,5 +1,5 @@
 /**
- * The life of a CRD: names accepted or refused, served at once, withdrawn when it is gone.
+ * The lifecycle of a CRD: accepts or rejects its names, serves it immediately, and stops serving it once it is deleted.
  *
  * Deletion: `deletionTimestamp` is set and the cleanup finalizer added (delete-object.ts); here the instances are
  * deleted; when the last one is gone the finalizer goes, and the CRD with it. Every step follows an event of the store.
@@ -20,10 +20,10 @@ export class CrdLifecycle {
   #modules: CrdModules | undefined
   #loading: Promise<CrdModules> | undefined
   #deletions: TaskQueue | undefined
-  /** Text of the spec that is being served, by name of the CRD. */
+  /** The serialized spec that is being served, by CRD name. */
   readonly #served = new Map<string, string>()
 
-  /** Must have ended before a CRD is written. */
+  /** Must resolve before a CRD is written. */
   async load(): Promise<void> {
     this.#loading ??= loadCrdModules()
     this.#modules = await this.#loading
@@ -34,7 +34,7 @@ export class CrdLifecycle {
     return this.#modules
   }
 
-  /** Serves what the store holds and follows it from then on. */
+  /** Serves the stored CRDs and watches for changes. */
   async start(core: Core): Promise<void> {
     const crds = [...core.store.collection(CRD_RESOURCE).entries()]
     if (crds.length > 0) await this.load()
@@ -59,7 +59,7 @@ export class CrdLifecycle {
     }
   }
 
-  /** Works on what is stored now: the event may be older than that. */
+  /** Reconciles the stored CRD, which may be newer than the event. */
   #sync(core: Core, name: string): void {
     const entry = core.store.get(CRD_RESOURCE, name)
     if (entry === undefined) return
@@ -77,7 +77,7 @@ export class CrdLifecycle {
     const spec = JSON.stringify(crd['spec'])
     if (this.#served.get(name) === spec) return
     core.registry.register(name, this.modules().definitionsOfCrd(crd))
-    // Open watches show objects by the schema they began with.
+    // End open watches, because they still convert objects with the old schema.
     if (this.#served.has(name)) core.watches.endAll(name)
     this.#served.set(name, spec)
   }
@@ -86,7 +86,7 @@ export class CrdLifecycle {
     this.#served.delete(entry.key)
     core.registry.unregister(entry.key)
     core.watches.endAll(entry.key)
-    // Its names may be what another one was waiting for.
+    // Another CRD may have been waiting for the names that are now free.
     for (const { key } of core.store.collection(CRD_RESOURCE).entries()) {
       if (!this.#served.has(key)) this.#sync(core, key)
     }
@@ -100,7 +100,7 @@ export class CrdLifecycle {
     this.#finish(core, name)
   }
 
-  /** The last instance is gone: nothing holds the CRD any more. */
+  /** Finishes the deletion of a CRD after its last instance is gone. */
   #finish(core: Core, name: string): void {
     const entry = core.store.get(CRD_RESOURCE, name)
     if (entry === undefined || entry.object.metadata.deletionTimestamp === undefined) return
@@ -127,7 +127,7 @@ function acceptNames(core: Core, crd: StoredObject): boolean {
   const [accepted, established] = conditionsFor(clash)
   setCrdCondition(crd, accepted, time)
   const before = isEstablished(crd)
-  // Once established it stays so: instances exist, and a later clash is the other one's fault.
+  // An established CRD stays established: instances may exist, and a later name conflict is attributed to the other CRD.
   if (clash === undefined || !before) setCrdCondition(crd, established, time)
   if (clash === undefined) crd['status'] = { ...(crd['status'] as JsonObject), acceptedNames: names }
   return clash === undefined || before
@@ -161,7 +161,7 @@ interface Clash {
   readonly reason: string
 }
 
-/** Within a group, resource names (plural, singular, short) are one set, kinds (kind, list kind) another. */
+/** Within a group, resource names (plural, singular, short) must be unique, and so must kinds (kind, list kind). */
 function findClash(core: Core, crdName: string, group: string, names: JsonObject): Clash | undefined {
   const others = core.registry.all().filter((other) => other.group === group && storageName(other) !== crdName)
   const resources = new Set(others.flatMap((other) => [other.plural, other.singular, ...other.shortNames]))

@@ -3,7 +3,7 @@ import { isObject, type JsonObject } from '../schema/json.ts'
 import type { FieldError } from '../schema/schema.ts'
 import type { ResourceDefinition, StoredObject, Strategy } from './resource-definition.ts'
 
-/** The built-in definition of CRDs, completed. `modules` are loaded before any CRD is written. */
+/** Adds the write strategy to the built-in CRD definition. `modules` must be loaded before any CRD is written. */
 export function withCrdStrategy(definition: ResourceDefinition, modules: () => CrdModules): ResourceDefinition {
   const strategy: Strategy = {
     ...definition.strategy,
@@ -18,7 +18,7 @@ export function withCrdStrategy(definition: ResourceDefinition, modules: () => C
       definition.strategy?.defaults?.(crd)
       fillDefaults(crd)
     },
-    // An object that was never stored is being created; an update is judged against what was.
+    // An empty resourceVersion means a create. Updates are validated against the old object in `validateUpdate`.
     validate: (crd): FieldError[] => (crd.metadata.resourceVersion === '' ? modules().validateCrd(crd) : []),
     validateUpdate: (crd, old): FieldError[] => modules().validateCrd(crd, old),
   }
@@ -37,7 +37,7 @@ function fillDefaults(crd: StoredObject): void {
     names['listKind'] ??= `${names['kind']}List`
   }
   spec['conversion'] ??= { strategy: 'None' }
-  // Always written, before there is any too.
+  // `conditions` is always serialized, as null if there are none yet.
   const { status } = crd
   if (isObject(status)) status['conditions'] ??= null
 }
@@ -50,7 +50,7 @@ function storageVersions(crd: StoredObject): string[] {
   )
 }
 
-/** Every version that objects may still be stored in stays listed until someone migrated them and takes it away. */
+/** A version stays in `storedVersions` until a user has migrated its objects and removed it. */
 function keepStoredVersions(crd: StoredObject): void {
   const status = isObject(crd['status']) ? crd['status'] : {}
   const before = Array.isArray(status['storedVersions']) ? (status['storedVersions'] as string[]) : []

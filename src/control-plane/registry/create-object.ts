@@ -1,4 +1,6 @@
-/** Creation: decode, place, admit, default, validate, store - in the order in which the real server finds faults. */
+/**
+ * Creates an object: decode, set the namespace, admit, default, validate, store. Errors are found in the same order as in kube-apiserver.
+ */
 
 import { randomUUID } from 'node:crypto'
 import { validateRules } from '../cel/load.ts'
@@ -42,7 +44,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   ]
   if (errors.length > 0)
     throw invalid(isNewEvent(definition) ? { group: '', kind: 'Event' } : definition, object.metadata.name, errors)
-  // It is the storage of the real server that objects, so a dry run passes.
+  // In kube-apiserver the storage layer rejects this, so a dry run succeeds.
   if (draft.meta.resourceVersion !== undefined && !request.dryRun) {
     throw new ApiError(500, '', 'resourceVersion should not be set on objects to be created')
   }
@@ -50,7 +52,7 @@ export function* createObject(core: WriteCore, request: WriteRequest, body: unkn
   return storeNew(core, request, object)
 }
 
-/** Where the schema and the kind object to the same field, the kind has the better words. */
+/** If both the schema and the strategy report the same field, the strategy's message is the better one. */
 export function withDecodingErrors(draft: Draft, errors: readonly FieldError[]): FieldError[] {
   const named = new Set(errors.map(({ field }) => field))
   return [...draft.errors.filter(({ field }) => !named.has(field)), ...errors]
@@ -129,7 +131,7 @@ export function fillDefaults(definition: ResourceDefinition, object: StoredObjec
   definition.strategy?.defaults?.(object)
 }
 
-/** `old`: what an update replaces; faults that were there before and did not change are let pass. */
+/** `old` is the object that an update replaces. Existing errors in unchanged fields are tolerated. */
 export function* validateObject(
   definition: ResourceDefinition,
   object: StoredObject,
@@ -172,7 +174,7 @@ function taken(definition: ResourceDefinition, { name, deletionTimestamp }: Stor
   return new ApiError(409, 'AlreadyExists', `object is being deleted: ${error.message}`, details)
 }
 
-/** A generated name that is taken is drawn again. */
+/** Returns a free storage key. A generated name that is taken is generated again. */
 function freeKey(core: WriteCore, storage: string, definition: ResourceDefinition, meta: StoredMeta): string {
   const generated = meta.generateName !== undefined && meta.name.length === meta.generateName.length + 5
   for (let attempt = 1; ; attempt += 1) {

@@ -19,7 +19,7 @@ export interface Draft {
   readonly meta: DraftMeta
   /** Everything but apiVersion, kind and metadata. */
   readonly fields: JsonObject
-  /** What the schema of a built-in kind says; a custom kind is checked after defaulting. */
+  /** The schema errors of a built-in kind. Custom resources are validated after defaulting. */
   readonly errors: readonly FieldError[]
 }
 
@@ -59,14 +59,14 @@ function readMetaOf(definition: ResourceDefinition, metadata: unknown, findings:
     return readMeta(metadata, findings)
   } catch (error) {
     if (!(error instanceof ApiError)) throw error
-    // Metadata of custom kinds is decoded by itself.
+    // The metadata of a custom resource is decoded separately, so its errors have a shorter path.
     const why =
       definition.origin === 'custom' ? error.message.replace('ObjectMeta.metadata.', 'ObjectMeta.') : error.message
     throw badRequest(`${cannotBeHandled(definition)}${why}`, error)
   }
 }
 
-/** What the real server says before the reason of a 400. */
+/** Returns the prefix of kube-apiserver's message for a 400. */
 export function cannotBeHandled(definition: ResourceDefinition): string {
   const { kind, version } = definition
   return `${kind} in version "${version}" cannot be handled as a ${kind}: `
@@ -102,7 +102,7 @@ function wrongCustomKind({ group, kind: expected }: ResourceDefinition, { kind, 
   return invalid({ group, kind: String(kind) }, name, [invalidError('kind', kind, `must be ${expected}`)])
 }
 
-/** What the real server finds in the table of its types. */
+/** Returns the error that kube-apiserver reports for a body of another kind. */
 function otherKind(definition: ResourceDefinition, { apiVersion, kind }: JsonObject): ApiError {
   const { group, version, kind: expected } = definition
   const stated = apiVersion ?? apiVersionOf(group, version)
@@ -121,7 +121,7 @@ function excerpt(body: JsonObject): string {
 /** A built-in kind is decoded into fixed types: a wrong type is refused before anything reads it. */
 function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps<FieldError[]> {
   applyDefaults(definition.schema(), fields, definition.resolve)
-  // The schema gives every kind an empty metadata; the real one is read apart.
+  // Defaulting adds an empty `metadata`. The real metadata is read separately.
   delete fields['metadata']
   yield
   const found = yield* validateInSteps(definition.schema(), fields, definition.resolve)
@@ -133,7 +133,7 @@ function* readBuiltin(definition: ResourceDefinition, fields: JsonObject): Steps
       `${cannotBeHandled(definition)}${decodeProblem(definition, wrong.field, fields)}`,
     )
   }
-  // Which lists may not repeat a key the kind says itself: the list types are for the merging of patches.
+  // Each strategy checks for duplicate keys itself. The list types in the schema are only for merging patches.
   const asked = found.filter(({ field, reason }) => field !== 'metadata' && reason !== 'FieldValueDuplicate')
   // Schemas default an absent status to an empty one. Its writer fills in missing fields; clients need not supply them.
   return asked.filter(({ field }) => definition.subresources.status !== true || !/^status(\.|$)/.test(field))

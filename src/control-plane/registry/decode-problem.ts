@@ -1,6 +1,6 @@
 /**
- * Why a value does not fit the fixed types of a built-in kind, worded as the real server's JSON decoder words it: what
- * people paste into searches when a number in their manifest is quoted.
+ * Explains why a value does not match the types of a built-in kind. The wording matches kube-apiserver's JSON decoder, because users search
+ * for these messages, for example after quoting a number in a manifest.
  */
 import { GO_BYTES } from '../schema/formats.ts'
 import { base64FaultAt } from '../schema/go-base64.ts'
@@ -11,14 +11,14 @@ import type { ResourceDefinition } from './resource-definition.ts'
 
 interface Place {
   readonly schema: Schema
-  /** Innermost structure on the way to the value. */
+  /** The innermost Go struct on the path to the value. */
   readonly struct: string
   /** Names of fields from the root. */
   readonly fields: readonly string[]
   readonly value: unknown
 }
 
-/** `path`: of the field at fault, as findings name it. */
+/** `path` is the invalid field, as written in validation errors. */
 export function decodeProblem(definition: ResourceDefinition, path: string, root: unknown): string {
   const { resolve, kind } = definition
   let place: Place = { schema: definition.schema(), struct: kind, fields: [], value: root }
@@ -36,7 +36,7 @@ export function timeProblem(text: string): string {
   return `parsing time ${JSON.stringify(text)} as "2006-01-02T15:04:05Z07:00": cannot parse ${JSON.stringify(text)} as "2006"`
 }
 
-/** `a.b[0].c`, `a[key]`. */
+/** Splits a path such as `a.b[0].c` or `a[key]`. */
 function stepsOf(path: string): string[] {
   return [...path.matchAll(/\[([^\]]*)\]|[^.[]+/g)].map(([step]) => step)
 }

@@ -1,6 +1,6 @@
 /**
- * Deletion. An object goes at once when nothing holds it; else it is marked with `deletionTimestamp` and goes with its
- * last finalizer, or, a pod on a node, when its kubelet deletes it with grace 0.
+ * Deletes an object immediately if nothing blocks it. Otherwise the object gets a `deletionTimestamp` and is removed with its last
+ * finalizer or, for a scheduled pod, when the kubelet deletes it with a grace period of 0.
  */
 
 import { conflict, forbidden } from '../errors.ts'
@@ -23,7 +23,7 @@ export interface DeleteOptions {
 }
 
 export interface Deletion {
-  /** `pending`: marked, something still holds it. */
+  /** `pending` means that the object is marked for deletion but not removed yet. */
   readonly outcome: 'removed' | 'pending'
   readonly object: StoredObject
 }
@@ -56,7 +56,7 @@ export function deleteObject(
   return { outcome: 'pending', object: core.store.put(storage, current.key, object, current).object }
 }
 
-/** A pod is first seen going with no grace left, then gone `[k8s graceful deletion]`. */
+/** Watchers first see a pod with a grace period of zero, and then its removal `[k8s graceful deletion]`. */
 function remove(core: WriteCore, definition: ResourceDefinition, current: Entry, object: StoredObject): StoredObject {
   const storage = storageName(definition)
   if (storage !== 'pods') {
@@ -95,7 +95,7 @@ function isImmortal(definition: ResourceDefinition, key: string): boolean {
   return IMMORTAL.has(key) && storageName(definition) === 'namespaces'
 }
 
-/** The wish for the dependents becomes a finalizer that the garbage collector works off. */
+/** Turns the propagation policy into a finalizer for the garbage collector. */
 function applyPropagation(
   definition: ResourceDefinition,
   meta: StoredMeta,
@@ -137,7 +137,7 @@ function markDeleted(
   }
 }
 
-/** Their registries mark them without the generic bookkeeping `[k8s]`. */
+/** Namespaces and CRDs are marked for deletion by their own registries, without the generic bookkeeping `[k8s]`. */
 function isEndedByController(definition: ResourceDefinition): boolean {
   const storage = storageName(definition)
   return storage === 'namespaces' || storage === CRD_RESOURCE
@@ -149,7 +149,7 @@ function markPhase(core: WriteCore, definition: ResourceDefinition, object: Stor
   if (storage === CRD_RESOURCE) terminateCrd(object, formatTime(core.now()))
 }
 
-/** Only a running pod on a node has something to be graceful about. */
+/** Only a running pod on a node has a grace period. */
 function graceSeconds(definition: ResourceDefinition, object: StoredObject, options: DeleteOptions): number {
   if (storageName(definition) !== 'pods') return 0
   const spec = asObject(object['spec'])
@@ -158,11 +158,11 @@ function graceSeconds(definition: ResourceDefinition, object: StoredObject, opti
   if (phase === 'Succeeded' || phase === 'Failed') return 0
   const wished = spec['terminationGracePeriodSeconds']
   const grace = options.gracePeriodSeconds ?? (typeof wished === 'number' ? wished : DEFAULT_POD_GRACE_SECONDS)
-  // A negative one stands for the shortest `[k8s]`.
+  // A negative grace period means one second `[k8s]`.
   return grace < 0 ? 1 : grace
 }
 
-/** Nothing holds a deleted object any more. */
+/** Reports whether nothing blocks the removal of a deleted object. */
 export function isReadyToGo(definition: ResourceDefinition, object: StoredObject): boolean {
   const { deletionTimestamp, finalizers, deletionGracePeriodSeconds } = object.metadata
   if (deletionTimestamp === undefined || (finalizers?.length ?? 0) > 0) return false

@@ -4,7 +4,7 @@ import { fromCoreEvent, toCoreEvent } from './event-versions.ts'
 const metadata = { name: 'e', uid: 'u', resourceVersion: '1', creationTimestamp: '' }
 
 describe('events of the two groups', () => {
-  it('carry the same facts under other names, and come back unchanged', () => {
+  it('have the same data under different field names, and survive a round trip', () => {
     const core = {
       apiVersion: 'v1',
       kind: 'Event',

@@ -1,6 +1,6 @@
 /**
- * Events are one resource under two groups: `v1` (stored) and `events.k8s.io/v1`, which names the same fields otherwise
- * `[k8s]`. What one client records through either is seen through both.
+ * Events are one resource in two groups: `v1`, which is stored, and `events.k8s.io/v1`, which renames some fields `[k8s]`. An Event written
+ * through either is visible through both.
  */
 import type { ResourceDefinition, StoredObject } from './resource-definition.ts'
 

@@ -3,7 +3,7 @@ import { badRequest } from '../errors.ts'
 
 export type FieldValidation = 'Strict' | 'Warn' | 'Ignore'
 
-/** What is found beyond these is not told `[k8s saveStrictError]`. */
+/** Findings beyond this limit are not reported `[k8s saveStrictError]`. */
 export const MAX_FINDINGS = 100
 
 export class FieldFindings {
@@ -27,7 +27,7 @@ export class FieldFindings {
     if (this.mode !== 'Ignore' && this.#messages.size < MAX_FINDINGS) this.#messages.add(message)
   }
 
-  /** @throws ApiError 400 in mode Strict when there is a finding; `prefix` is what the real server puts before. */
+  /** @throws ApiError 400 if there is a finding in Strict mode; its message starts with `prefix`, as in kube-apiserver */
   refuse(prefix = ''): void {
     if (this.mode !== 'Strict' || this.#messages.size === 0) return
     throw badRequest(`${prefix}strict decoding error: ${[...this.#messages].join(', ')}`)

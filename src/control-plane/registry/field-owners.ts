@@ -7,13 +7,16 @@ import type { StoredObject } from './resource-definition.ts'
 interface OwnedChange {
   /** Absent on create. */
   readonly live?: StoredObject
-  /** With its defaults, and without what the server adds on its own: that is nobody's. */
+  /** The new object with its defaults, but without the fields that the server adds, which have no owner. */
   readonly next: StoredObject
-  /** `managedFields` in the body of the request; undefined when it says nothing of them. */
+  /** `managedFields` from the request body, or undefined if it has none. */
   readonly sent: unknown
 }
 
-/** Who owns what after the change; undefined for nobody. Writes of the server itself have none and leave all as it is. */
+/**
+ * Returns the `managedFields` after a change, or undefined if there are none. The server's own writes do not use this, and leave ownership
+ * unchanged.
+ */
 export type FieldOwners = (change: OwnedChange) => Steps<unknown[] | undefined>
 
 export function setOwners(object: StoredObject, owners: unknown[] | undefined): void {
@@ -26,7 +29,7 @@ export function sentOwners(body: unknown): unknown {
   return isObject(metadata) ? metadata['managedFields'] : undefined
 }
 
-/** A write that changes nothing but times of `managedFields` is none: they are set back. */
+/** Restores the old `managedFields` timestamps if nothing else has changed, so that the write is a no-op. */
 export function keepTimes(next: StoredObject, live: StoredObject): void {
   const [owners, before] = [next.metadata.managedFields, live.metadata.managedFields]
   if (owners === before || owners === undefined || before === undefined || owners.length !== before.length) return

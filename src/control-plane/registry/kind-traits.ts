@@ -73,14 +73,14 @@ export function needsRevisionOnUpdate(definition: ResourceDefinition): boolean {
   return definition.origin === 'custom' || FENCED_UPDATE.has(storageName(definition))
 }
 
-/** Deleted without a wish for their dependents, these leave them alive: what their first API versions did. */
+/** These kinds orphan their dependents when no propagation policy is given, as their first API versions did. */
 const ORPHANS_BY_DEFAULT: ReadonlySet<string> = new Set(['replicationcontrollers', 'jobs.batch'])
 
 export function orphansByDefault(definition: ResourceDefinition): boolean {
   return ORPHANS_BY_DEFAULT.has(storageName(definition))
 }
 
-/** Their deletion answers the object and not a Status. */
+/** Deleting these kinds returns the object instead of a Status. */
 const ANSWERED_WHEN_DELETED: ReadonlySet<string> = new Set([
   'pods',
   'podtemplates',
@@ -105,7 +105,7 @@ export function keepsStatusOnCreate(definition: ResourceDefinition): boolean {
   return storageName(definition) === 'nodes'
 }
 
-/** `/status` of custom kinds and of CRDs writes the status alone; of other kinds also labels and annotations. */
+/** For custom resources and CRDs, `/status` writes only the status. For other kinds it also writes labels and annotations. */
 export function statusWriteKeepsMetadata(definition: ResourceDefinition): boolean {
   return definition.origin === 'custom' || definition.group === 'apiextensions.k8s.io'
 }

@@ -1,4 +1,4 @@
-/** Objects that an earlier release stored with fields that say nothing. */
+/** Objects that an earlier release stored with redundant zero values. */
 
 import { expect, it } from 'vitest'
 import { builtinResources } from '../builtin/index.ts'
@@ -77,13 +77,16 @@ it.each([
     { data: { a: 'YQ==' }, immutable: true },
     (secret: StoredObject) => Object.assign(secret, { data: { a: 'YQ=\n=' } }),
   ],
-])('a %s is updated without a change', (kind, group, { metadata: _template, ...body }: JsonObject, age) => {
-  const { update, current, core, definition } = stored(kind, group, body, age)
-  expect(update()).toMatchObject({
-    changed: false,
-    object: { metadata: { resourceVersion: current.object.metadata.resourceVersion } },
-  })
-  deleteObject(core, definition, current)
-  const marked = core.store.get(storageName(definition), current.key)
-  expect(update(marked).changed).toBe(false)
-})
+])(
+  'an update that changes nothing in a %s is a no-op',
+  (kind, group, { metadata: _template, ...body }: JsonObject, age) => {
+    const { update, current, core, definition } = stored(kind, group, body, age)
+    expect(update()).toMatchObject({
+      changed: false,
+      object: { metadata: { resourceVersion: current.object.metadata.resourceVersion } },
+    })
+    deleteObject(core, definition, current)
+    const marked = core.store.get(storageName(definition), current.key)
+    expect(update(marked).changed).toBe(false)
+  },
+)

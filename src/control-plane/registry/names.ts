@@ -22,7 +22,7 @@ function checkPattern(value: string, pattern: RegExp, rule: string, maxLength: n
   const broken: string[] = []
   const unit = maxLength === MAX_SUBDOMAIN ? 'characters' : 'bytes'
   if (value.length > maxLength) broken.push(`must be no more than ${maxLength} ${unit}`)
-  // Length first: the patterns are linear, but there is no sense in running them over a huge text.
+  // The length is checked first, to avoid running the pattern over a huge string.
   else if (!pattern.test(value)) broken.push(rule)
   return broken
 }
@@ -32,7 +32,7 @@ function checkPathSegment(name: string): string[] {
   return ['/', '%'].filter((char) => name.includes(char)).map((char) => `may not contain '${char}'`)
 }
 
-/** Sentences saying what is wrong with a name; empty when nothing is. */
+/** Returns the validation messages for a name, or an empty list if it is valid. */
 export function checkName(rule: NameRule, name: string): string[] {
   switch (rule) {
     case 'path':

@@ -1,4 +1,4 @@
-/** A namespaced object needs a namespace that exists and is not going away. */
+/** A namespaced object needs a namespace that exists and is not terminating. */
 import { forbidden, notFound } from '../errors.ts'
 import type { WriteCore } from './core.ts'
 import type { ResourceDefinition } from './resource-definition.ts'

@@ -1,4 +1,4 @@
-/** Reads the `metadata` of a request body: known fields of the right type stay, everything else is a finding. */
+/** Reads the `metadata` of a request body. Known fields of the right type are kept, and everything else is reported. */
 
 import { badRequest } from '../errors.ts'
 import { rounded } from '../schema/exact-integer.ts'
@@ -67,7 +67,7 @@ export function readMeta(value: unknown, findings: FieldFindings): DraftMeta {
     if (key === 'ownerReferences') readOwners(meta, item, findings)
     else readField(META_FIELDS, meta, { key, item, path: `metadata.${key}` }, findings)
   }
-  // Clients that know no generation send 0.
+  // Clients that do not know the generation send 0.
   if (meta['generation'] === 0) delete meta['generation']
   return meta as DraftMeta
 }

@@ -23,7 +23,7 @@ export class Registry {
     for (const definition of builtin) this.#index(definition)
   }
 
-  /** Changes whenever what is served changes: a key for everything derived from `all()`. */
+  /** Changes whenever the served resources change. Use it as the cache key for anything derived from `all()`. */
   get epoch(): number {
     return this.#epoch
   }
@@ -52,7 +52,7 @@ export class Registry {
     return this.#byStorage.get(storage)
   }
 
-  /** One definition per stored resource: what walks over "everything" go through. */
+  /** Returns one definition per stored resource, for iterating over all objects. */
   stored(): Iterable<ResourceDefinition> {
     return this.#byStorage.values()
   }

@@ -27,19 +27,19 @@ export interface ResourceDefinition {
   readonly prune: boolean
   /** Field paths that may be selected on, besides metadata.name and metadata.namespace. */
   readonly selectableFields: readonly string[]
-  /** How a selectable field's value is found where it is not simply the text at its path; undefined for other paths. */
+  /** Returns the function that computes a selectable field, or undefined if the field is read directly from its path. */
   readonly selectableValue?: (path: string) => ((object: unknown) => string) | undefined
-  /** Of a built-in version whose objects are stored in another form than it shows. */
+  /** Set for a built-in version whose objects are stored in another form. */
   readonly conversion?: StorageConversion
-  /** Of a custom version that is not the one objects are stored in: the schema of that one. */
+  /** The schema of the storage version. Set for the other versions of a custom kind. */
   readonly storageSchema?: () => Schema
   /** Other versions of a custom kind that only its webhook can convert from and to this one. */
   readonly webhookVersions?: ReadonlySet<string>
-  /** What the built-in kind does beyond its schema; absent for custom kinds. */
+  /** The behaviour of a built-in kind beyond its schema. Unset for custom kinds. */
   readonly strategy?: Strategy
 }
 
-/** Neither function changes its argument; both answer whole objects, with the other apiVersion. */
+/** Both functions return a whole object with the other apiVersion, and do not modify their argument. */
 export interface StorageConversion {
   fromStorage(stored: StoredObject): StoredObject
   toStorage(object: StoredObject): StoredObject
@@ -64,15 +64,15 @@ export interface PrinterColumn {
   readonly description?: string
   /** 0: always shown; greater: only with `-o wide`. */
   readonly priority?: number
-  /** A custom kind's column: where the value is. */
+  /** The path of the value, for a column of a custom kind. */
   readonly jsonPath?: string
-  /** A built-in kind's column: how to compute the value. `now` is epoch milliseconds. */
+  /** Computes the value, for a column of a built-in kind. `now` is in epoch milliseconds. */
   readonly value?: (object: StoredObject, now: number) => string | number | boolean | null
 }
 
-/** Hooks of a built-in kind. All mutate `object` in place; `validate` answers findings. */
+/** The hooks of a built-in kind. They modify `object` in place, and the validation hooks return errors. */
 export interface Strategy {
-  /** Brings the fields of a body, all but its metadata, into the form in which they are kept; before any check. */
+  /** Normalizes the fields of a body, except its metadata, to their stored form. Runs before any validation. */
   toKeptForm?(fields: Record<string, unknown>): void
   /** Fills what the real server fills on create (defaults that depend on other fields, allocated values, status phase). */
   prepareForCreate?(object: StoredObject): void
@@ -84,7 +84,7 @@ export interface Strategy {
   validateCreate?(object: StoredObject): FieldError[]
   /** For writes through `/status`. */
   validateStatus?(object: StoredObject): FieldError[]
-  /** By the name of the subresource that writes them. */
+  /** The separately writable parts of the spec, by subresource name. */
   readonly parts?: Readonly<Record<string, SpecPart>>
 }
 
@@ -95,7 +95,7 @@ export interface SpecPart {
   validateUpdate(object: StoredObject, old: StoredObject): FieldError[]
 }
 
-/** An object as it is kept: anything below `metadata` is the kind's own business. */
+/** A stored object. Fields other than apiVersion, kind and metadata depend on the kind. */
 export interface StoredObject {
   apiVersion: string
   kind: string

@@ -30,7 +30,7 @@ export function priorityClasses(store: Store): PriorityClasses {
     },
     globalDefault: () => {
       const classes = [...store.collection(CLASSES).entries('')].map(({ object }) => object)
-      // Of several the one that is worth least `[k8s]`.
+      // If several classes are the global default, the lowest priority wins `[k8s]`.
       return classes
         .filter((one) => one['globalDefault'] === true)
         .map(priorityOf)

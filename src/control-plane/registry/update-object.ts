@@ -22,9 +22,9 @@ export interface UpdateRequest extends WriteRequest {
   /** The stored object from which `body` was computed. */
   readonly current: Entry
   readonly target: UpdateTarget
-  /** A patch may leave out what a PUT must state, and answers 422 where a PUT answers 400 or 409. */
+  /** A patch may omit fields that a PUT requires, and fails with 422 where a PUT fails with 400 or 409. */
   readonly isPatch: boolean
-  /** How findings show a patch. Default: its result. */
+  /** Formats the patch for validation errors. By default, they show the patched object. */
   readonly printPatch?: () => string
 }
 
@@ -49,7 +49,7 @@ function* decode(
   body: unknown,
   old: StoredObject,
 ): Steps<Draft> {
-  // Decoding drops unknown fields from the body, which are what the finding is about.
+  // Capture the body first, because decoding drops the unknown fields that the error is about.
   const print = printPatch ?? printerOf(body, isPatch && findings.mode === 'Strict')
   try {
     const draft = yield* decodeObject(definition, body, findings, old)
@@ -57,7 +57,7 @@ function* decode(
     return draft
   } catch (error) {
     if (!isPatch || !(error instanceof ApiError)) throw error
-    // The result of a patch is nobody's body: the patch is at fault.
+    // The client did not send the patched object, so report the error against the patch.
     throw invalid({ group: '', kind: '' }, '', [
       invalidError('patch', print(), withoutSubject(definition, error.message)),
     ])
@@ -70,7 +70,7 @@ function printerOf(body: unknown, isNow: boolean): () => string {
   return () => text
 }
 
-/** The finding names the patch: which kind it was meant for goes without saying. */
+/** Removes the kind from the message, because the error is about the patch. */
 function withoutSubject(definition: ResourceDefinition, message: string): string {
   const subject = cannotBeHandled(definition)
   return message.startsWith(subject) ? message.slice(subject.length) : message
@@ -163,7 +163,7 @@ function withField(fields: Record<string, unknown>, name: string, value: unknown
   return value === undefined ? rest : { ...rest, [name]: value }
 }
 
-/** What the server owns stays as it was. */
+/** Returns the new metadata, with the server-owned fields unchanged. */
 function nextMeta(request: UpdateRequest, draft: Draft, old: StoredMeta): StoredMeta {
   if (typeof request.target === 'object') return { ...old }
   if (request.target === 'status' && statusWriteKeepsMetadata(request.definition)) return { ...old }
@@ -207,10 +207,10 @@ function pick(meta: StoredMeta, names: ReadonlyArray<keyof StoredMeta>): Partial
   return Object.fromEntries(names.flatMap((name) => (meta[name] === undefined ? [] : [[name, meta[name]]])))
 }
 
-/** What a change of counts as a new generation. */
+/** Returns the fields whose changes increment the generation. */
 function countedFields(definition: ResourceDefinition, object: StoredObject): Record<string, unknown> {
   const { metadata, apiVersion: _apiVersion, ...fields } = object
-  // Its annotations may be meant for its ReplicaSets `[k8s deployment strategy]`.
+  // A Deployment's annotations count, because they may be copied to its ReplicaSets `[k8s deployment strategy]`.
   if (storageName(definition) === 'deployments.apps')
     return { spec: fields['spec'], annotations: metadata.annotations ?? {} }
   const uncounted = definition.origin === 'builtin' || definition.subresources.status === true
@@ -231,7 +231,7 @@ function* storeChanged(
     const last = cloneJson(object)
     markWritten(definition, last)
     core.store.remove(storage, current, toStorageVersion(definition, last))
-    // Answered as it was when it lost what held it: there is no later state.
+    // The update allowed the deletion to finish, so return the object's final state.
     return { object, changed: true }
   }
   if (equalJson(object, old)) return { object: old, entry: current, changed: false }

@@ -27,7 +27,7 @@ export function* validateChange(definition: ResourceDefinition, change: Change):
   return [
     ...updated,
     ...(keepsMeta ? [] : newErrors(change, ({ metadata }) => validateMetadata(definition, metadata))),
-    // Found once by what all kinds share, once more by the kind itself `[k8s]`.
+    // Reported twice, as in kube-apiserver: by the generic validation and again by that of the kind `[k8s]`.
     ...updated,
     ...(yield* validateFields(definition, change)),
   ]
@@ -38,7 +38,7 @@ function* validateFields(definition: ResourceDefinition, change: Change): Steps<
   const { strategy = {} } = definition
   yield
   if (definition.origin === 'custom') return yield* validateObject(definition, object, old)
-  // A status write cannot be at fault for the rest of the object.
+  // A status or finalize write is not rejected for errors in the rest of the object.
   if (target === 'status' || target === 'finalize') return newErrors(change, strategy.validateStatus)
   const errors = withDecodingErrors(draft, newErrors(change, strategy.validate))
   return [...errors, ...((target === 'object' ? strategy : target).validateUpdate?.(object, old) ?? [])]

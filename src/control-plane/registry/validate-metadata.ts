@@ -1,4 +1,4 @@
-/** Findings about `metadata`, in the order the real server reports them. */
+/** Validates `metadata`, and returns the errors in the same order as kube-apiserver. */
 import { MAX_CAUSES } from '../errors.ts'
 import { forbiddenError, invalidError, requiredError } from '../schema/field-error.ts'
 import { equalJson } from '../schema/json.ts'
@@ -19,7 +19,7 @@ export function validateMetadata(definition: ResourceDefinition, meta: StoredMet
   ]
 }
 
-/** No more than are told, and one to show that there are more: looking at all would keep others waiting. */
+/** Collects only one error more than is reported, because checking every item would block other requests. */
 function findingsOf<T>(items: readonly T[], check: (item: T, index: number) => FieldError[]): FieldError[] {
   const errors: FieldError[] = []
   for (const [index, item] of items.entries()) {
@@ -98,7 +98,7 @@ function checkOwners(owners: NonNullable<StoredMeta['ownerReferences']>): FieldE
 const STANDARD_FINALIZERS: ReadonlySet<string> = new Set(['kubernetes', 'orphan', 'foregroundDeletion'])
 
 function checkFinalizers(definition: ResourceDefinition, finalizers: readonly string[]): FieldError[] {
-  // Kinds of the API machinery itself take any name.
+  // Custom resources and CRDs accept any qualified name as a finalizer.
   const strict = definition.origin === 'builtin' && definition.group !== 'apiextensions.k8s.io'
   return findingsOf(finalizers, (finalizer, index) => {
     const broken = checkQualifiedName(finalizer).map((text) => invalidError('metadata.finalizers', finalizer, text))
@@ -108,7 +108,7 @@ function checkFinalizers(definition: ResourceDefinition, finalizers: readonly st
   })
 }
 
-/** What an update may not do to `metadata`. */
+/** Validates the changes that an update makes to `metadata`. */
 export function validateMetadataUpdate(meta: StoredMeta, old: StoredMeta): FieldError[] {
   const errors: FieldError[] = []
   if (old.deletionTimestamp !== undefined) {

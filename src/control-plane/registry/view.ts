@@ -1,6 +1,6 @@
 /**
- * An entry as one served version shows it. Stored objects of a custom kind may have been written under an earlier
- * schema: they are pruned and defaulted when they are read, and made once per definition, not once per request.
+ * Converts a stored entry to a served version. Custom resources may have been written under an earlier schema, so they are pruned and
+ * defaulted on read. The result is cached per definition, not computed per request.
  */
 import { ApiError } from '../errors.ts'
 import { applyDefaults } from '../schema/default.ts'
@@ -28,12 +28,12 @@ export function viewOf(definition: ResourceDefinition, entry: Entry): Entry {
   return view
 }
 
-/** Built-in kinds are stored as their storage version shows them. */
+/** Built-in kinds need no conversion when they are read in their storage version. */
 function isStoredForm(definition: ResourceDefinition): boolean {
   return definition.origin === 'builtin' && definition.version === definition.storageVersion && !isNewEvent(definition)
 }
 
-/** Objects that were stored as this definition shows them. */
+/** Objects that were stored through this definition, and so need no conversion for it. */
 const written = new WeakMap<StoredObject, ResourceDefinition>()
 
 function isWritten(definition: ResourceDefinition, { held }: Entry): boolean {
@@ -45,14 +45,14 @@ export function markWritten(definition: ResourceDefinition, object: StoredObject
   if (definition.version === definition.storageVersion) written.set(object, definition)
 }
 
-/** The same for an object that is what `entry` holds, metadata apart. */
+/** Like `markWritten`, for an object that equals `entry` except for its metadata. */
 export function markLike(definition: ResourceDefinition, entry: Entry, object: StoredObject): void {
   if (isWritten(definition, entry)) markWritten(definition, object)
 }
 
 /**
- * What an update is compared with. Earlier releases stored built-in objects with fields that say nothing; compared with
- * them, an update that changes nothing would seem to change a template, or a field that must not change.
+ * Returns the object that an update is compared with. Earlier releases stored built-in objects with redundant zero values. Without
+ * normalization, a no-op update would appear to change a template or an immutable field.
  */
 export function liveObject(definition: ResourceDefinition, entry: Entry): StoredObject {
   const view = viewOf(definition, entry)
@@ -64,7 +64,7 @@ export function liveObject(definition: ResourceDefinition, entry: Entry): Stored
   return object
 }
 
-/** The same object under the name of the version that is stored, without the fields that this one does not have. May change `object`. */
+/** Converts an object to the storage version, dropping the fields that version does not have. May modify `object`. */
 export function toStorageVersion(definition: ResourceDefinition, object: StoredObject): StoredObject {
   if (isNewEvent(definition)) return toCoreEvent(object)
   if (definition.conversion !== undefined) return definition.conversion.toStorage(object)
@@ -75,13 +75,16 @@ export function toStorageVersion(definition: ResourceDefinition, object: StoredO
   return stored
 }
 
-/** What is written through this version can be stored. @throws ApiError 500 */
+/**
+ * Checks that objects of this version can be stored without a conversion webhook.
+ * @throws ApiError 500
+ */
 export function requireStorable(definition: ResourceDefinition): void {
   const { version, storageVersion } = definition
   if (definition.webhookVersions?.has(storageVersion) === true) throw notConverted(definition, version, storageVersion)
 }
 
-/** What the real server says when the webhook does not answer: nothing is shown or written with fields missing. */
+/** Returns kube-apiserver's error for an unreachable webhook, so that nothing is read or written with missing fields. */
 function notConverted({ group, kind }: ResourceDefinition, from: string, usable: string): ApiError {
   const why = `this API server does not call conversion webhooks; use ${apiVersionOf(group, usable)}`
   return new ApiError(500, '', `conversion webhook for ${apiVersionOf(group, from)}, Kind=${kind} failed: ${why}`)

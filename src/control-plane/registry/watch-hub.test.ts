@@ -31,7 +31,7 @@ describe('WatchHub', () => {
     expect(vi.getTimerCount()).toBe(0)
   })
 
-  it('ends the watches of one resource, then all, and takes none after that', () => {
+  it('closes the watches of one resource, then all, and accepts none afterwards', () => {
     const hub = new WatchHub()
     const [pods, nodes, late] = ['pods', 'nodes', 'pods'].map((storage) => fakeWatch(hub, storage))
     if (pods === undefined || nodes === undefined || late === undefined) throw new Error('three watches')

@@ -1,14 +1,14 @@
-/** All open watches of one control plane: they share a clock for bookmarks and end together. */
+/** Tracks the open watches of a control plane. They share one bookmark timer and can be closed together. */
 
 export interface OpenWatch {
   /** `plural.group` */
   readonly storage: string
-  /** Tells the client how far it has seen; does nothing when it did not ask for that. */
+  /** Sends the current revision, if the client requested bookmarks. */
   bookmark(): void
   end(): void
 }
 
-/** As often as the real server `[k8s watch cache]`. */
+/** The same interval as in kube-apiserver `[k8s watch cache]`. */
 const BOOKMARK_INTERVAL_MS = 60_000
 
 export class WatchHub {

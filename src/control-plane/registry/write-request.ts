@@ -11,9 +11,9 @@ export interface WriteRequest {
   /** From the URL; absent for cluster-scoped kinds. */
   readonly namespace?: string | undefined
   readonly findings: FieldFindings
-  /** Everything but the write itself happens. */
+  /** Runs every step except the write itself. */
   readonly dryRun: boolean
-  /** Of a client's write; without it `managedFields` stays as it is. */
+  /** Set for a client's write. If unset, `managedFields` is left unchanged. */
   readonly owners?: FieldOwners
 }
 
@@ -25,7 +25,10 @@ export interface Written {
   readonly changed: boolean
 }
 
-/** The namespace of a draft is that of the URL; a cluster-scoped object has none, whatever it says. @throws ApiError 400 when it names another. */
+/**
+ * Returns the namespace from the URL, or undefined for a cluster-scoped kind, whatever the body says.
+ * @throws ApiError 400 if the body names another namespace
+ */
 export function placeInNamespace(request: WriteRequest, meta: DraftMeta): string | undefined {
   const { definition, namespace } = request
   if (!definition.namespaced) return undefined

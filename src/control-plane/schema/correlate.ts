@@ -1,11 +1,11 @@
 /**
- * Which part of the old value a part of the new one corresponds to, and whether it is unchanged. Fields correspond by
- * name, where the schema specifies them; items of a list map by their keys; items of other lists to nothing.
+ * Correlates parts of a new value with the old one, and detects unchanged parts. Fields in the schema correlate by name, and items of
+ * map-type lists by key. Items of other lists do not correlate.
  */
 import { canonicalJson, equalJson, isObject, type JsonObject, MAX_DEPTH, own } from './json.ts'
 import type { Schema } from './schema.ts'
 
-/** An old value, and the schema outside of junctors that both it and the new one are held to. */
+/** An old value, and the schema outside of junctors that applies to both it and the new value. */
 export interface Correlated {
   readonly value: unknown
   readonly schema: Schema
@@ -39,13 +39,13 @@ function isListMap(schema: Schema): boolean {
   return schema['x-kubernetes-list-type'] === 'map' && (schema['x-kubernetes-list-map-keys'] ?? []).length > 0
 }
 
-/** An item without all of its keys corresponds to nothing. */
+/** An item that lacks one of its keys does not correlate. */
 function keyText(item: unknown, keys: readonly string[]): string | undefined {
   if (!isObject(item) || !keys.every((key) => Object.hasOwn(item, key))) return undefined
   return keys.map((key) => canonicalJson(item[key])).join()
 }
 
-/** An object with a field that its schema does not specify never counts as unchanged: nobody can say what it means. */
+/** An object with a field that is not in its schema never counts as unchanged, because the field's meaning is unknown. */
 export function isUnchanged(value: unknown, old: Correlated, depth = 0): boolean {
   if (depth > MAX_DEPTH) return false
   if (typeof value !== 'object') return equalJson(value, old.value)

@@ -55,7 +55,7 @@ function fillAbsent(schema: Schema, value: JsonObject): void {
 
 const defaults = new WeakMap<Schema, Array<[name: string, content: unknown]>>()
 
-/** The defaults of a schema's own fields, found once: most schemas have none. */
+/** Returns the defaults of a schema's direct fields. The result is cached; most schemas have none. */
 function defaultsOf(schema: Schema): ReadonlyArray<[name: string, content: unknown]> {
   const known = defaults.get(schema)
   if (known !== undefined) return known

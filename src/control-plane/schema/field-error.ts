@@ -1,4 +1,4 @@
-/** Makes the causes of an `Invalid` Status, worded as the real API server words them `[k8s field errors]`. */
+/** Builds the causes of an `Invalid` Status, with the wording of kube-apiserver `[k8s field errors]`. */
 import { canonicalJson } from './json.ts'
 import type { FieldError } from './schema.ts'
 

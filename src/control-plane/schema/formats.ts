@@ -14,7 +14,7 @@ const uuid = (third: string, fourth: string): RegExp =>
 const HEX4 = `${HEX}{4}`
 const VARIANT4 = `[89abAB]${HEX}{3}`
 
-/** What `byte` means in a built-in kind: the real server checks custom kinds alone by their formats, and decodes the others. */
+/** The `byte` format of built-in kinds. kube-apiserver decodes these fields, and checks formats only for custom resources. */
 export const GO_BYTES = 'gobytes'
 
 /** By name without dashes: `date-time` and `datetime` are one format. */

@@ -8,12 +8,12 @@ it.each([
   ['\n', ''],
   ['YR==', 'YQ=='],
   ['YWI=', 'YWI='],
-])('%j is taken and kept as %j', (text, kept) => {
+])('%j is accepted and stored as %j', (text, kept) => {
   expect(isGoBase64(text)).toBe(true)
   expect(canonicalBase64(text)).toBe(kept)
 })
 
-// Positions as a real kube-apiserver names them.
+// The positions are those that kube-apiserver reports.
 it.each([
   ['YQ', 0],
   ['!!', 0],

@@ -1,4 +1,4 @@
-/** Base64 as Go decodes it into bytes: line ends anywhere are skipped, nothing at all is no bytes, padding is a must. */
+/** Base64 as Go decodes it: line breaks are skipped, an empty string is valid, and padding is required. */
 
 const VALID = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 const LINE_ENDS = /[\r\n]+/g
@@ -7,12 +7,12 @@ export function isGoBase64(text: string): boolean {
   return VALID.test(text) || VALID.test(text.replace(LINE_ENDS, ''))
 }
 
-/** The same bytes as Go writes them. Text that is no base64 stays as it is. */
+/** Re-encodes the bytes as Go does. Invalid base64 is returned unchanged. */
 export function canonicalBase64(text: string): string {
   return isGoBase64(text) ? Buffer.from(text, 'base64').toString('base64') : text
 }
 
-/** Where Go's decoder gives up: at the odd character, or at the group of four that does not end. Only for text that it refuses. */
+/** Returns the offset at which Go's decoder fails: an invalid character or an incomplete group of four. Call it only for invalid input. */
 export function base64FaultAt(text: string): number {
   let inGroup = 0
   for (let at = 0; at < text.length; at++) {
@@ -29,7 +29,7 @@ function faultOfPadding(text: string, at: number, inGroup: number): number {
   if (inGroup < 2) return at
   const next = afterLineEnds(text, at + 1)
   if (inGroup === 3) return next
-  // Two are needed after two characters.
+  // A group of two characters needs two padding characters.
   if (next === text.length) return next
   return text.charAt(next) === '=' ? afterLineEnds(text, next + 1) : next - 1
 }

@@ -9,7 +9,7 @@ const nested = (depth: number): unknown => {
 }
 
 describe('JSON values', () => {
-  it('are read by own fields only', () => {
+  it('are read through own properties only', () => {
     expect(own({ a: 1 }, 'a')).toBe(1)
     expect(own({}, 'toString')).toBeUndefined()
     expect(own(undefined, 'a')).toBeUndefined()
@@ -22,7 +22,7 @@ describe('JSON values', () => {
     expect(Object.getPrototypeOf(object)).toBe(Object.prototype)
   })
 
-  it('are copied, compared and named by content', () => {
+  it('are copied, compared and keyed by content', () => {
     fc.assert(
       fc.property(fc.jsonValue(), fc.jsonValue(), (left, right) => {
         const same = canonicalJson(left) === canonicalJson(right)

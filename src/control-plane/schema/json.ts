@@ -23,7 +23,7 @@ export function own<T>(object: Readonly<Record<string, T>> | undefined, key: str
   return object !== undefined && Object.hasOwn(object, key) ? object[key] : undefined
 }
 
-/** The field of a value that may be anything. */
+/** Returns an own field of a value of unknown type. */
 export function fieldIn(value: unknown, key: string): unknown {
   return isObject(value) ? own(value, key) : undefined
 }
@@ -78,7 +78,7 @@ export function isDeeperThan(value: unknown, limit: number): boolean {
   return (Array.isArray(value) ? value : Object.values(value)).some((item) => isDeeperThan(item, limit - 1))
 }
 
-/** One text per JSON value, equal exactly when the values are; for use as a map key. */
+/** Returns a string that is equal exactly for equal JSON values, for use as a map key. */
 export function canonicalJson(value: unknown, depth = 0): string {
   if (Array.isArray(value) && depth <= MAX_DEPTH) {
     return `[${value.map((item) => canonicalJson(item, depth + 1)).join(',')}]`

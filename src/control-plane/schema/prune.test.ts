@@ -79,7 +79,7 @@ describe('pruneUnknown', () => {
     expect(value).toEqual({ apiVersion: 'g/v1', kind: 'K', metadata: { name: 'a', unknown: 1 }, spec: expected })
   })
 
-  it('takes a referenced type without structure as opaque, as built-in RawExtension and FieldsV1 are', () => {
+  it('treats a referenced type without structure as opaque, like RawExtension and FieldsV1', () => {
     const schema = object({ data: { $ref: 'Raw' } })
     const value = { data: { x: { y: 1 } }, other: 1 }
     expect(pruneUnknown(schema, value, () => ({ type: 'object' }))).toEqual(['other'])

@@ -15,7 +15,7 @@ interface Walk {
   readonly removed: string[]
   /** Fields and items that may still be visited in this step. */
   budget: number
-  /** What is left for later steps. The order does not matter, because each field is judged by itself. */
+  /** Work deferred to later steps. The order does not matter, because each field is pruned independently. */
   readonly later: (() => void)[]
 }
 

@@ -1,6 +1,6 @@
 /**
- * A CRD's schema as it was sent: plain JSON, of which nothing is known yet. Values that Go takes for "not set" (null,
- * empty text, false, empty list or object) count as absent, as they do for the real server.
+ * A CRD schema as the client sent it: unvalidated JSON. As in kube-apiserver, Go zero values (null, an empty string, false, an empty list
+ * or object) count as absent.
  */
 import { isObject, type JsonObject, own } from './json.ts'
 

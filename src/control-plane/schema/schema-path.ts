@@ -5,7 +5,7 @@ import { childNode, namedNodes, type SchemaNode } from './schema-node.ts'
 interface FoundPath {
   /** The field names on the way. */
   readonly segments: readonly string[]
-  /** Undefined where anything goes (`additionalProperties: true`), and with a problem. */
+  /** Undefined if any value is allowed (`additionalProperties: true`), or if `problem` is set. */
   readonly schema: SchemaNode | undefined
   /** Why the path is not valid, if so. */
   readonly problem?: string
@@ -35,7 +35,7 @@ interface Step {
   readonly end: number
 }
 
-/** `.name` or `['name']`; a text says what is wrong. */
+/** Reads `.name` or `['name']`. A string result is an error message. */
 function readStep(tokens: readonly string[], position: number, arrayNotation: boolean): Step | string {
   const [start = '', name, close] = tokens.slice(position, position + 3)
   if (start !== '.' && start !== '[') return `expected [ or . but got: ${start}`

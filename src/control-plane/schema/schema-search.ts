@@ -1,4 +1,4 @@
-/** Walks over a value that skip the parts whose schema has nothing to check. */
+/** Traverses a value, skipping the parts whose schema has nothing to check. */
 import { childPath, indexPath, keyPath } from './field-error.ts'
 import { MAX_DEPTH, own } from './json.ts'
 import { referenceOf, resolveSchema } from './resolve-schema.ts'

@@ -14,7 +14,7 @@ import { childNode, childNodes, isSet, isTrue, namedNodes, type SchemaNode, subs
 import { checkListKeywords } from './structural-lists.ts'
 import { checkRules } from './structural-rules.ts'
 
-/** What no structural schema can express at all: then its structure is not judged, these keywords are reported. */
+/** Detects keywords that no structural schema supports. They are reported instead of checking the structure. */
 export function hasForeignKeywords(node: SchemaNode): boolean {
   const isForeign =
     [...UNSUPPORTED, '$schema'].some((keyword) => isSet(own(node, keyword))) ||
@@ -28,7 +28,7 @@ const PRESERVE = 'x-kubernetes-preserve-unknown-fields'
 interface At {
   readonly path: string
   readonly isRoot: boolean
-  /** Set where no default may be: says why. */
+  /** If set, the reason why defaults are not allowed here. */
   readonly noDefaults?: string
   /** Below apiVersion, kind or metadata of a resource. */
   readonly inResourceMeta: boolean

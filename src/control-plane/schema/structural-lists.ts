@@ -99,7 +99,7 @@ function checkNotNullable(node: SchemaNode, listType: string, path: string): Fie
   return [forbiddenError(childPath(path, 'items.nullable'), `cannot be nullable when ${LIST_TYPE} is ${listType}`)]
 }
 
-/** An item without its key could not be told from another. */
+/** Every item must have its key, or items could not be distinguished. */
 function checkKeyPresence(node: SchemaNode, key: string, path: string): FieldError[] {
   const items = childNode(node, 'items') ?? {}
   const property = childNode(childNode(items, 'properties') ?? {}, key)

@@ -38,7 +38,7 @@ export function checkNested(node: SchemaNode, path: string, skipAnyOf = false): 
   ]
 }
 
-/** For these two, false and null are values like any other. */
+/** For these two keywords, a Go zero value may still count as set. */
 function isGiven(node: SchemaNode, keyword: string): boolean {
   const value = own(node, keyword)
   if (keyword === 'default') return value !== undefined && value !== null
@@ -82,8 +82,8 @@ function nestedBranches(node: SchemaNode, path: string): Branch[] {
 }
 
 /**
- * Every field and item that a junctor of the root speaks about must be specified outside of it. Junctors further inside
- * are not held to this: the real server has always accepted them.
+ * Every field and item that a junctor at the root refers to must also be specified outside it. Nested junctors are exempt, because
+ * kube-apiserver has always accepted them.
  */
 export function checkCompleteness(node: SchemaNode, path: string): FieldError[] {
   return nestedBranches(node, path).flatMap((branch) => checkBranch(branch.branch, node, path, branch.path))

@@ -257,7 +257,7 @@ describe('checkStructural refuses', () => {
     )
   })
 
-  it('a schema nested without end', () => {
+  it('a schema that is nested too deeply', () => {
     let schema: unknown = { type: 'object' }
     for (let depth = 0; depth < 100_000; depth++) schema = { type: 'array', items: schema }
     expect(atRoot(schema)).toEqual(['s: Forbidden: must not be nested deeper than 200 levels'])

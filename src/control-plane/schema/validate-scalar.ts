@@ -1,4 +1,4 @@
-/** Checks of strings and numbers. Each answers findings in the order the real server reports them. */
+/** Validates strings and numbers. Each check returns errors in the same order as kube-apiserver. */
 import { invalidError, printNumber, quoteGo, tooLongError, typeInvalidError } from './field-error.ts'
 import { checkedFormat, matchesFormat } from './formats.ts'
 import { compilePattern } from './pattern.ts'

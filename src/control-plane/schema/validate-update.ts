@@ -1,6 +1,6 @@
 /**
- * Validation of an update. What was invalid already and has not changed is let pass ("ratcheting"), so that a schema may
- * become stricter while objects written before still can be changed elsewhere. [doc: CRD validation ratcheting]
+ * Validates an update with ratcheting: invalid values that are unchanged are tolerated. A schema can thus become stricter while other
+ * fields of older objects stay writable. [doc: CRD validation ratcheting]
  */
 import { checkEmbeddedResources } from './embedded-resource.ts'
 import { forbiddenError } from './field-error.ts'
@@ -9,7 +9,7 @@ import { checkListTypes } from './list-type.ts'
 import type { FieldError, ResolveRef, Schema } from './schema.ts'
 import { validateNode } from './validate.ts'
 
-/** Findings about `value`, a whole resource that replaces `old`. */
+/** Returns the errors in `value`, a whole resource that replaces `old`. */
 export function validateUpdate(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
   const changed = changedFields(value, old)
   if (isDeeperThan(changed, MAX_DEPTH))
@@ -24,7 +24,7 @@ function changedFields(value: unknown, old: unknown): unknown {
   return Object.fromEntries(Object.entries(value).filter(([name, field]) => field !== fieldIn(old, name)))
 }
 
-/** Lists are held to uniqueness only while all of them were unique before. */
+/** List uniqueness is enforced only if all lists in the old object were unique. */
 function newInLists(schema: Schema, value: unknown, old: unknown, resolve: ResolveRef): FieldError[] {
   const found = checkListTypes(schema, value, resolve)
   return found.length > 0 && checkListTypes(schema, old, resolve).length === 0 ? found : []

@@ -177,7 +177,7 @@ describe('validation of objects and lists', () => {
     expect(findings(schema, items)).toEqual([])
   })
 
-  it('refuses a value nested without end', () => {
+  it('rejects a value that is nested too deeply', () => {
     let value: unknown = 1
     for (let depth = 0; depth < 100_000; depth++) value = [value]
     expect(findings({}, value)).toEqual([`: Forbidden: must not be nested deeper than ${MAX_DEPTH} levels`])
@@ -236,7 +236,7 @@ describe('validation of junctors', () => {
 })
 
 describe('validation of references', () => {
-  it('follows them, also to themselves', () => {
+  it('follows references, including recursive ones', () => {
     const node: Schema = { type: 'object', properties: { next: { $ref: 'Node' }, n: { type: 'integer' } } }
     const errors = atOnce(validateInSteps({ $ref: 'Node' }, { next: { next: { n: 'x' } } }, () => node))
     expect(errors.map((error) => error.field)).toEqual(['next.next.n'])

@@ -42,7 +42,7 @@ export function* validateInSteps(schema: Schema, value: unknown, resolve: Resolv
 interface ValidationContext {
   readonly resolve: ResolveRef
   readonly depth: number
-  /** On an update: the old value that this one corresponds to. What has not changed is not held against it. */
+  /** On an update, the correlated old value. Errors in unchanged values are tolerated. */
   readonly old?: Correlated | undefined
 }
 
@@ -61,7 +61,7 @@ export function validateNode(
   addChecked(result, checkType(here, rounded(value), name, field))
   if (value !== null) {
     if (hasJunctors(here)) {
-      // They judge the value as it is now: ratcheting inside could turn `not` and `oneOf` around.
+      // Junctors are validated without ratcheting, which could invert the result of `not` and `oneOf`.
       const branch: ValidationContext = { resolve: inner.resolve, depth: inner.depth }
       result.merge(checkJunctors(here, (schemaOfBranch) => validateNode(schemaOfBranch, value, branch, name), name))
     }
@@ -75,8 +75,8 @@ export function validateNode(
 }
 
 /**
- * Whether a large part has not changed, so that whatever is found in it would be let pass: a status write leaves the spec as it
- * is, and most of the status. Further down looking costs as much as it saves.
+ * Reports whether a large part is unchanged, so that validating it can be skipped. For example, a status write keeps the spec and most of
+ * the status. At deeper levels, the comparison costs as much as it saves.
  */
 function isKept(value: unknown, { old, depth }: ValidationContext): boolean {
   return depth <= KEPT_DEPTH && old !== undefined && isUnchanged(value, old)

@@ -4,14 +4,14 @@
  */
 import type { FieldError } from './schema.ts'
 
-/** No more findings than this are kept, so that a hostile value cannot make a huge answer. */
+/** The maximum number of findings, so that a hostile value cannot cause a huge response. */
 const MAX_FINDINGS = 1000
 
 const NONE: readonly FieldError[] = []
 
 export class ValidationResult {
   matchCount = 0
-  /** Made with the first finding: nearly all values have none. */
+  /** Created on the first finding, because most values have none. */
   #errors: Map<string, FieldError> | undefined
 
   get errors(): readonly FieldError[] {

@@ -1,4 +1,4 @@
-/** Syntax of label keys and values, with the real server's wording of what is wrong. Empty answers mean "valid". */
+/** Validates label keys and values, with the error messages of kube-apiserver. An empty result means valid. */
 
 const NAME_FORMAT = '([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9]'
 const SUBDOMAIN_FORMAT = '[a-z0-9]([-a-z0-9]*[a-z0-9])?(\\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*'

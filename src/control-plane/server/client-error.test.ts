@@ -7,7 +7,7 @@ import { answerClientErrors } from './client-error.ts'
 it.each([
   ['headers that are too large', `GET / HTTP/1.1\r\nHost: x\r\nX-Big: ${'x'.repeat(2000)}\r\n\r\n`, 431],
   ['what is no request', 'hello\r\n\r\n', 400],
-])('%s are answered with a Status, and the connection ends', async (...[, sent, code]) => {
+])('%s get a Status response, and the connection is closed', async (...[, sent, code]) => {
   const server = createServer({ maxHeaderSize: 1000 })
   answerClientErrors(server, new Set<ServerResponse>())
   server.listen(0, '127.0.0.1')

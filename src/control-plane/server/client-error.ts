@@ -1,9 +1,9 @@
-/** Answers what cannot be read as a request, so that a client can say why it failed: a Status where kubectl prints one. */
+/** Responds to malformed HTTP requests with a Status, so that clients such as kubectl can report the cause. */
 import type { IncomingMessage, Server, ServerResponse } from 'node:http'
 import type { Duplex } from 'node:stream'
 import { ApiError } from '../errors.ts'
 
-/** What Go's server takes of a URL; headers have as much room again. All of it is held until the request begins. */
+/** The URL limit of Go's server. Headers get the same amount again. All of it is buffered until the request starts. */
 const MAX_URL_BYTES = 1 << 20
 export const MAX_HEAD_BYTES = 2 * MAX_URL_BYTES
 
@@ -13,7 +13,7 @@ export function checkUrl({ url = '' }: IncomingMessage): void {
   throw new ApiError(414, 'RequestURITooLong', `the URL is too long: limit is ${MAX_URL_BYTES}`)
 }
 
-/** @param open responses that have not ended: nothing may be written into one that has begun */
+/** @param open unfinished responses; nothing may be written to a connection whose response has started */
 export function answerClientErrors(server: Server, open: ReadonlySet<ServerResponse>): void {
   server.on('clientError', (error: NodeJS.ErrnoException, socket: Duplex) => {
     const busy = [...open].some((response) => response.socket === socket)

@@ -1,4 +1,4 @@
-/** From an HTTP request to its answer: who, what, may they, do it. */
+/** Handles an HTTP request: authentication, parsing, authorization, and then the handler. */
 
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import type { Authenticator } from '../auth/authenticate.ts'
@@ -82,7 +82,10 @@ async function answerTo(
   return await answerResource(deps, { http, response, address, query, attributes })
 }
 
-/** What is asked, by whom in the end. @throws ApiError 400, 403 */
+/**
+ * Returns the request's attributes with its effective user, after any impersonation.
+ * @throws ApiError 400, 403
+ */
 async function admit(
   deps: DispatchDeps,
   http: IncomingMessage,
@@ -98,14 +101,14 @@ async function admit(
   return attributes
 }
 
-/** Whether the server is well and what it is may be asked by anyone; probes of it must not wait for rules. */
+/** The health and version endpoints are public, so that probes do not wait for RBAC to load. */
 const PUBLIC_PATHS: ReadonlySet<string> = new Set(['/healthz', '/livez', '/readyz', '/version', '/version/'])
 
 function isPublic({ verb, path }: Attributes): boolean {
   return verb === 'get' && path !== undefined && PUBLIC_PATHS.has(path)
 }
 
-/** Roles and bindings, and reviews of what others may do. */
+/** Reports whether the path is in the RBAC or authorization API group. */
 function isAboutRules(address: ResourcePath | undefined): boolean {
   return address?.group === 'rbac.authorization.k8s.io' || address?.group === 'authorization.k8s.io'
 }
@@ -116,7 +119,7 @@ function splitUrl(url: string): { path: string; query: URLSearchParams } {
   return { path: url.slice(0, at), query: new URLSearchParams(url.slice(at + 1)) }
 }
 
-/** The request as the user whom its headers name. */
+/** Returns the attributes with the impersonated user. */
 async function impersonate({ rbac }: DispatchDeps, http: IncomingMessage, sent: Attributes): Promise<Attributes> {
   const impersonation = await rbac.impersonation()
   return { ...sent, user: impersonation.actingAs(http.rawHeaders, sent) }
@@ -187,7 +190,7 @@ async function prepareResource({ core, crds }: DispatchDeps, resource: string): 
   if (resource === 'services') ensureApiService(core)
 }
 
-/** Some writes of those who may not do everything are checked further. */
+/** Adds further checks to some writes by users without full permissions. */
 async function definitionFor(
   rbac: Rbac,
   definition: ResourceDefinition,
@@ -201,7 +204,7 @@ async function definitionFor(
 
 const GUARDED_VERBS: ReadonlySet<string> = new Set(['create', 'update', 'patch'])
 
-/** The path must fit the scope of the kind, and the verb the path. */
+/** Checks that the path matches the scope of the kind, and that the verb is valid for the path. */
 function checkScope(definition: ResourceDefinition, address: ResourcePath, verb: string): void {
   const { namespace, name, subresource } = address
   if (namespace !== undefined && !definition.namespaced) throw noSuchPath()
@@ -211,10 +214,10 @@ function checkScope(definition: ResourceDefinition, address: ResourcePath, verb:
   if (wrong) throw methodNotAllowed()
 }
 
-/** Over all namespaces there are only lists and watches. */
+/** Only lists and watches may span all namespaces. */
 function checkAcrossNamespaces(definition: ResourceDefinition, name: string | undefined, verb: string): void {
   if (name !== undefined) throw noSuchPath()
-  // Reviews about a namespace are asked without one in the path.
+  // Reviews are not stored, so they may be created without a namespace in the path.
   const storing = verb === 'create' && definition.verbs.includes('get')
   if (storing || verb === 'deletecollection') throw methodNotAllowed()
 }

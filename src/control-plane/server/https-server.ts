@@ -24,7 +24,7 @@ interface RunningServer {
   close(): Promise<void>
 }
 
-/** Go clients keep idle connections for 90 s: ours must not be the end that closes first. */
+/** Go clients keep idle connections for 90 s, and the server must not close them first. */
 const KEEP_ALIVE_MS = 120_000
 const CLOSE_TIMEOUT_MS = 2000
 
@@ -42,7 +42,7 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
       key: options.key,
       ca: options.clientCa,
       requestCert: true,
-      // Who has no certificate may have a token; a certificate that does not verify is refused at authentication.
+      // A client without a certificate may use a token. An invalid certificate is rejected during authentication.
       rejectUnauthorized: false,
       minVersion: 'TLSv1.2',
       ALPNProtocols: ['http/1.1'],
@@ -57,12 +57,12 @@ export async function listenHttps(options: HttpsOptions, dispatch: Dispatch): Pr
   server.on('upgrade', (request: IncomingMessage) => {
     const { socket } = request
     socket.on('error', () => socket.destroy())
-    // Pipelined behind a request that is still being answered, it cannot have the connection.
+    // An upgrade that is pipelined behind an unfinished request cannot take over the connection.
     if ([...open].some((response) => response.socket === socket)) socket.destroy()
     else serve(request, responseToUpgrade(request))
   })
   server.on('secureConnection', readThroughStream)
-  // A client that hangs up during the handshake is its own problem.
+  // A failed handshake is the client's problem, so only close the socket.
   server.on('tlsClientError', (_error, socket) => socket.destroy())
   answerClientErrors(server, open)
   await listen(server, options)
@@ -73,7 +73,7 @@ type Serve = (request: IncomingMessage, response: ServerResponse) => void
 
 const MAX_PIPELINED = 32
 
-/** A pipelined request is served once the answers before it are sent, so that a connection holds one answer at most. */
+/** Serves a pipelined request after the earlier responses are sent, so that a connection buffers at most one response. */
 function oneAtATime(serve: Serve): Serve {
   const waiting = new WeakMap<Socket, Set<ServerResponse>>()
   return (request, response) => {
@@ -88,7 +88,7 @@ function oneAtATime(serve: Serve): Serve {
   }
 }
 
-/** Only a watch accepts the upgrade. Anything else, a refusal too, gets an ordinary answer that ends the connection. */
+/** Only a watch accepts the upgrade. Any other request, or an error, gets a normal response that closes the connection. */
 function responseToUpgrade(request: IncomingMessage): ServerResponse {
   const { socket } = request
   const response = new nodeHttp.ServerResponse(request)
@@ -108,7 +108,7 @@ function listen(server: Server, { host, port }: HttpsOptions): Promise<void> {
   })
 }
 
-/** Requests in flight get their answer; who takes too long is cut off. */
+/** Lets requests in flight finish, and closes the connections that take too long. */
 async function close(server: Server, open: ReadonlySet<ServerResponse>): Promise<void> {
   const closed = new Promise<void>((resolve, reject) => {
     server.close((error) => (error === undefined ? resolve() : reject(error)))
@@ -118,10 +118,10 @@ async function close(server: Server, open: ReadonlySet<ServerResponse>): Promise
   const tooLong = setTimeout(CLOSE_TIMEOUT_MS, undefined, { signal: timer.signal, ref: false })
   await Promise.race([answered, tooLong])
   timer.abort()
-  // It rejects when it was not needed.
+  // The timer rejects when it is cancelled.
   await tooLong.catch(() => undefined)
   server.closeAllConnections()
-  // The server has forgotten the connections that were upgraded.
+  // The HTTP server no longer tracks upgraded connections.
   for (const response of open) response.destroy()
   await closed
 }

@@ -12,7 +12,7 @@ interface PathRequest {
   /** Such as `v1.36.3`. */
   readonly version: string
   readonly tokens: TokenService
-  /** Where the server was reached. */
+  /** The URL at which the client reached the server. */
   readonly url: string
 }
 
@@ -54,12 +54,12 @@ const ROOTS: ReadonlySet<string> = new Set([
   'openid',
 ])
 
-/** Something is served at or below the first part of the path. */
+/** Reports whether anything is served under the first path segment. */
 export function isServedRoot(path: string): boolean {
   return ROOTS.has(path.split('/')[1] ?? '')
 }
 
-/** How to check tokens of ServiceAccounts elsewhere. */
+/** Serves OpenID discovery and the key set, which other services use to verify ServiceAccount tokens. */
 async function openid({ path, tokens, url }: PathRequest): Promise<Answer> {
   const { KEY_SET, keySet, OPENID_CONFIGURATION, openidConfiguration } = await import('../tokens/openid.ts')
   const { signingKey } = await tokens.load()
@@ -68,7 +68,7 @@ async function openid({ path, tokens, url }: PathRequest): Promise<Answer> {
   throw noSuchPath()
 }
 
-/** Below a group that the server itself brings along a Status says that nothing is there; elsewhere plain text does. */
+/** Returns a 404: a Status under a built-in group, and plain text elsewhere. */
 export function nothingAt(core: Core, group: string): ApiError {
   const isOwn = /^v\d/.test(group) || core.registry.all().some((one) => one.group === group && one.origin === 'builtin')
   return isOwn ? noSuchPath() : new NoSuchPage()
@@ -114,7 +114,7 @@ function versionInfo(gitVersion: string): Record<string, string> {
   }
 }
 
-/** A server that answers is well: it listens only after its store is loaded and its resources are served. */
+/** These checks always pass, because the server listens only after its store is loaded and its resources are served. */
 const CHECKS = ['ping', 'log', 'etcd', 'poststarthook/start-apiextensions-controllers']
 
 function health({ path, query }: PathRequest, root: string): Answer {
@@ -132,7 +132,7 @@ function text(body: string): Answer {
   return { status: 200, contentType: 'text/plain; charset=utf-8', body }
 }
 
-/** Answers about everything that is served are made once per change of it. */
+/** Responses about all served resources, cached until those change. */
 interface Cached {
   readonly epoch: number
   readonly answers: Map<string, Answer>
@@ -150,7 +150,7 @@ async function cached(core: Core, key: string, make: () => Promise<Answer>): Pro
   const known = answers.get(key)
   if (known !== undefined) return known
   const answer = await make()
-  // Accept headers come from clients: a flood of different ones must not fill the memory.
+  // The cache is bounded, because clients control the Accept header.
   if (answers.size < 16) answers.set(key, answer)
   return answer
 }

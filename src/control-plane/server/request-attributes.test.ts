@@ -34,11 +34,11 @@ describe('attributesOf', () => {
     ['DELETE', '/api/v1/nodes/n', ['delete', 'nodes', undefined, 'n']],
     ['GET', '/metrics', ['get', '/metrics', undefined, undefined]],
     ['POST', '/apis/apps', ['post', '/apis/apps', undefined, undefined]],
-  ])('takes %s %s for %j', (method, url, expected) => {
+  ])('maps %s %s to %j', (method, url, expected) => {
     expect(attributes(method, url)).toEqual(expected)
   })
 
-  it('places a namespace in itself', () => {
+  it('uses the name of a Namespace as its namespace', () => {
     expect(attributes('GET', '/api/v1/namespaces/a')).toEqual(['get', 'namespaces', 'a', 'a'])
     expect(attributes('PUT', '/api/v1/namespaces/a/finalize')).toEqual(['update', 'namespaces/finalize', 'a', 'a'])
   })
@@ -51,7 +51,7 @@ describe('attributesOf', () => {
     ['metadata.name=', undefined],
     ['metadata.name=a/b', undefined],
     ['xmetadata.name=x', undefined],
-  ])('takes a list of fieldSelector %s for one of %s', (selector, name) => {
+  ])('treats a list with fieldSelector %s as a request for %s', (selector, name) => {
     const url = `/api/v1/namespaces/a/pods?fieldSelector=${encodeURIComponent(selector)}`
     expect(attributes('GET', url)[3]).toBe(name)
     expect(attributes('DELETE', url)[3]).toBe(name)

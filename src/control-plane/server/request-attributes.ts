@@ -6,13 +6,13 @@ import { methodNotAllowed } from '../errors.ts'
 import { isTrue } from '../handlers/api-request.ts'
 import type { ResourcePath } from './request-path.ts'
 
-/** @throws ApiError 405: no verb goes with the method */
+/** @throws ApiError 405 if the method maps to no verb */
 function verbOf(method: string, { name, watch }: ResourcePath, query: URLSearchParams): string {
   switch (method) {
     case 'GET':
     case 'HEAD':
       if (watch) return 'watch'
-      // One object is watched as a list with a field selector; `watch` at its own path means nothing.
+      // A single object is watched through a list with a field selector. `watch` on its own path is ignored.
       if (name !== undefined) return 'get'
       return isTrue(query.get('watch')) ? 'watch' : 'list'
     case 'POST':
@@ -33,7 +33,7 @@ interface RequestFacts {
   readonly method: string
   readonly path: string
   readonly query: URLSearchParams
-  /** Undefined: the path is not that of a resource. */
+  /** Undefined for a non-resource path. */
   readonly address: ResourcePath | undefined
 }
 
@@ -60,12 +60,12 @@ function resourceOf(address: ResourcePath, verb: string, query: URLSearchParams)
   }
 }
 
-/** A Namespace lies in itself: a Role in it may allow to read it. */
+/** A Namespace counts as being in itself, so a Role in it can grant read access to it. */
 function isNamespace({ group, plural }: ResourcePath): boolean {
   return group === '' && plural === 'namespaces'
 }
 
-/** A list of the one object with a name is about that name, so that a rule with resourceNames may allow it. */
+/** A list that selects one object by name is authorized for that name, so a rule with resourceNames can allow it. */
 function selectedName(verb: string, query: URLSearchParams): string | undefined {
   if (verb !== 'list' && verb !== 'watch' && verb !== 'deletecollection') return undefined
   const selector = query.get('fieldSelector')

@@ -6,13 +6,13 @@ export interface ResourcePath {
   readonly plural: string
   readonly namespace?: string
   readonly name?: string
-  /** Empty: none. May hold slashes (`proxy/...`). */
+  /** Empty if there is none. May contain slashes (`proxy/...`). */
   readonly subresource: string
   /** The obsolete `/api/v1/watch/...` form. */
   readonly watch: boolean
 }
 
-/** Undefined: the path is not that of a resource (discovery, health, an unknown path). */
+/** Returns undefined for a non-resource path, such as discovery, health or an unknown path. */
 export function parseResourcePath(path: string): ResourcePath | undefined {
   const [root, ...parts] = splitPath(path) ?? []
   if (root !== 'api' && root !== 'apis') return undefined

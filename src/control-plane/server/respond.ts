@@ -1,4 +1,4 @@
-/** Writes answers and failures to the connection. */
+/** Writes responses and errors to the connection. */
 
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http'
 import { pipeline } from 'node:stream/promises'
@@ -11,10 +11,10 @@ import { StoreError } from '../store/store-error.ts'
 import { nextTurn } from '../turns.ts'
 import { warningHeaders } from './warning-headers.ts'
 
-/** Smaller bodies cost more to pack than to send `[k8s]`. */
+/** Smaller bodies cost more to compress than to send `[k8s]`. */
 const GZIP_FROM_BYTES = 128 * 1024
 
-/** A client that takes nothing for this long loses its answer, which keeps a snapshot of the list alive. */
+/** A response is aborted if the client reads nothing for this long, because it keeps a snapshot of the list in memory. */
 const STALLED_MS = 60_000
 const GZIP_HEADERS = { 'Content-Encoding': 'gzip', Vary: 'Accept-Encoding' }
 
@@ -32,7 +32,7 @@ export async function sendAnswer(http: IncomingMessage, response: ServerResponse
   }
   headers['Content-Length'] = Buffer.byteLength(body)
   response.writeHead(status, headers)
-  // Text leaves in one piece with the head.
+  // A string body is sent in one write with the headers.
   response.end(http.method === 'HEAD' ? undefined : body)
 }
 
@@ -77,7 +77,7 @@ function acceptsGzip(http: IncomingMessage): boolean {
   return String(http.headers['accept-encoding'] ?? '').includes('gzip')
 }
 
-/** Every failure as a Status. Returns whether it was one that nobody foresaw. */
+/** Converts any error to an ApiError. `unforeseen` is true if the error was unexpected. */
 export function toApiError(error: unknown): { error: ApiError; unforeseen: boolean } {
   if (error instanceof ApiError) return { error, unforeseen: false }
   if (error instanceof StaleEntryError) {

@@ -2,16 +2,16 @@ import { describe, expect, it } from 'vitest'
 import { warningHeaders } from './warning-headers.ts'
 
 describe('Warning headers', () => {
-  it('quote each text, with nothing in it that a header cannot hold', () => {
+  it('quote each warning and replace characters that a header cannot contain', () => {
     expect(warningHeaders(['a "b" \\', 'ü\n😀'])).toEqual(['299 - "a \\"b\\" \\\\"', '299 - "???"'])
   })
 
-  it('hold whole texts as long as all of them have room', () => {
+  it('contain complete warnings while the total fits', () => {
     const texts = ['x'.repeat(3000), 'y'.repeat(1096)]
     expect(warningHeaders(texts)).toEqual(texts.map((text) => `299 - "${text}"`))
   })
 
-  it('hold the start of each text, and in the end none, when all of them would be too long', () => {
+  it('truncate each warning, then drop further ones, when the total is too long', () => {
     const texts = ['x'.repeat(5000), ...Array.from({ length: 400 }, (_, index) => `unknown field "f${index}"`)]
     const headers = warningHeaders(texts, ['299 - "deprecated"'])
     expect(headers.slice(0, 3)).toEqual([

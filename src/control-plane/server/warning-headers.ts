@@ -1,6 +1,6 @@
-/** Values of `Warning`. All together stay small enough for any proxy between here and the client. */
+/** Builds `Warning` header values. Their total size stays small enough for any proxy in front of the client. */
 
-/** Characters of all texts, and what is left of a single one once that is too little `[k8s warning recorder]`. */
+/** The total length of all warnings, and the length to which each is truncated beyond that `[k8s warning recorder]`. */
 const MAX_TOTAL = 4096
 const MAX_SHORTENED = 256
 

@@ -41,7 +41,7 @@ export function webSocketToken(http: IncomingMessage): string | undefined {
 
 const isToken = (protocol: string): boolean => protocol.startsWith(BEARER_PROTOCOL)
 
-/** Each write becomes one text message. Undefined when the handshake was invalid; the client has been told why. */
+/** Each write becomes one text message. Returns undefined for an invalid handshake, after sending the client the reason. */
 export function acceptWebSocket(http: IncomingMessage): Promise<Writable | undefined> {
   const { WebSocketServer } = createRequire(import.meta.url)('ws') as Library
   const server = new WebSocketServer({
@@ -70,7 +70,7 @@ function messageStream(peer: Peer, socket: Duplex): Writable {
       done()
     },
   })
-  // Pongs to a client that reads nothing would pile up.
+  // Skip the pong if the client is not reading, because pongs would accumulate.
   peer.on('ping', (data: Buffer) => socket.writableNeedDrain || peer.pong(data))
   peer.on('close', () => stream.destroy()).on('error', () => stream.destroy())
   return stream

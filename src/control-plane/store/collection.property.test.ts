@@ -34,7 +34,7 @@ function sorted(state: State | undefined, prefix: string): Array<[string, number
 }
 
 describe('a collection, after any writes', () => {
-  it('pages through every remembered state exactly as it was', () => {
+  it('lists every retained revision exactly, page by page', () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 4 }), fc.constantFrom('', 'a/', 'b/'), (moves, limit, prefix) => {
         const { collection, states } = play(moves, 20)
@@ -55,7 +55,7 @@ describe('a collection, after any writes', () => {
     )
   })
 
-  it('gives events that lead from every remembered state to the present one', () => {
+  it('returns the events from every retained revision to the current one', () => {
     fc.assert(
       fc.property(steps, fc.integer({ min: 1, max: 40 }), (moves, maxEvents) => {
         const { collection, states } = play(moves, maxEvents)

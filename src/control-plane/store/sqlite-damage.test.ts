@@ -57,7 +57,7 @@ function damage(change: (bytes: Buffer) => void): void {
 const others = (key: string) => ROWS.filter((row) => row.key !== key)
 
 describe('a flipped byte', () => {
-  it('inside a value: the object is named, set aside and kept; the others are served', () => {
+  it('inside a value: reports and sets aside the object, and serves the others', () => {
     writeRows()
     damage((bytes) => bytes.write('V', bytes.indexOf('value-of-object-007')))
     const { rows, damaged, revision } = open()
@@ -68,7 +68,7 @@ describe('a flipped byte', () => {
     expect(kept).toEqual([`${count}.db`, 'things_ns_object-007.json'])
   })
 
-  it('is remembered at the next start, until the object is given up', () => {
+  it('is still reported after a restart, until the object is discarded', () => {
     writeRows()
     damage((bytes) => bytes.write('V', bytes.indexOf('value-of-object-007')))
     const [lost] = open().damaged
@@ -79,13 +79,13 @@ describe('a flipped byte', () => {
     expect(open().damaged).toEqual([])
   })
 
-  it('in one of the two places of a name loses nothing', () => {
+  it('in one of the two copies of a key loses no data', () => {
     writeRows()
     damage((bytes) => bytes.write('x', bytes.lastIndexOf('thingsns/object-011')))
     expect(open()).toMatchObject({ rows: ROWS, damaged: [] })
   })
 
-  it('anywhere: nothing is served that was not written, and nothing is lost without its name', {
+  it('anywhere: never serves corrupt data, and reports every lost object by name', {
     timeout: 300_000,
   }, () => {
     writeRows()
@@ -114,13 +114,13 @@ const PAGE = 4096
 const openingFails = () => expect(() => openSqlitePersistence({ path, mustExist: true }))
 
 describe('a damaged part of the file', () => {
-  it('at its head: everything is found without it', () => {
+  it('in the first page: recovers all objects', () => {
     writeRows()
     damage((bytes) => bytes.fill(0xff, 0, PAGE))
     expect(open()).toMatchObject({ rows: ROWS, damaged: [] })
   })
 
-  it('among the objects: those that were there are named', () => {
+  it('in a page of objects: reports the lost objects by name', () => {
     writeRows()
     damage((bytes) => {
       const page = Math.floor(bytes.indexOf('value-of-object-030') / PAGE)
@@ -131,14 +131,14 @@ describe('a damaged part of the file', () => {
     expect([...rows, ...damaged].map(({ key }) => key).sort()).toEqual(ROWS.map(({ key }) => key))
   })
 
-  it('its end is missing: what was there is named', () => {
+  it('a truncated file: reports the lost objects by name', () => {
     writeRows()
     truncateSync(path, Math.floor(readFileSync(path).length / 2))
     const { rows, damaged } = open()
     expect([...rows, ...damaged].map(({ key }) => key).sort()).toEqual(ROWS.map(({ key }) => key))
   })
 
-  it('and the names too: refused and left alone, with what can be read beside it', () => {
+  it('in both objects and names: refuses the file, leaves it unchanged, and writes a recovered copy', () => {
     writeRows()
     damage((bytes) => {
       bytes.fill(0xff, 2 * PAGE, 3 * PAGE)
@@ -153,7 +153,7 @@ describe('a damaged part of the file', () => {
     expect(open().rows.length).toBeGreaterThan(0)
   })
 
-  it('nothing is there, though objects were stored: refused instead of beginning anew', () => {
+  it('an empty or missing file that must exist: fails instead of starting empty', () => {
     writeFileSync(path, '')
     openingFails().toThrowError(expect.objectContaining({ code: 'Corrupt', message: expect.stringContaining('empty') }))
     rmSync(path)
@@ -162,7 +162,7 @@ describe('a damaged part of the file', () => {
   })
 })
 
-describe('a file of the first format', () => {
+describe('a file in format version 1', () => {
   function writeFirstFormat(): void {
     const db = new DatabaseSync(path)
     db.exec(`
@@ -181,14 +181,14 @@ describe('a file of the first format', () => {
     db.close()
   }
 
-  it('opens whole, and has checksums from then on', () => {
+  it('opens with all objects, and has checksums from then on', () => {
     writeFirstFormat()
     expect(open()).toEqual({ rows: ROWS, damaged: [], revision: 100 })
     damage((bytes) => bytes.write('V', bytes.indexOf('value-of-object-007')))
     expect(open().damaged).toMatchObject([{ key: 'ns/object-007' }])
   })
 
-  it('with an object that is no JSON any more: it is set aside, the others are served', () => {
+  it('sets aside an object that is not valid JSON, and serves the others', () => {
     writeFirstFormat()
     damage((bytes) => bytes.write('#', bytes.indexOf('"data":{"value":"value-of-object-007')))
     const { rows, damaged } = open()
@@ -196,7 +196,7 @@ describe('a file of the first format', () => {
     expect(damaged).toMatchObject([{ key: 'ns/object-007' }])
   })
 
-  it('is left as it was when the new one cannot be written', () => {
+  it('is left unchanged when the upgraded file cannot be written', () => {
     writeFirstFormat()
     const before = readFileSync(path)
     // Stands in the way as a full disk does.

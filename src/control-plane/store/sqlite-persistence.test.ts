@@ -10,7 +10,7 @@ afterAll(() => rmSync(folder, { recursive: true, force: true }))
 const row = (key: string, revision: number, text = '{}') => ({ resource: 'things', key, revision, text })
 
 describe('openSqlitePersistence', () => {
-  it('gives back what was put, in key order, and the highest revision', () => {
+  it('returns the stored rows in key order, and the highest revision', () => {
     const path = join(folder, 'a.db')
     const first = openSqlitePersistence({ path })
     first.put(row('b', 1))
@@ -34,7 +34,7 @@ describe('openSqlitePersistence', () => {
     second.close()
   })
 
-  it('on a full disk refuses the write, loses nothing and goes on reading and writing', () => {
+  it('rejects a write on a full disk, loses nothing, and stays usable', () => {
     const path = join(folder, 'c.db')
     const store = openSqlitePersistence({ path, maxBytes: 64 * 1024 })
     store.put(row('kept', 1))

@@ -28,13 +28,13 @@ test('a full store refuses new and growing objects, changes nothing, and has roo
   expect(write('new', 99 * KB).revision).toBe(3)
 })
 
-test('small updates have a reserve, which ends too', () => {
+test('allows small updates beyond the limit, up to a reserve', () => {
   const { write } = limited(100 * KB)
   for (const size of [99, 103, 107]) write('big', size * KB)
   expect(() => write('big', 111 * KB)).toThrow('the cluster is full')
 })
 
-test('data that is larger than the limit opens whole, takes small updates and can shrink', () => {
+test('opens data that exceeds the limit, and allows small updates and shrinking', () => {
   const row = { resource: 'things', key: 'old', revision: 1, text: JSON.stringify(thing('old', 500 * KB)) }
   const { store, write } = limited(100 * KB, Object.assign(createMemoryPersistence(), { load: () => [row] }))
   expect(store.get('things', 'old')?.text).toBe(row.text)
@@ -44,7 +44,7 @@ test('data that is larger than the limit opens whole, takes small updates and ca
   expect(write('new', 1).key).toBe('new')
 })
 
-test('the history of many resources is bounded as a whole, at the cost of the largest', () => {
+test('bounds the total history of all resources by trimming the largest', () => {
   const { store, write } = limited(Number.POSITIVE_INFINITY)
   write('small', 1, 'quiet')
   for (let index = 0; index < 20; index += 1) store.remove(`r${index}`, write('big', 4000 * KB, `r${index}`))

@@ -30,7 +30,7 @@ describe('Store', () => {
     expect(store.revision).toBe(4)
   })
 
-  it('refuses a write that was computed from an entry of the past', () => {
+  it('rejects a write that is based on a stale entry', () => {
     const { store, put } = newStore()
     const first = put('a')
     put('a')
@@ -56,7 +56,7 @@ describe('Store', () => {
     expect([store.get('things', 'a'), store.revision, events]).toEqual([kept, 1, []])
   })
 
-  it('tells everyone of events in the order of revisions, also when a listener writes', () => {
+  it('notifies all listeners in revision order, even when a listener writes', () => {
     const { store, put } = newStore()
     store.onEvent(({ entry, type }) => {
       if (entry.key === 'a' && type === 'ADDED') put('b')
@@ -68,7 +68,7 @@ describe('Store', () => {
     expect(seen).toEqual([1, 2, 3])
   })
 
-  it('goes on when a listener fails', () => {
+  it('continues when a listener throws', () => {
     const { store, put, errors } = newStore()
     store.watch('things', () => {
       throw new Error('broken')
@@ -83,7 +83,7 @@ describe('Store', () => {
 })
 
 describe('Collection', () => {
-  it('shows an earlier state from the present one and what happened since', () => {
+  it('reconstructs an earlier state from the current one and the event history', () => {
     const { store, put } = newStore(undefined, 10)
     for (const name of ['a', 'b', 'c']) put(name)
     const then = store.revision
@@ -104,7 +104,7 @@ describe('Collection', () => {
     expect(page(2, 'a').entries.map(({ key }) => key)).toEqual(['b', 'c'])
   })
 
-  it('keeps the last events only, and says since when', () => {
+  it('keeps only recent events, and reports the compacted revision', () => {
     const { store, put } = newStore()
     for (let n = 0; n < 10; n += 1) put('a', n)
     const collection = store.collection('things')
@@ -114,14 +114,14 @@ describe('Collection', () => {
     expect(collection.eventsAfter(10)).toHaveLength(0)
   })
 
-  it('forgets sooner when the events are large', () => {
+  it('compacts earlier when the events are large', () => {
     const { store } = newStore(undefined, 1000)
     const large = { ...thing('a'), data: 'x'.repeat(1024 * 1024) }
     for (let n = 0; n < 40; n += 1) store.put('things', 'a', { ...large, n }, store.get('things', 'a'))
     expect(store.collection('things').eventsAfter(0).length).toBeLessThanOrEqual(17)
   })
 
-  it('lists a namespace by its prefix, not one whose name begins alike', () => {
+  it('lists a namespace without including one whose name has the same prefix', () => {
     const { store } = newStore()
     for (const key of ['a-b/x', 'a/x', 'a/y', 'b/x']) store.put('things', key, thing('x'), undefined)
     const keys = (prefix: string) => [...store.collection('things').entries(prefix)].map(({ key }) => key)

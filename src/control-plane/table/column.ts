@@ -29,7 +29,7 @@ export function integer(name: string, path: string): PrinterColumn {
   return column(name, (object) => numberAt(object, path), 'integer')
 }
 
-/** Numbers of a column whose type the real server calls a string. */
+/** A numeric column that kube-apiserver declares as a string. */
 export function count(name: string, path: string): PrinterColumn {
   return column(name, (object) => numberAt(object, path))
 }

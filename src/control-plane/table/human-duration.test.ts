@@ -31,7 +31,7 @@ test.each([
   expect(humanDuration(milliseconds)).toBe(text)
 })
 
-test('an absent time is unknown and another text is invalid', () => {
+test('shows a missing time as unknown and an unparsable one as invalid', () => {
   expect(age(undefined, 0)).toBe('<unknown>')
   expect(age('soon', 0)).toBe('<invalid>')
   expect(age('1970-01-01T00:00:00Z', 5000)).toBe('5s')

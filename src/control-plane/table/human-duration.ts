@@ -6,7 +6,7 @@ const HOUR = 60 * MINUTE
 const DAY = 24 * HOUR
 const YEAR = 365 * DAY
 
-/** Below `limit` the duration is shown in `unit`, with a rest in `rest` unless that is zero. */
+/** A duration below `limit` is shown in `unit`, followed by any non-zero remainder in `rest`. */
 interface Range {
   readonly limit: number
   readonly unit: readonly [milliseconds: number, letter: string]

@@ -259,7 +259,7 @@ test('a custom kind without columns shows name and age', () => {
   expect(table(widget([]), object('Widget', {})).rows[0]!.cells).toEqual(['a', '60m'])
 })
 
-test('rows carry what was asked for, and a continued watch repeats no columns', () => {
+test('rows include the requested object form, and later watch events omit the columns', () => {
   const namespace = object('Namespace', {})
   const render = (more: object) =>
     renderTable(definitionOf('Namespace'), [namespace], { ...options, ...more }) as unknown as Table

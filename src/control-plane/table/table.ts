@@ -7,7 +7,7 @@ import { age } from './human-duration.ts'
 import { evaluateJsonPath, type JsonPath, JsonPathError, parseJsonPath } from './json-path.ts'
 
 interface TableOptions {
-  /** What each row carries of its object; `Metadata` is what clients get that do not say. */
+  /** How much of its object each row includes. The default for clients is `Metadata`. */
   readonly includeObject: 'Metadata' | 'Object' | 'None'
   /** Epoch milliseconds: ages are relative to it. */
   readonly now: number
@@ -60,7 +60,7 @@ function cellReader(column: PrinterColumn): (object: StoredObject, now: number) 
   const path = parsePath(column.jsonPath ?? '')
   const toCell = CELLS[column.type]
   if (path === undefined || toCell === undefined) return () => null
-  // Of several values the first is shown.
+  // If the path matches several values, the first is shown.
   return (object, now) => {
     const found = evaluateJsonPath(path, object)
     return found.length === 0 ? null : toCell(found[0], now)

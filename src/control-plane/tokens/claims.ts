@@ -2,7 +2,7 @@
 import { isObject } from '../schema/json.ts'
 import { ISSUER } from './verdict.ts'
 
-/** Of tokens kept in Secrets. */
+/** The issuer of tokens that are stored in Secrets. */
 const LEGACY_ISSUER = 'kubernetes/serviceaccount'
 
 export interface ObjectRef {
@@ -10,7 +10,7 @@ export interface ObjectRef {
   readonly uid: string
 }
 
-/** Of a token of limited life. Times are seconds since the epoch. */
+/** The claims of a token with a limited lifetime. Times are in seconds since the epoch. */
 export interface BoundClaims {
   readonly kind: 'bound'
   readonly audiences: readonly string[]
@@ -21,11 +21,11 @@ export interface BoundClaims {
   readonly serviceAccount: ObjectRef
   readonly pod: ObjectRef | undefined
   readonly secret: ObjectRef | undefined
-  /** Of a token bound to a pod: the node it was assigned to; its UID is empty when there was no such Node. */
+  /** The node of the pod that the token is bound to. Its UID is empty if the Node did not exist. */
   readonly node: ObjectRef | undefined
 }
 
-/** Of a token kept in a Secret: valid as long as the Secret holds it. */
+/** The claims of a token that is stored in a Secret. It is valid as long as the Secret contains it. */
 export interface SecretClaims {
   readonly kind: 'secret'
   readonly namespace: string
@@ -76,7 +76,7 @@ function subject({ namespace, serviceAccount }: Claims): string {
   return `system:serviceaccount:${namespace}:${serviceAccount.name}`
 }
 
-/** Undefined: not claims of ours. The signature is somebody else's business. */
+/** Returns undefined if the payload is not a set of ServiceAccount claims. The caller verifies the signature. */
 export function readClaims(payload: unknown): Claims | undefined {
   if (!isObject(payload)) return undefined
   const claims = payload['iss'] === ISSUER ? readBound(payload) : readSecret(payload)

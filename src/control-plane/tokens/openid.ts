@@ -1,4 +1,4 @@
-/** How others check tokens of ServiceAccounts on their own: OpenID Connect discovery and the public keys. */
+/** OpenID Connect discovery and the public keys, which let other services verify ServiceAccount tokens. */
 import type { Answer } from '../handlers/api-request.ts'
 import type { SigningKey } from './signing-key.ts'
 import { ISSUER } from './verdict.ts'

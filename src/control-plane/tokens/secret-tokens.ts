@@ -28,7 +28,7 @@ export class SecretTokens {
     this.#rootCa = Buffer.from(rootCa).toString('base64')
   }
 
-  /** Fills those that are there, and each one that comes. */
+  /** Populates existing and new token Secrets. */
   start(): void {
     const { store } = this.#core
     store.watch('secrets', ({ type, entry }) => {
@@ -68,7 +68,7 @@ export class SecretTokens {
       renderSecret({ kind: 'secret', namespace, serviceAccount, secretName: metadata.name }),
     )
     const { store } = this.#core
-    // Changed meanwhile: its own event brings it back here.
+    // If the Secret has changed since, its watch event triggers another attempt.
     if (this.#stopped || store.get('secrets', entry.key) !== entry) return
     store.put('secrets', entry.key, this.#filled(entry.copy(), token, serviceAccount.uid), entry)
   }

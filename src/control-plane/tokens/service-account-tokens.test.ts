@@ -51,7 +51,7 @@ const errorOf = async (token: string, audiences: readonly string[] = [ISSUER]) =
 }
 
 describe('verify', () => {
-  it('answers the ServiceAccount, at once when it has seen the token', async () => {
+  it('returns the ServiceAccount, synchronously for a cached token', async () => {
     const token = await issue()
     const verdict = await tokens.verify(token, ['x', ISSUER])
     expect(verdict).toEqual({
@@ -72,7 +72,7 @@ describe('verify', () => {
     ['at its end', 600, ''],
     ['a minute after its end', 660, ''],
     ['later', 661, 'service account token has expired'],
-  ])('judges a token %s', async (_when, at, error) => {
+  ])('checks a token %s', async (_when, at, error) => {
     const token = await issue()
     seconds = NOW + at
     expect(await errorOf(token)).toBe(error === '' ? '' : `[invalid bearer token, ${error}]`)
@@ -84,7 +84,7 @@ describe('verify', () => {
     expect(await errorOf(token, ['vault'])).toBe('')
   })
 
-  it('refuses a token of a ServiceAccount that is gone, or was made anew', async () => {
+  it('rejects the token of a deleted or recreated ServiceAccount', async () => {
     const token = await issue()
     expect(await errorOf(token)).toBe('')
     put('serviceaccounts', 'ns', 'bot', { uid: 'other' })
@@ -94,7 +94,7 @@ describe('verify', () => {
     expect(await errorOf(token)).toContain('serviceaccounts "bot" not found')
   })
 
-  it.each(['pods', 'secrets', 'nodes'])('ends with the object of %s that it is bound to', async (resource) => {
+  it.each(['pods', 'secrets', 'nodes'])('rejects a token once its bound object in %s is deleted', async (resource) => {
     const ref = { name: 'thing', uid: 'uid of thing' }
     const token = await issue({ [resource.slice(0, -1)]: ref })
     const invalidated = '[invalid bearer token, service account token has been invalidated]'
@@ -108,7 +108,7 @@ describe('verify', () => {
     expect(await errorOf(token)).toBe(invalidated)
   })
 
-  it('does not ask for the node of a pod', async () => {
+  it('does not require the node of a bound pod to exist', async () => {
     put('pods', 'ns', 'thing')
     const token = await issue({ pod: { name: 'thing', uid: 'uid of thing' }, node: { name: 'n', uid: '' } })
     const verdict = await tokens.verify(token, [ISSUER])
@@ -148,13 +148,13 @@ describe('verify', () => {
 })
 
 describe('the key', () => {
-  it('is made once and kept in the store', async () => {
+  it('is generated once and kept in the store', async () => {
     const token = await issue()
     tokens = newTokens()
     expect(await errorOf(token)).toBe('')
   })
 
-  it('may be an RSA key that was given', async () => {
+  it('may be a supplied RSA key', async () => {
     const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 })
     tokens = newTokens(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString())
     const token = await issue()
@@ -162,7 +162,7 @@ describe('the key', () => {
     expect(store.collection('internal/signing-keys').get('service-accounts')).toBeUndefined()
   })
 
-  it('must be of a kind that clients know', () => {
+  it('must use an algorithm that clients support', () => {
     const { privateKey } = generateKeyPairSync('ed25519')
     const key = newTokens(privateKey.export({ type: 'pkcs8', format: 'pem' }).toString())
     expect(() => key.signingKey()).toThrow('must be EC P-256 or RSA')

@@ -1,4 +1,4 @@
-/** Issues and recognises tokens of ServiceAccounts. The JOSE library is loaded with the first of them. */
+/** Issues and verifies ServiceAccount tokens. The JOSE library is loaded on first use. */
 import { serviceAccountGroups, serviceAccountUser, type UserInfo } from '../auth/user.ts'
 import type { WriteCore } from '../registry/core.ts'
 import type { StoredObject } from '../registry/resource-definition.ts'
@@ -8,21 +8,21 @@ import { type BoundClaims, type Claims, type ObjectRef, readClaims, type SecretC
 import { createSigningKeys, type SigningKey } from './signing-key.ts'
 import { NOT_A_TOKEN, type TokenVerdict } from './verdict.ts'
 
-/** What has been deleted for longer makes tokens invalid `[k8s jwt.DefaultLeeway]`. */
+/** A token becomes invalid once its object has been marked for deletion for this long `[k8s jwt.DefaultLeeway]`. */
 const LEEWAY_MS = 60_000
 /** How many tokens' signatures are remembered. */
 const REMEMBERED_TOKENS = 1000
 
 const INVALIDATED = refused('service account token has been invalidated')
 
-/** As the real server, which asks several authenticators, joins their errors. */
+/** Formats the error as kube-apiserver does when it joins the errors of several authenticators. */
 function refused(why: string): TokenVerdict {
   return { error: `[invalid bearer token, ${why}]` }
 }
 
 export class ServiceAccountTokens {
   readonly #core: WriteCore
-  /** Tokens whose signature was found good. */
+  /** A cache of tokens whose signature has been verified. */
   readonly #known = new Map<string, Claims>()
   readonly signingKey: () => SigningKey
 
@@ -39,7 +39,7 @@ export class ServiceAccountTokens {
     return await new CompactSign(payload).setProtectedHeader({ alg: algorithm, kid: id }).sign(privateKey)
   }
 
-  /** Answers at once for a token that was seen before. */
+  /** Returns synchronously for a cached token. */
   verify(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict> {
     const claims = this.#known.get(token)
     return claims === undefined ? this.#verifyNew(token, audiences) : this.#judge(token, claims, audiences)
@@ -53,7 +53,7 @@ export class ServiceAccountTokens {
     return this.#judge(token, claims, audiences)
   }
 
-  /** Undefined: not signed by us, or not a token at all. */
+  /** Returns undefined if the token is malformed or was not signed with this server's key. */
   async #readSigned(token: string): Promise<Claims | undefined> {
     const { compactVerify, errors } = await import('jose')
     const { algorithm, publicKey } = this.signingKey()
@@ -84,7 +84,7 @@ export class ServiceAccountTokens {
     return missing ?? { user: userOf(claims), audiences }
   }
 
-  /** What the token depends on must be the objects that it was issued for. */
+  /** Checks that the objects that the token is bound to still exist with the same UIDs. */
   #missing({ namespace, serviceAccount, pod, secret, node }: BoundClaims): TokenVerdict | undefined {
     const { name, uid } = serviceAccount
     const account = this.#get('serviceaccounts', keyOf(namespace, name))

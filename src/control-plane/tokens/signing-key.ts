@@ -10,13 +10,13 @@ export interface SigningKey {
   readonly publicKey: KeyObject
 }
 
-/** Not served: no API, and no definition that a user may make, reaches a resource of this name. */
+/** This resource is not served, and no CRD can use its name. */
 const RESOURCE = 'internal/signing-keys'
 const KEY = 'service-accounts'
 
 /**
- * Answers the same key each time. `pem` is a PKCS #8 private key, EC P-256 or RSA; without it a key is made when it is
- * first needed, and kept in the store, so that tokens outlive the process that issued them.
+ * Returns a function that always yields the same key. `pem` is a PKCS #8 private key, EC P-256 or RSA. Without it, a key is generated on
+ * first use and kept in the store, so that tokens survive a restart.
  */
 export function createSigningKeys(core: WriteCore, pem: string | undefined): () => SigningKey {
   let key: SigningKey | undefined

@@ -33,7 +33,7 @@ interface TokenSpec {
 
 export async function handleTokenRequest(request: ApiRequest): Promise<Answer> {
   const { core, namespace = '', query, http } = request
-  // A token is stored nowhere: a dry run is answered like any other request, as long as it is asked for properly.
+  // Tokens are not stored, so `dryRun` is validated but has no effect.
   isDryRun(query, 'CreateOptions')
   const body = readRequest(await readObject(http))
   const account = checkAccount(request, body.metadata)

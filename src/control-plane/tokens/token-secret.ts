@@ -3,7 +3,7 @@ import type { Entry } from '../store/entry.ts'
 
 const TYPE = 'kubernetes.io/service-account-token'
 
-/** Most secrets are others: none of them is parsed for this. */
+/** Checks the JSON text first, which avoids parsing Secrets of other types. */
 export function isTokenSecret(entry: Entry): boolean {
   return entry.text.includes(TYPE) && entry.object['type'] === TYPE
 }

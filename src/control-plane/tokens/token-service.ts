@@ -1,4 +1,4 @@
-/** Tokens of ServiceAccounts. What makes and checks them is loaded with the first: many servers never see one. */
+/** ServiceAccount tokens. The code that issues and verifies them is loaded on first use, because many servers never need it. */
 import type { Core } from '../registry/core.ts'
 import type { SecretTokens } from './secret-tokens.ts'
 import type { ServiceAccountTokens } from './service-account-tokens.ts'
@@ -6,7 +6,7 @@ import { isTokenSecret } from './token-secret.ts'
 import type { TokenVerdict } from './verdict.ts'
 
 interface TokenServiceOptions {
-  /** PEM of the private key; default: one that is made and kept in the store. */
+  /** The PEM private key. By default, one is generated and kept in the store. */
   readonly key: string | undefined
   /** PEM of the CA that clients of this server trust. */
   readonly rootCa: string
@@ -26,7 +26,7 @@ export class TokenService {
     this.#options = options
   }
 
-  /** Fills Secrets that are there for tokens, from now on. */
+  /** Starts populating ServiceAccount token Secrets. */
   start(): void {
     const { store } = this.#core
     this.#stopWatch = store.watch('secrets', ({ entry }) => {
@@ -49,7 +49,7 @@ export class TokenService {
     return this.#loading
   }
 
-  /** Answers at once for a token that was seen before. */
+  /** Returns synchronously for a cached token. */
   verify(token: string, audiences: readonly string[]): TokenVerdict | Promise<TokenVerdict> {
     return this.#tokens?.verify(token, audiences) ?? this.load().then((tokens) => tokens.verify(token, audiences))
   }

@@ -1,10 +1,10 @@
 /** The result of verifying a bearer token. */
 import type { UserInfo } from '../auth/user.ts'
 
-/** Who issues tokens of ServiceAccounts, and the audience of this server itself. */
+/** The issuer of ServiceAccount tokens, which is also this server's audience. */
 export const ISSUER = 'https://kubernetes.default.svc.cluster.local'
 
-/** Whose token it is, and for whom it was issued; or why it is not taken. */
+/** The token's user and audiences, or the reason why it was rejected. */
 export type TokenVerdict =
   | { readonly user: UserInfo; readonly audiences: readonly string[] }
   | { readonly user?: undefined; readonly error: string }

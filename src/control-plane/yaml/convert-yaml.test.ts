@@ -4,20 +4,20 @@ import { convertYaml } from './convert-yaml.ts'
 const readYaml = async (text: string): Promise<unknown> => JSON.parse(await convertYaml('toJson', text))
 const keys = (count: number): string => Array.from({ length: count }, (_, index) => `key-${index}: v\n`).join('')
 
-/** Each list holds the one before nine times. */
+/** Each list refers to the previous one nine times. */
 function bomb(levels: number): string {
   const next = (_: unknown, level: number): string => `a${level + 1}: &a${level + 1} [${`*a${level}, `.repeat(9)}x]\n`
   return `a0: &a0 [x]\n${Array.from({ length: levels }, next).join('')}`
 }
 
 describe('a YAML body', () => {
-  it('with tens of thousands of keys takes no longer for each, and others get their turn meanwhile', async () => {
+  it('with tens of thousands of keys is parsed in linear time, without blocking other work', async () => {
     let turns = 0
     const count = (): void => {
       turns += 1
     }
     const waiting = setInterval(count, 1)
-    // Compared with each other, so many take many seconds.
+    // Comparing this many keys pairwise would take many seconds.
     const value = await readYaml(keys(20_000))
     clearInterval(waiting)
     expect(Object.keys(value as object)).toHaveLength(20_000)

@@ -4,7 +4,7 @@ import type { Document, LineCounter } from 'yaml'
 import { ExactInteger, parseExactJson, rawJSON } from '../schema/exact-integer.ts'
 import { MAX_DEPTH } from '../schema/json.ts'
 
-/** Tokens that are open at one place: a level takes two at most. */
+/** The limit on simultaneously open parser tokens. Each nesting level uses at most two. */
 const MAX_OPEN = 3 * MAX_DEPTH
 
 type Yaml = typeof import('yaml')
@@ -37,7 +37,7 @@ function parse(yaml: Yaml, text: string): unknown {
 function compose(yaml: Yaml, text: string, lines: LineCounter): Document.Parsed {
   lines.addNewLine(0)
   const parser = new yaml.Parser(lines.addNewLine)
-  // The library would compare each key with all others.
+  // `uniqueKeys` is off because the library's check takes quadratic time.
   const composer = new yaml.Composer({ version: '1.2', merge: true, uniqueKeys: false, intAsBigInt: true })
   const documents: Document.Parsed[] = []
   for (const lexeme of new yaml.Lexer().lex(text)) {

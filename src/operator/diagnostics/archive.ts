@@ -12,19 +12,19 @@ export interface BundleMeta extends Omit<StoredDiagnostics, 'open'> {
 }
 
 export interface BundleEntry extends Pick<BundleMeta, 'capturedAt' | 'keptUntil'> {
-  /** What it counts against `maxBytes`. */
+  /** The size that counts against `maxBytes`. */
   readonly storedBytes: number
-  /** Succeeds if another replica was faster. */
+  /** Also succeeds if another replica has already removed the bundle. */
   remove(): Promise<void>
 }
 
 export interface BundleStorage {
-  /** Total size of all bundles. */
+  /** The limit on the total size of all bundles. */
   readonly maxBytes: number
   put(id: string, meta: BundleMeta, json: string): Promise<void>
   get(id: string): Promise<StoredDiagnostics | undefined>
   list(): Promise<BundleEntry[]>
-  /** Removes what a crash left half written. */
+  /** Removes partial writes left by a crash. */
   sweep?(): Promise<void>
 }
 
@@ -62,7 +62,7 @@ export function openArchive(storage: BundleStorage, { clock, log }: { clock: Clo
   }
 }
 
-/** Includes the owner so that others cannot find it. Hashing prevents path traversal. */
+/** The ID includes the owner, so other users cannot find the bundle. Hashing prevents path traversal. */
 function bundleId(lease: string, owner: string): string {
   return hash('sha256', `${lease}\n${owner}`).slice(0, 40)
 }

@@ -28,7 +28,7 @@ const write = (lease: string, json = '{"a":1}', owner = 'ci/ci') => {
 }
 
 describe('the diagnostics directory', () => {
-  it('hands a bundle to its owner and to nobody else', async () => {
+  it('returns a bundle only to its owner', async () => {
     await write('lease-1')
     const found = await store.find('lease-1', 'ci/ci')
     expect(found).toMatchObject({ bytes: 7, complete: true, keptUntil: clock.now() + DAY })
@@ -44,7 +44,7 @@ describe('the diagnostics directory', () => {
     nowhere.close()
   })
 
-  it('keeps files for this user only, whatever the name of a lease holds', async () => {
+  it('keeps files private to this user, whatever characters the lease name contains', async () => {
     await write('../../etc/passwd')
     const files = readdirSync(dir)
     expect(files).toHaveLength(2)
@@ -52,7 +52,7 @@ describe('the diagnostics directory', () => {
     expect(statSync(dir).mode & 0o777).toBe(0o700)
   })
 
-  it('removes a bundle when its time is over', async () => {
+  it('removes an expired bundle', async () => {
     await write('lease-1')
     await clock.advance(DAY)
     expect(await store.find('lease-1', 'ci/ci')).toBeUndefined()
@@ -60,7 +60,7 @@ describe('the diagnostics directory', () => {
     expect(readdirSync(dir)).toEqual([])
   })
 
-  it('removes the oldest when all together grow too large', async () => {
+  it('removes the oldest bundles when the total size exceeds the limit', async () => {
     for (const lease of ['lease-1', 'lease-2', 'lease-3']) {
       await write(lease, JSON.stringify('x'.repeat(40)))
       await clock.advance(1000)

@@ -16,7 +16,7 @@ export interface DiagnosticsOptions {
   readonly log: Log
 }
 
-/** In S3, else in the directory, else in Secrets. */
+/** Stores diagnostics in S3 if configured, otherwise in the directory if configured, otherwise in Secrets. */
 export async function openDiagnostics(options: DiagnosticsOptions): Promise<DiagnosticsArchive> {
   const { client, namespace, diagnosticsS3, diagnosticsDir } = options
   if (diagnosticsS3 !== undefined) return openArchive(await s3Storage(diagnosticsS3), options)

@@ -10,7 +10,7 @@ export interface S3Location {
   /** Empty, or ends with a slash. */
   readonly prefix: string
   readonly region: string
-  /** Of an S3-compatible store. Default: AWS. */
+  /** The URL of an S3-compatible store. Default: AWS. */
   readonly endpoint?: string
 }
 
@@ -27,7 +27,7 @@ export async function s3Storage(location: S3Location): Promise<BundleStorage> {
     forcePathStyle: endpoint !== undefined,
     // Many compatible stores reject the SDK's optional checksums.
     requestChecksumCalculation: 'WHEN_REQUIRED',
-    // The end of a lease waits for the upload.
+    // The timeouts are short because ending a lease waits for the upload.
     requestHandler: { connectionTimeout: 3000, socketTimeout: 5000 },
   })
   const list = async (Prefix: string) => {
@@ -42,7 +42,7 @@ export async function s3Storage(location: S3Location): Promise<BundleStorage> {
       const Key = `${prefix}${id}/${capturedAt}-${keptUntil}-${complete ? 'complete' : 'truncated'}.json`
       await client.putObject({ Bucket, Key, Body, ContentType: 'application/json' })
     },
-    // A new leader may have captured it again; keys sort by time.
+    // A new leader may have captured the bundle again. Keys sort by time, so the last one is the newest.
     get: async (id) => (await list(`${prefix}${id}/`)).at(-1),
     list: () => list(prefix),
   }
@@ -64,7 +64,7 @@ function bundleOf(
     async open() {
       const { Body } = await client.getObject({ Bucket, Key })
       if (Body === undefined) throw new Error(`s3://${Bucket}/${Key} came without a body`)
-      // Read whole: a slow download would otherwise run into the socket timeout.
+      // Read the whole body now, because a slow client download would hit the socket timeout.
       return Readable.from([await Body.transformToByteArray()])
     },
     async remove() {

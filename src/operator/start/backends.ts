@@ -16,7 +16,7 @@ export interface OpenBackends {
   migrate(installCrds: () => Promise<void>): Promise<void>
   /** Removes members on this machine whose ClusterInstance is gone. */
   destroyOrphans(): Promise<void>
-  /** Ends the members on this machine and keeps their data. */
+  /** Stops the members on this machine and keeps their data. */
   stopLocalMembers(): Promise<void>
   close(): Promise<void>
 }
@@ -24,7 +24,7 @@ export interface OpenBackends {
 interface OpenBackendsOptions
   extends Omit<BackendContext, 'clock' | 'compileCacheDir' | 'inCluster' | 'simulateWorkloads'> {
   readonly client: ClosableKubeClient
-  /** Default: on an embedded host, where a second operator has to agree with `kobe up`. */
+  /** Default: true on an embedded host, where a second operator must agree with `kobe up`. */
   readonly simulateWorkloads?: boolean
 }
 

@@ -27,7 +27,7 @@ interface OperatorCommandOptions extends ListenerOptions {
   readonly inCluster: boolean
   readonly namespace: string
   readonly stateDir: string
-  /** Present: nothing is kept in `stateDir`. */
+  /** If set, the operator keeps nothing in `stateDir`. */
   readonly stateless?: StatelessFlags
   readonly httpsPort: number
   readonly httpPort: number

@@ -1,4 +1,4 @@
-/** JSON lines: to a file for `kobe up` (the screen belongs to the user), to stdout for `kobe operator`. */
+/** The operator logs JSON lines: to a file for `kobe up`, which needs the terminal, and to stdout for `kobe operator`. */
 
 import { chmodSync, existsSync, renameSync, statSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -25,7 +25,7 @@ const LONGEST_BACKLOG = 1 << 20
 /** The log shares its disk with the host's database, so it is rotated at this size. */
 const LARGEST_FILE = 20 << 20
 const OLDER_FILES = 4
-/** Audit lines name people and addresses. */
+/** Only the owner may read the log, because audit lines contain user names and addresses. */
 const OWNER_ONLY = 0o600
 
 type Destination = ReturnType<typeof pino.destination>
@@ -88,7 +88,7 @@ function openLog(level: LogLevel, file: string | undefined, wrap?: (destination:
 
 function rotating(destination: Destination, file: string): DestinationStream {
   const found = statSync(file)
-  // A link to a device, such as /dev/stdout, is not ours to change.
+  // Do not chmod or rotate a link to a device, such as /dev/stdout.
   if (!found.isFile()) return destination
   if (found.uid === process.getuid?.()) chmodSync(file, OWNER_ONLY)
   let { size } = found

@@ -19,11 +19,11 @@ describe('readServing', () => {
     expect(() => readServing(env, undefined)).toThrow(/^KOBE_DIAGNOSTICS_S3_URL must have the form s3:..bucket.prefix$/)
   })
 
-  it('keeps diagnostics in the state folder and the limits as they are, when nothing is set', () => {
+  it('defaults to the state folder for diagnostics and overrides no limits', () => {
     expect(readServing({}, '/state')).toEqual({ diagnosticsDir: '/state/diagnostics', limits: {} })
   })
 
-  it('takes directory and limits of the environment', () => {
+  it('reads the directory and the limits from the environment', () => {
     const env = { KOBE_DIAGNOSTICS_DIR: '/d', KOBE_REQUESTS_PER_SECOND: '2.5', KOBE_REQUEST_BURST: '7' }
     const limits = { requestsPerSecond: 2.5, requestBurst: 7 }
     expect(readServing(env, '/state')).toEqual({ diagnosticsDir: '/d', limits })

@@ -49,7 +49,7 @@ export function openStateDir(path: string): StateDir {
   try {
     const isNew = !existsSync(root)
     makeFolder(root)
-    // It holds keys and tokens, and by default lies inside the user's project.
+    // The directory holds keys and tokens, and by default it is inside the user's project.
     if (isNew) writeFileSync(join(root, '.gitignore'), IGNORE_ALL)
   } catch (error) {
     const why = errorMessage(error)

@@ -20,7 +20,7 @@ function crdSpec(embedded: object) {
   return { group: CLUSTER_POOLS.group, scope: 'Namespaced' as const, names, versions }
 }
 
-test('a start that crashed after updating the CRDs is continued, for the old embedded pools only and only once', async () => {
+test('resumes after a crash that followed the CRD update, and migrates only old embedded pools, once', async () => {
   const client = createMemoryKube()
   const context = { client, namespace, log: silentLog }
   const createPool = (name: string, type: Backend['type']) =>

@@ -38,7 +38,7 @@ export async function keepWorkloadsOff(context: MigrationContext, installCrds: (
 async function predatesWorkloads(client: KubeClient): Promise<boolean> {
   const name = `${CLUSTER_POOLS.plural}.${CLUSTER_POOLS.group}`
   const crd = await getIfPresent(client, CUSTOM_RESOURCE_DEFINITIONS, { name }).catch((error: unknown) => {
-    // The embedded host answers so for a damaged object. It has reported that, and installing the CRD repairs it.
+    // The embedded host returns this error for a damaged object. It has already reported the damage, and installing the CRD repairs it.
     if (isKubeError(error, 'ServerError') && error.details.kind === CUSTOM_RESOURCE_DEFINITIONS.plural) return undefined
     throw error
   })

@@ -1,4 +1,4 @@
-/** When the certificates in use end: the metric, and warnings about those that Kobe cannot renew while it runs. */
+/** Certificate expiry: the metric, and warnings about certificates that Kobe cannot renew while it runs. */
 import { Gauge, type Registry } from 'prom-client'
 import { formatTimestamp } from '../../api/timestamp.ts'
 import { omitUndefined } from '../../base/omit-undefined.ts'
@@ -8,7 +8,7 @@ import { certificatesIn, endOf } from './authority/authority.ts'
 import type { TlsContext } from './authority/ensure-authority.ts'
 import type { SelfIssued } from './serving-certificate.ts'
 
-/** Epoch milliseconds, by the value of the metric's label. */
+/** Expiry times in epoch milliseconds, keyed by the metric's label value. */
 export type CertificateEnds = { readonly [name in 'serving' | 'ca' | 'provided' | 'provided_ca' | 'host']?: number }
 
 export function certificateEnds(

@@ -24,7 +24,7 @@ const read = (name: string) => readFileSync(join(dir, name), 'utf8')
 const signedBy = ({ cert }: SelfIssued, ca: string) =>
   new X509Certificate(cert).verify(new X509Certificate(ca).publicKey)
 
-/** With `running`, as a refresh of that process; otherwise as a start. */
+/** Simulates a refresh of `running` if it is given, and a start otherwise. */
 function ensure(laterMs = 0, running?: SelfIssued, hosts = HOSTS): Promise<SelfIssued> {
   const clock = { ...systemClock, now: () => Date.now() + laterMs }
   return ensureServingCertificate(dir, hosts, { clock, warn: (message) => said.push(message) }, running)
@@ -39,7 +39,7 @@ async function plantCa(validDays: number, { withKey = true } = {}): Promise<stri
   return pki.caCert
 }
 
-test('it is made once, silently, is private, and is the same at the next start', async () => {
+test('creates a private certificate without warnings, and reuses it at the next start', async () => {
   const first = await ensure()
   expect(await ensure()).toEqual(first)
   expect(readdirSync(dir)).toEqual(['ca.crt', 'ca.key', 'serving.crt', 'serving.key'])
@@ -58,7 +58,7 @@ test.each([
   expect(second.ca).toBe(first.ca)
 })
 
-test('a file cut short by a crash is made anew', async () => {
+test('recreates a file that a crash truncated', async () => {
   const { cert } = await ensure()
   write('serving.crt', cert.slice(0, 100))
   expect((await ensure()).cert).toBe(read('serving.crt'))
@@ -103,7 +103,7 @@ test('a deleted CA is restored, unless it has expired', async () => {
   expect(said).toEqual([expect.stringContaining('because it has expired')])
 })
 
-test('a request that is no duration is kept and explained; a valid one is carried out once', async () => {
+test('keeps and warns about an invalid rotation request, and executes a valid one once', async () => {
   const first = await ensure()
   write('rotate', '30d\n')
   expect([await ensure(0, first), read('rotate')]).toEqual([first, '30d\n'])

@@ -21,7 +21,7 @@ export interface SelfIssued extends ServingCertificate {
 
 type Previous = Pick<SelfIssued, 'cert' | 'key'> & Partial<Pick<SelfIssued, 'authority'>>
 
-/** Keeps the previous certificate for as long as it fits the hosts and the CA, and is not due for renewal. */
+/** Reuses the previous certificate while it matches the hosts and the CA, and is not due for renewal. */
 export async function ensureSelfIssued(
   store: AuthorityStore,
   hosts: readonly string[],

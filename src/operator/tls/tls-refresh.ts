@@ -10,7 +10,7 @@ const TLS_REFRESH_MS = 10_000
 const REPEAT_WARNING_MS = 86_400_000
 
 export interface LoadedTls extends ServingTls {
-  /** The file with `ca`. */
+  /** The path of the file that contains `ca`. */
   readonly caFile?: string
   readonly ends: CertificateEnds
 }
@@ -18,13 +18,13 @@ export interface LoadedTls extends ServingTls {
 export interface TlsSource {
   readonly initial: LoadedTls
   reload(): Promise<LoadedTls>
-  /** Undefined: the usual interval. */
+  /** Returns the delay until the next reload, or undefined for the default interval. */
   nextReloadMs?(): number | undefined
   /** Called on the leader only, so that replicas with different settings do not undo each other's writes. */
   publish?(): Promise<void>
 }
 
-/** Passes each warning on at most once a day. */
+/** Reports each distinct warning at most once a day. */
 export function createTlsContext(clock: TlsContext['clock'], report: (message: string) => void): TlsContext {
   const reportedAt = new Map<string, number>()
   return {
@@ -41,9 +41,9 @@ export function createTlsContext(clock: TlsContext['clock'], report: (message: s
 interface RefreshOptions extends TlsContext {
   readonly log: Log
   readonly signal: AbortSignal
-  /** When the certificates of the embedded host end. */
+  /** The expiry times of the embedded host's certificates. */
   readonly hostEnds?: CertificateEnds
-  /** Called when clients have to trust other CAs than before. */
+  /** Called when the CA bundle that clients must trust changes. */
   onCaChange?(ca: string | undefined): void
 }
 

@@ -42,11 +42,11 @@ test('200 is healthy', async () => {
   expect(await check(await serve(200))).toEqual({ healthy: true })
 })
 
-test.each([500, 503, 401, 404])('%d is unhealthy and named', async (status) => {
+test.each([500, 503, 401, 404])('%d is unhealthy, and the message includes the status code', async (status) => {
   expect(await check(await serve(status))).toEqual({ healthy: false, message: `/readyz answers ${status}` })
 })
 
-test('no answer in time is unhealthy', async () => {
+test('a timeout is unhealthy', async () => {
   expect(await check(await serve(undefined), pki, 200)).toEqual({
     healthy: false,
     message: '/readyz did not answer within 0.2 s',
@@ -59,11 +59,11 @@ test('a refused connection is unhealthy', async () => {
   expect(await check(url)).toMatchObject({ healthy: false, message: expect.stringContaining('ECONNREFUSED') })
 })
 
-test('a server with keys of somebody else is unhealthy', async () => {
+test('a server with a certificate from another CA is unhealthy', async () => {
   expect((await check(await serve(200), stranger)).healthy).toBe(false)
 })
 
-test('a connection is used again, and one that the server closed meanwhile is not held against it', async () => {
+test('reuses a connection, and stays healthy if the server has closed it', async () => {
   const url = await serve(200)
   let connections = 0
   server?.on('secureConnection', () => {

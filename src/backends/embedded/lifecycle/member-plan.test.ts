@@ -38,87 +38,87 @@ describe('starting', () => {
     expect(planMember(member(), absent, now)).toMatchObject({ state: 'Provisioning', action: 'Start' })
   })
 
-  test('a living process that does not answer yet is looked at again at its deadline', () => {
+  test('checks a process that is not ready yet again at its start deadline', () => {
     const step = planMember(member({ launch }), { liveness: 'Starting' }, now)
     expect(step).toMatchObject({ state: 'Provisioning', action: 'None', lookAgainAt: launch.at + startTimeoutMs })
   })
 
-  test('a process that does not answer in time is ended', () => {
+  test('kills a process that is not ready by its start deadline', () => {
     const step = planMember(member({ launch }), { liveness: 'Starting' }, launch.at + startTimeoutMs)
     expect(step).toMatchObject({ state: 'Provisioning', action: 'Kill' })
   })
 
-  test('the port of the first answer is kept', () => {
+  test('records the port when the member first becomes ready', () => {
     const step = planMember(member({ launch }), { liveness: 'Ready', ready }, now)
     expect(step).toMatchObject({ state: 'Running', action: 'None', record: { port: 4321, everReady: true } })
   })
 
-  test('a known answer changes nothing', () => {
+  test('leaves the record unchanged for a member that is already ready', () => {
     const known = member({ launch, port: 4321, everReady: true })
     expect(planMember(known, { liveness: 'Ready', ready }, now).record).toBe(known)
   })
 })
 
 describe('after a crash', () => {
-  test('a member with a file is started again at once, on its port', () => {
+  test('restarts a member with SQLite storage immediately, on the same port', () => {
     const step = planMember(member({ launch, port: 4321, everReady: true }), absent, now)
     expect(step).toMatchObject({ action: 'Start', record: { port: 4321, crashes: 1 } })
     expect(step.record.launch).toBeUndefined()
   })
 
-  test('a member in memory has lost its data and is not started again', () => {
+  test('fails an in-memory member with DataLost instead of restarting it', () => {
     const step = planMember(member({ launch, storage: 'memory', everReady: true }), absent, now)
     expect(step).toMatchObject({ state: 'Failed', action: 'None', record: { failure: { code: 'DataLost' } } })
   })
 
-  test('a member in memory that was stopped has lost its data too', () => {
+  test('fails a stopped in-memory member with DataLost', () => {
     const step = planMember(member({ storage: 'memory', everReady: true }), absent, now)
     expect(step).toMatchObject({ state: 'Failed', record: { failure: { code: 'DataLost' } } })
   })
 
-  test('a member in memory that never answered has lost nothing', () => {
+  test('restarts an in-memory member that was never ready', () => {
     expect(planMember(member({ launch, storage: 'memory' }), absent, now).action).toBe('Start')
   })
 
-  test('a damaged file is left as it is', () => {
+  test('fails a member with corrupt storage and takes no action', () => {
     const failure = { launch: 'launch-1', code: 'StorageCorrupt', message: 'damaged' } as const
     const step = planMember(member({ launch, everReady: true }), { liveness: 'Absent', failure }, now)
     expect(step).toMatchObject({ state: 'Failed', message: 'damaged', action: 'None' })
   })
 
-  test('further crashes wait longer and longer', () => {
+  test('backs off exponentially after repeated crashes', () => {
     expect([1, 2, 3, 4, 20].map(restartDelayMs)).toEqual([0, 500, 1000, 2000, 30_000])
   })
 
-  test('the wait is told with its reason', () => {
+  test('reports the restart delay and the cause of the last crash', () => {
     const observed: MemberObservation = { liveness: 'Absent', lastLogLine: 'out of memory' }
     const step = planMember(member({ launch, everReady: true, crashes: 2 }), observed, now)
     expect(step).toMatchObject({ state: 'Provisioning', action: 'None', lookAgainAt: now + 1000 })
     expect(step.message).toBe('starts again in 1 s after 3 crashes; the last one: out of memory')
   })
 
-  test('a launch that lasted starts the count anew', () => {
+  test('resets the crash count after a launch that ran long enough', () => {
     const lasted = member({ launch, everReady: true, crashes: 9 })
     expect(withCrash(lasted, { code: 'StartFailed', message: '' }, launch.at + lastedAfterMs).crashes).toBe(1)
   })
 
-  test('a member that never answered is given up after 5 starts', () => {
+  test('gives up after 5 starts on a member that was never ready', () => {
     const step = planMember(member({ launch, crashes: 4 }), { liveness: 'Absent', lastLogLine: 'bad flag' }, now)
     expect(step).toMatchObject({ state: 'Failed', message: 'gave up after 5 starts: bad flag' })
   })
 
-  test('a taken port is waited for, however often', () => {
+  test('keeps retrying while the port is in use', () => {
     const failure = { launch: 'launch-1', code: 'PortTaken', message: 'taken' } as const
     const step = planMember(member({ launch, crashes: 40 }), { liveness: 'Absent', failure }, now)
     expect(step).toMatchObject({ state: 'Provisioning', action: 'None' })
   })
 
-  test('a member that somebody uses is never given up for crashes', () => {
+  test('never gives up on a crashing member that has been ready', () => {
     const step = planMember(member({ launch, crashes: 40, everReady: true }), absent, now)
     expect(step.state).toBe('Provisioning')
   })
 
-  test('a clock that was set back does not hold a start for long', () => {
+  test('does not delay a start when the clock was set back', () => {
     const step = planMember(member({ crashes: 3, nextStartAt: now + 3_600_000, everReady: true }), absent, now)
     expect(step.action).toBe('Start')
   })

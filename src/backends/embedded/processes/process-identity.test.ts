@@ -18,7 +18,7 @@ afterEach(() => {
   for (const child of children.splice(0)) child.kill('SIGKILL')
 })
 
-test('a living process has an identity that stays', async () => {
+test('a running process has a stable identity', async () => {
   const { pid } = await waitingProcess()
   const identity = await identify(pid)
   expect(identity?.pid).toBe(pid)
@@ -26,7 +26,7 @@ test('a living process has an identity that stays', async () => {
   expect(await isAlive(identity!)).toBe(true)
 })
 
-test('an ended process is not alive', async () => {
+test('a process that has exited is not alive', async () => {
   const { child, pid } = await waitingProcess()
   const identity = (await identify(pid))!
   child.kill('SIGKILL')
@@ -35,7 +35,7 @@ test('an ended process is not alive', async () => {
   expect(await identify(pid)).toBeUndefined()
 })
 
-test('a process with the same PID and another start time is somebody else and gets no signal', async () => {
+test('does not signal a process with the same PID but a different start time', async () => {
   const { pid } = await waitingProcess()
   const former = { pid, startTime: 'boot:1' }
   expect(await isAlive(former)).toBe(false)
@@ -43,13 +43,13 @@ test('a process with the same PID and another start time is somebody else and ge
   expect(await identify(pid)).toBeDefined()
 })
 
-test('many processes are looked at in one call', async () => {
+test('checks many processes in one call', async () => {
   const { pid } = await waitingProcess()
   const found = await startTimes([pid, process.pid, 4_194_304])
   expect([...found.keys()].toSorted()).toEqual([pid, process.pid].toSorted())
 })
 
-test('a process is found by a word of its command line', async () => {
+test('finds a process by a word in its command line', async () => {
   const { pid } = await waitingProcess('a-word-of-its-own')
   expect((await findByArgument('a-word-of-its-own'))?.pid).toBe(pid)
   expect(await findByArgument('no-such-word-anywhere')).toBeUndefined()

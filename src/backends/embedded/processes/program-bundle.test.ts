@@ -23,7 +23,7 @@ beforeEach(async () => {
 afterEach(() => rm(root, { recursive: true, force: true }))
 
 describe('a bundle is used', () => {
-  test('while its sources are as they were', () => {
+  test('while its sources are unchanged', () => {
     expect(bundle()).toBe(at('member.js'))
     expect(currentBundle(root, 'shared-process')).toBe(at('shared.js'))
   })

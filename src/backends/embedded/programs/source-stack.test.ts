@@ -12,7 +12,7 @@ async function newFolder(): Promise<string> {
   return folder
 }
 
-test('the trace of a bundle names its sources, and leaves the rest', async () => {
+test('maps the stack frames of a bundle to their sources and leaves other lines unchanged', async () => {
   const folder = await newFolder()
   const program = join(folder, 'program.js')
   // Line 2, column 7 of the bundle is line 11, column 3 of the source.
@@ -21,7 +21,7 @@ test('the trace of a bundle names its sources, and leaves the rest', async () =>
   expect(sourceStack(trace(`file://${program}:2:7`), program)).toBe(trace(`${folder}/src/run.ts:11:3`))
 })
 
-test('the trace of a program without a map stays as it is', async () => {
+test('leaves a stack trace unchanged if the program has no source map', async () => {
   const program = join(await newFolder(), 'program.js')
   const stack = trace(`file://${program}:2:7`)
   expect(sourceStack(stack, program)).toBe(stack)

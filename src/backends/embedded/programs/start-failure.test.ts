@@ -36,7 +36,7 @@ test.each([
   expect(failure.message).toContain(text)
 })
 
-test('an error of SQLite itself is told by its number', () => {
+test('classifies an SQLite error by its result code', () => {
   const open = () => new DatabaseSync('/no/such/folder/data.sqlite')
   let thrown: unknown
   try {
@@ -47,7 +47,7 @@ test('an error of SQLite itself is told by its number', () => {
   expect(describeStartFailure(thrown, record, '/state/m').code).toBe('NoPermission')
 })
 
-test('a port that nobody knows yet may be changed', () => {
+test('suggests another port if the member was never ready', () => {
   const { message } = describeStartFailure(withCode('EADDRINUSE'), { ...record, everReady: false }, '/state/m')
   expect(message).toContain('choose another port')
 })

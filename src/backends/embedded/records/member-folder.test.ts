@@ -51,14 +51,14 @@ describe('a member folder', () => {
     ])
   })
 
-  test('a half-written try is replaced', async () => {
+  test('replaces a partially written folder', async () => {
     await mkdir(join(folder.path, 'pki'), { recursive: true })
     await writeFile(join(folder.path, 'pki', 'ca.crt.pem'), 'half')
     await folder.create(async () => pki)
     expect(await folder.readPki()).toEqual(pki)
   })
 
-  test('readiness of another launch does not count', async () => {
+  test('ignores the readiness of another launch', async () => {
     await mkdir(folder.path)
     const ready = { launch: 'one', port: 1, process: { pid: 1, startTime: '' } }
     await writeFile(join(folder.path, 'ready.json'), JSON.stringify(ready))
@@ -77,14 +77,14 @@ describe('a member folder', () => {
     },
   )
 
-  test('gives the last line of the log, however long the log is', async () => {
+  test('returns the last line of a log of any length', async () => {
     await mkdir(folder.path)
     expect(await folder.lastLogLine()).toBeUndefined()
     await writeFile(join(folder.path, 'log.txt'), `${'line\n'.repeat(2000)}the end\n\n`)
     expect(await folder.lastLogLine()).toBe('the end')
   })
 
-  test('leaves nothing when removed, and may be removed again', async () => {
+  test('is removed completely, and removal is idempotent', async () => {
     await folder.create(async () => pki)
     await folder.writeRecord(record)
     await folder.remove()
@@ -92,7 +92,7 @@ describe('a member folder', () => {
     expect(await readdir(root)).toEqual([])
   })
 
-  test('a refused write leaves the old text and no other file', async () => {
+  test('a failed write keeps the old content and leaves no temporary file', async () => {
     await folder.create(async () => pki)
     await folder.writeRecord(record)
     const cyclic = { ...record, tokens: [] as unknown[] }

@@ -45,7 +45,7 @@ function validateReplicas(autoscaler: StoredObject): FieldError[] {
   return errors
 }
 
-/** Of what can be scaled only the ReplicationController has no group. */
+/** ReplicationController is the only scalable kind without an API group. */
 function validateTarget(target: unknown): FieldError[] {
   const apiVersion = textAt(target, 'apiVersion')
   if (apiVersion.includes('/') || textAt(target, 'kind') === 'ReplicationController') return []

@@ -1,4 +1,4 @@
-/** Checks that several kinds share; each answers findings worded as the real server words them. */
+/** Checks shared by several kinds. Each returns errors with the wording of kube-apiserver. */
 
 import { forbiddenError, invalidError, notSupportedError, requiredError } from '../../schema/field-error.ts'
 import { equalJson } from '../../schema/json.ts'
@@ -10,7 +10,7 @@ import type { Field } from '../validation/field.ts'
 
 export const IMMUTABLE = 'field is immutable'
 
-/** One of a few words; absent is fine. */
+/** Checks that the value, if set, is one of `supported`. */
 export function oneOf(object: unknown, path: string, supported: readonly string[], prefix = ''): FieldError[] {
   const value = at(object, path)
   if (value === undefined || supported.includes(value as string)) return []
@@ -45,7 +45,7 @@ export function intOrPercent(value: unknown, field: string, capped: boolean): Fi
   return capped && Number.parseInt(value, 10) > 100 ? [invalidError(field, value, 'must not be greater than 100%')] : []
 }
 
-/** Zero, whether a count or a percentage. */
+/** Reports whether a count or percentage is zero. */
 export const isNothing = (value: unknown): boolean => value === 0 || value === '0%'
 
 /** Keys of ConfigMaps and Secrets. */
@@ -112,7 +112,7 @@ export function selectorMatches(selector: unknown, podLabels: unknown): boolean 
   return labelSelectorMatches(wanted, isFields(podLabels) ? (podLabels as Record<string, string>) : undefined)
 }
 
-/** Left out when they are zero. */
+/** Status counts that are omitted when zero. */
 const REPLICA_COUNTS = ['updatedReplicas', 'readyReplicas', 'availableReplicas']
 
 export function validateCounters(object: Field): void {

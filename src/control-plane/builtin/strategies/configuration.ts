@@ -77,7 +77,7 @@ export const secretStrategy: Strategy = {
   validateUpdate: (secret, old) => [...unchanged(secret, old, ['type']), ...validateImmutable(secret, old, ['data'])],
 }
 
-/** Keys that a type requires, all of them. */
+/** The keys that each Secret type requires. */
 const REQUIRED_KEYS: Readonly<Record<string, readonly string[]>> = {
   'kubernetes.io/dockercfg': ['.dockercfg'],
   'kubernetes.io/dockerconfigjson': ['.dockerconfigjson'],
@@ -115,7 +115,7 @@ function isJsonObject(text: string): boolean {
   }
 }
 
-/** The one range and the first of several are the same field in the server's own form. */
+/** `podCIDR` and the first entry of `podCIDRs` are the same field in kube-apiserver's internal type. */
 function defaultPodRanges(node: StoredObject): void {
   const spec = ensureFields(node, 'spec')
   const [first] = listAt(spec, 'podCIDRs')

@@ -1,4 +1,4 @@
-/** Flow schemas and priority levels [k8s flowcontrol/v1]. They are kept and shown; requests are not queued by them. */
+/** Flow schemas and priority levels [k8s flowcontrol/v1]. They are stored and served, but not enforced. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, requiredError } from '../../schema/field-error.ts'

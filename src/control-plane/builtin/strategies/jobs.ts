@@ -12,7 +12,7 @@ import { validatePodTemplate } from '../validation/pod-spec.ts'
 import { IMMUTABLE, labelSelector, notNegative, oneOf, selectorMatches, unchanged, validateCounters } from './checks.ts'
 import { defaultPodTemplate } from './pod-spec-defaults.ts'
 
-/** Labels by which a Job finds its pods; the short ones are what older programs look for. */
+/** The labels that select a Job's pods. Older clients use the unprefixed ones. */
 const PREFIX = 'batch.kubernetes.io/'
 const UID_LABELS = ['controller-uid', `${PREFIX}controller-uid`]
 const NAME_LABELS = ['job-name', `${PREFIX}job-name`]
@@ -43,7 +43,7 @@ function defaultJobSpec(spec: Fields): void {
   defaultJobTemplate(spec)
 }
 
-/** The defaults that a Job has inside of a CronJob too. */
+/** Applies the Job defaults that also apply to the template in a CronJob. */
 function defaultJobTemplate(spec: Fields): void {
   for (const rule of listAt(spec, 'podFailurePolicy.rules')) {
     for (const condition of listAt(rule, 'onPodConditions').filter(isFields)) condition['status'] ||= 'True'
@@ -51,7 +51,7 @@ function defaultJobTemplate(spec: Fields): void {
   defaultPodTemplate(spec)
 }
 
-/** Unless the user selects pods himself, a Job selects those that carry its UID. */
+/** Unless `manualSelector` is set, a Job selects the pods labelled with its UID. */
 function generateSelector(job: StoredObject): void {
   const spec = ensureFields(job, 'spec')
   if (spec['manualSelector'] === true) return
@@ -92,7 +92,7 @@ function validateJobSpec(spec: unknown, field: string): FieldError[] {
   ]
 }
 
-/** `Always` is a valid policy, but not for pods that are to end. */
+/** `Always` is a valid restart policy, but not for pods that must terminate. */
 function restartPolicyError(policy: string, field: string): FieldError {
   if (policy !== 'Always') return notSupportedError(field, policy, ['OnFailure', 'Never'])
   return requiredError(field, 'valid values: "OnFailure", "Never"')
@@ -145,7 +145,7 @@ function validateJobUpdate(job: StoredObject, old: StoredObject): FieldError[] {
   ]
 }
 
-/** Of an indexed Job completions may change together with parallelism. */
+/** An indexed Job may change completions together with parallelism. */
 function validateCompletions(job: StoredObject, old: StoredObject): FieldError[] {
   const completions = at(job, 'spec.completions')
   if (textAt(job, 'spec.completionMode') !== 'Indexed') return unchanged(job, old, ['spec.completions'])
@@ -154,7 +154,7 @@ function validateCompletions(job: StoredObject, old: StoredObject): FieldError[]
   return [invalidError('spec.completions', completions, 'can only be modified in tandem with spec.parallelism')]
 }
 
-/** A suspended Job that never started may be directed to other nodes, as queueing systems do. */
+/** The scheduling directives, which queueing systems may change on a suspended Job that has never started. */
 const DIRECTIVES = ['affinity', 'nodeSelector', 'tolerations', 'schedulingGates']
 
 function validateTemplateUpdate(job: StoredObject, old: StoredObject): FieldError[] {

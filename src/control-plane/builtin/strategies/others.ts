@@ -1,4 +1,4 @@
-/** Kinds that need little: a few defaults, a few checks. */
+/** Strategies of kinds that need only a few defaults and checks. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, invalidError } from '../../schema/field-error.ts'
@@ -40,13 +40,13 @@ export const podDisruptionBudgetStrategy: Strategy = {
   ],
 }
 
-/** Times that are always written. */
+/** The timestamps of an Event are always serialized, as null if unset. */
 export const eventStrategy: Strategy = {
   defaults(event) {
     for (const name of ['firstTimestamp', 'lastTimestamp', 'eventTime']) setDefault(event, name, null)
   },
   validate(event) {
-    // Events about what has no namespace lie in the one named default.
+    // Events about cluster-scoped objects belong in the `default` namespace.
     const { namespace = '' } = event.metadata
     const about = textAt(event, 'involvedObject.namespace')
     if (namespace === (about === '' ? 'default' : about)) return []
@@ -81,7 +81,7 @@ export const persistentVolumeClaimStrategy: Strategy = {
   validateUpdate: validateClaimUpdate,
 }
 
-/** Two names of one field; a reference into another namespace has the new one only. */
+/** Keeps `dataSource` and `dataSourceRef` in sync. A cross-namespace reference appears only in `dataSourceRef`. */
 function mirrorDataSource(spec: Fields): void {
   if (isFields(spec['dataSource'])) setDefault(spec, 'dataSourceRef', { ...spec['dataSource'] })
   const reference = spec['dataSourceRef']
@@ -214,7 +214,7 @@ export const limitRangeStrategy: Strategy = {
   },
 }
 
-/** The limit falls back on the maximum, the request on the limit and then on the minimum. */
+/** The limit defaults to the maximum. The request defaults to the limit, and then to the minimum. */
 function defaultContainerLimits(item: Fields): void {
   const limits: Fields = { ...fieldsAt(item, 'max'), ...fieldsAt(item, 'default') }
   const requests: Fields = { ...fieldsAt(item, 'min'), ...limits, ...fieldsAt(item, 'defaultRequest') }

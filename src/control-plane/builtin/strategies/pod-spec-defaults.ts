@@ -109,7 +109,7 @@ function defaultProjection(source: unknown): void {
   for (const item of listAt(source, 'downwardAPI.items')) defaultFieldRef(item)
 }
 
-/** On the host's network a container's ports are the host's. */
+/** With `hostNetwork`, each host port defaults to the container port. */
 function exposeHostPorts(spec: Fields): void {
   for (const container of containersOf(spec)) {
     for (const port of listAt(container, 'ports').filter(isFields)) {

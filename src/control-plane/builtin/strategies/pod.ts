@@ -1,4 +1,4 @@
-/** Pods: defaults, what admission adds, the first status, and what of a running pod may change [k8s core/pod]. */
+/** The Pod strategy: defaults, admission, the initial status, and the fields that an update may change [k8s core/pod]. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { forbiddenError, invalidError } from '../../schema/field-error.ts'
@@ -43,7 +43,7 @@ const podStrategy: Strategy = {
   validateUpdate: validatePodUpdate,
 }
 
-/** A limit without a request is its request too; in pods, not in templates. */
+/** A missing request defaults to the limit. This applies to pods, not to templates. */
 function completeRequests(spec: Fields): void {
   for (const container of containersOf(spec)) {
     const limits = at(container, 'resources.limits')
@@ -53,7 +53,7 @@ function completeRequests(spec: Fields): void {
   }
 }
 
-/** What the admission plugins ServiceAccount and DefaultTolerationSeconds do, which are on by default. */
+/** Applies the default admission plugins ServiceAccount and DefaultTolerationSeconds. */
 function admit(spec: Fields): void {
   setDefault(spec, 'serviceAccountName', textAt(spec, 'serviceAccount', 'default'))
   admitTolerations(spec)
@@ -61,7 +61,7 @@ function admit(spec: Fields): void {
 
 const NODE_TROUBLE = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']
 
-/** A pod stays five minutes on a node that is not ready, unless it says otherwise. */
+/** By default, a pod tolerates a node that is not ready for five minutes. */
 function admitTolerations(spec: Fields): void {
   const tolerations = listAt(spec, 'tolerations')
   const missing = NODE_TROUBLE.filter((key) => !tolerations.some((toleration) => covers(toleration, key)))
@@ -97,7 +97,7 @@ function validatePodUpdate(pod: StoredObject, old: StoredObject): FieldError[] {
   return [...errors, forbiddenError('spec', `pod updates may not change fields other than ${UPDATABLE.join(',')}\n`)]
 }
 
-/** The new spec with all that may change set back; what still differs may not. */
+/** Returns the new spec with all mutable fields reset to their old values. Any remaining difference is forbidden. */
 function withOldUpdatables(next: Fields, previous: Fields): Fields {
   const spec = cloneJson(next)
   for (const list of ['containers', 'initContainers']) {
@@ -110,7 +110,7 @@ function withOldUpdatables(next: Fields, previous: Fields): Fields {
   return spec
 }
 
-/** A pod that is held back may still be directed to other nodes. */
+/** A pod with scheduling gates may still change its node selector and affinity. */
 function whileGated(previous: Fields): string[] {
   return listAt(previous, 'schedulingGates').length > 0 ? ['nodeSelector', 'affinity'] : []
 }

@@ -24,7 +24,7 @@ test.each([
   expect(resourceQuotaStrategy.validate?.(quota(spec)).map(({ field }) => field)).toEqual(fields)
 })
 
-test('the scopes of a quota stay', () => {
+test('the scopes of a quota are immutable', () => {
   const [old, next] = [quota({ scopes: ['Terminating'] }), quota({ scopes: ['NotTerminating'] })]
   expect(resourceQuotaStrategy.validateUpdate?.(next, old)).toMatchObject([
     { field: 'spec.scopes', message: 'Invalid value: ["NotTerminating"]: field is immutable' },

@@ -1,4 +1,4 @@
-/** ResourceQuotas: amounts, and which scopes may limit what [k8s core/v1 ResourceQuota]. */
+/** Validates the amounts and scopes of ResourceQuotas [k8s core/v1 ResourceQuota]. */
 
 import type { StoredObject, Strategy } from '../../registry/resource-definition.ts'
 import { invalidError } from '../../schema/field-error.ts'
@@ -19,7 +19,7 @@ const PODS_AND_COMPUTE = [
   'requests.memory',
 ] as const
 
-/** What a scope may be combined with; a scope that is not here is free. */
+/** The resources that a quota may limit for each scope. Other scopes are unrestricted. */
 const LIMITED_BY: Readonly<Record<string, readonly string[]>> = {
   BestEffort: PODS,
   NotBestEffort: PODS_AND_COMPUTE,

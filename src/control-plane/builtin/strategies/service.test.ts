@@ -13,7 +13,7 @@ const service = (uid: string, spec: object): StoredObject => ({
 
 const definition = builtinResources().find(({ kind }) => kind === 'Service')!
 
-test('no address and no node port is given twice', () => {
+test('never allocates a cluster IP or node port twice', () => {
   const taken = new Set<string>()
   const ports = new Set<number>()
   const { strategy } = withServiceAddresses(definition, () => ({
@@ -37,7 +37,7 @@ test('no address and no node port is given twice', () => {
   expect(Math.max(...ports)).toBeLessThanOrEqual(32_767)
 })
 
-test('the same UID gets the same address while it is free, else the next one', () => {
+test('derives the cluster IP from the UID, and takes the next one if it is in use', () => {
   const free = { isClusterIpTaken: () => false, isNodePortTaken: () => false }
   const first = pickClusterIp('uid', free)
   expect(pickClusterIp('uid', free)).toBe(first)
@@ -45,6 +45,6 @@ test('the same UID gets the same address while it is free, else the next one', (
   expect(next).not.toBe(first)
 })
 
-test('when every node port is taken the error says so', () => {
+test('reports that all node ports are in use', () => {
   expect(() => pickNodePort('uid', () => true)).toThrow('in use')
 })

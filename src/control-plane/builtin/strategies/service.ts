@@ -79,7 +79,7 @@ function allocate(service: StoredObject, addresses: ServiceAddresses): void {
   allocateNodePorts(service, addresses)
 }
 
-/** One family here; a headless service without a selector may have endpoints of both. */
+/** This server is single-stack, but a headless Service without a selector may have endpoints of both families. */
 function allocateFamilies(spec: Fields): void {
   const both = isHeadless(spec) && Object.keys(fieldsAt(spec, 'selector')).length === 0
   setDefault(spec, 'ipFamilies', both ? ['IPv4', 'IPv6'] : ['IPv4'])
@@ -104,7 +104,7 @@ function allocateNodePorts(service: StoredObject, addresses: ServiceAddresses): 
   if (needsHealthCheck(spec)) spec['healthCheckNodePort'] ||= pick()
 }
 
-/** A client that sends a Service without what was allocated keeps it. */
+/** Keeps the allocated values that an update omits. */
 function keepAllocated(service: StoredObject, old: StoredObject): void {
   const [spec, before] = [ensureFields(service, 'spec'), fieldsAt(old, 'spec')]
   if (spec['type'] === 'ExternalName') {
@@ -123,13 +123,13 @@ function keepAllocated(service: StoredObject, old: StoredObject): void {
   else keepNodePorts(spec, before)
 }
 
-/** Who changes only the older of the two fields means both. */
+/** A change to `clusterIP` alone also updates `clusterIPs`. */
 function followClusterIp(spec: Fields, before: Fields): void {
   const changed = spec['clusterIP'] !== before['clusterIP'] && equalJson(spec['clusterIPs'], before['clusterIPs'])
   if (changed) spec['clusterIPs'] = [spec['clusterIP']]
 }
 
-/** What the old type had is dropped silently when the client did not change it. */
+/** Drops the cluster IP fields of the old Service type, unless the client changed them. */
 function dropClusterFields(spec: Fields, before: Fields): void {
   for (const name of ['clusterIP', 'clusterIPs', 'ipFamilies', 'ipFamilyPolicy']) {
     if (equalJson(spec[name], before[name])) delete spec[name]
@@ -154,7 +154,7 @@ function keepNodePorts(spec: Fields, before: Fields): void {
 const needsHealthCheck = (spec: Fields): boolean =>
   spec['type'] === 'LoadBalancer' && spec['externalTrafficPolicy'] === 'Local'
 
-/** What only the old type or traffic policy used goes with it, unless the client changed it. */
+/** Drops the fields that only the old type or traffic policy used, unless the client changed them. */
 function dropUnused(spec: Fields, before: Fields): void {
   const isUsed = {
     healthCheckNodePort: needsHealthCheck(spec),

@@ -76,7 +76,7 @@ function validateProgressDeadline(deployment: StoredObject): FieldError[] {
   return [invalidError('spec.progressDeadlineSeconds', deadline, 'must be greater than minReadySeconds')]
 }
 
-/** Selector and template, and that the one selects what the other makes. */
+/** Validates the selector and the template, and checks that the selector matches the template's labels. */
 function validateTemplate(object: StoredObject, kind: 'deployment' | 'statefulset' | 'daemonset'): FieldError[] {
   const template = at(object, 'spec.template')
   const selector = at(object, 'spec.selector')
@@ -181,7 +181,7 @@ export const statefulSetStrategy: Strategy = {
   validateUpdate: validateStatefulSetUpdate,
 }
 
-/** What gives each pod its own host name and storage. */
+/** Validates the fields that give each pod its own host name and storage. */
 function validateIdentities(statefulSet: Field): void {
   for (const name of statefulSet.present('metadata.name', 'spec.serviceName')) if (!name.isEmpty) name.is(dnsLabel)
   for (const policy of statefulSet
@@ -196,7 +196,7 @@ function eitherOf(object: StoredObject, path: string, [one, other]: readonly [st
   return value === one || value === other ? [] : [invalidError(path, value, `must be '${one}' or '${other}'`)]
 }
 
-/** A claim in a template is a whole object, as if it had been read by itself. */
+/** A claim template is defaulted like a standalone PersistentVolumeClaim. */
 function defaultClaim(claim: Fields): void {
   claim['apiVersion'] = 'v1'
   claim['kind'] = 'PersistentVolumeClaim'
@@ -204,7 +204,7 @@ function defaultClaim(claim: Fields): void {
   setDefault(ensureFields(claim, 'status'), 'phase', 'Pending')
 }
 
-/** Containers mount the volumes that the claim templates stand for. */
+/** Adds a volume for each claim template, so that containers may mount it. */
 function withClaimVolumes(statefulSet: StoredObject): StoredObject {
   const claims = listAt(statefulSet, 'spec.volumeClaimTemplates')
   if (claims.length === 0) return statefulSet
@@ -237,7 +237,7 @@ function validateStatefulSetUpdate(statefulSet: StoredObject, old: StoredObject)
   return [forbiddenError('spec', `updates to statefulset spec for fields other than ${list} are forbidden`)]
 }
 
-/** The generation of the pods' template, from before objects counted generations. */
+/** The annotation for the pod template's generation. It predates `metadata.generation`. */
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation'
 
 function countTemplate(daemonSet: StoredObject, generation: number): void {

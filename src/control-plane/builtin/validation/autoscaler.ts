@@ -6,7 +6,7 @@ import { dnsLabel, matching, pathSegment } from './syntax.ts'
 
 interface Source {
   readonly field: string
-  /** One of these must be set; the first is named when none is. */
+  /** One of these fields must be set. If none is, the error names the first. */
   readonly targets: readonly [string, ...string[]]
   readonly noTarget: string
 }

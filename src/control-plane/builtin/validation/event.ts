@@ -1,4 +1,4 @@
-/** New Events of `events.k8s.io`, which asks for more than the core group does. */
+/** Validates new Events in `events.k8s.io`, which requires more fields than the core group. */
 
 import type { Field } from './field.ts'
 import { qualifiedName } from './syntax.ts'

@@ -1,4 +1,4 @@
-/** A cursor into an object that is being validated. It knows its path, and collects what is wrong. */
+/** A cursor into an object that is being validated. It tracks its path and collects errors. */
 import { MAX_CAUSES } from '../../errors.ts'
 import {
   childPath,
@@ -15,7 +15,7 @@ import type { FieldError } from '../../schema/schema.ts'
 import { at, isFields } from '../fields.ts'
 import { quantityInBillionths } from '../quantity.ts'
 
-/** Says what is wrong with a text; empty when nothing is. */
+/** Returns the syntax errors of a string, or an empty list if it is valid. */
 export type Syntax = (text: string) => readonly string[]
 export type Rule = (field: Field) => void
 
@@ -54,7 +54,7 @@ export class Field {
     return Number(this.value)
   }
 
-  /** Of a quantity, in billionths; NaN when absent. */
+  /** The quantity in billionths, or NaN if the field is missing. */
   get amount(): bigint | number {
     return quantityInBillionths(this.text) ?? Number.NaN
   }
@@ -64,7 +64,7 @@ export class Field {
     return new Field(at(this.value, path), childPath(this.path, path), this.#errors)
   }
 
-  /** Those of the named fields that are set. */
+  /** Returns the fields at these paths that are set. */
   present(...paths: readonly string[]): Field[] {
     return paths.filter((path) => at(this.value, path) !== undefined).map((path) => this.get(path))
   }
@@ -85,7 +85,7 @@ export class Field {
     return new Field(value, keyPath(this.path, key), this.#errors)
   }
 
-  /** Another value at this path. The real server reports some errors at a parent of the field. */
+  /** Returns a field with this path and another value. kube-apiserver reports some errors at a parent of the field. */
   with(value: unknown): Field {
     return new Field(value, this.path, this.#errors)
   }
@@ -118,7 +118,7 @@ export class Field {
     if (this.isSet) this.add(forbiddenError(this.path, detail))
   }
 
-  /** Undefined when it is empty, to skip further checks: `field.required()?.is(subdomain)`. */
+  /** Reports an empty field and returns undefined, which skips further checks: `field.required()?.is(subdomain)`. */
   required(detail = ''): Field | undefined {
     if (!this.isEmpty) return this
     this.missing(detail)
@@ -146,7 +146,7 @@ export class Field {
   }
 }
 
-/** Reports each value that was there before: as a duplicate, or as invalid with `detail`. */
+/** Reports each repeated value as a duplicate, or as invalid if `detail` is given. */
 export function unique(fields: readonly Field[], detail?: string): void {
   const seen = new Set<string>()
   for (const field of fields.filter(({ isEmpty }) => !isEmpty)) {

@@ -134,7 +134,7 @@ function validateHost(endpoint: Field): void {
   endpoint.get('nodeName').is(subdomain)
 }
 
-/** Of a Service or its Endpoints. */
+/** Validates the ports of a Service or its Endpoints. */
 export function validateServedPorts(ports: readonly Field[]): void {
   for (const port of ports) {
     if (ports.length > 1) port.get('name').required()

@@ -40,7 +40,7 @@ export function validatePodSpec(spec: Field): void {
   spec.get('os').ifSet((os) => os.with(os.get('name').required()?.value).oneOf('linux', 'windows'))
 }
 
-/** May be the root, end in a dot and contain underscores. */
+/** A search domain may be the root, end in a dot, and contain underscores. */
 const searchDomain: Syntax = (text) => (text === '.' ? [] : subdomain(text.replace(/\.$/, '').replaceAll('_', 'a')))
 
 function validateDns(spec: Field): void {

@@ -1,4 +1,4 @@
-/** Names, paths, ports and addresses, with the real server's wording of what is wrong. */
+/** Syntax checks for names, paths, ports and addresses, with the error messages of kube-apiserver. */
 import { type Address, maskAddress, parseAddress } from '../../cel/functions/address-text.ts'
 import { checkName } from '../../registry/names.ts'
 import type { Field, Syntax } from './field.ts'

@@ -6,7 +6,7 @@ export interface Address {
   readonly value: bigint
 }
 
-/** Undefined: no address. A zone (`%eth0`) is not accepted. */
+/** Returns undefined for an invalid address. A zone (`%eth0`) is not accepted. */
 export function parseAddress(text: string): Address | undefined {
   if (isIPv4(text)) return { bits: 32, value: parseV4(text) }
   if (!isIPv6(text) || text.includes('%')) return undefined

@@ -37,7 +37,7 @@ function addressOf(value: OpaqueValue): Address {
   return value.payload as Address
 }
 
-/** Whether the address is in the network written as such: `in(address, '10.0.0.0/8')`. */
+/** Reports whether the address is in a CIDR range, such as `10.0.0.0/8`. */
 function within(address: Address, text: string): boolean {
   const network = parseNetwork(text)
   return network !== undefined && contains(network, address)

@@ -31,7 +31,7 @@ const SIZES: FunctionTable = {
   'map<A, B>.size(): int': sizeOf,
 }
 
-/** In code points. */
+/** Returns the length in code points. */
 function lengthOf(text: string): bigint {
   return BigInt([...text].length)
 }
@@ -136,7 +136,7 @@ function floorDivide(value: bigint, by: bigint): bigint {
   return value >= 0n ? value / by : (value - by + 1n) / by
 }
 
-/** Each takes the time as if its zone were UTC. */
+/** Each getter reads the UTC fields of a date that is already shifted to the wanted zone. */
 const PARTS: Readonly<Record<string, (date: Date) => number>> = {
   getFullYear: (date) => date.getUTCFullYear(),
   getMonth: (date) => date.getUTCMonth(),
@@ -164,7 +164,7 @@ function dateOf({ nanos }: Timestamp): Date {
   return new Date(Number(floorDivide(nanos, 1_000_000n)))
 }
 
-/** Milliseconds to add to UTC for the time that clocks in that zone show: `+02:00` or `Europe/Berlin`. */
+/** Returns the UTC offset in milliseconds of a zone such as `+02:00` or `Europe/Berlin` at the given time. */
 function offsetOf(time: Timestamp, zone: string): number {
   const [, sign, hours, minutes] = /^([+-]?)(\d\d):(\d\d)$/.exec(zone) ?? []
   if (hours !== undefined) return (sign === '-' ? -1 : 1) * (Number(hours) * 60 + Number(minutes)) * 60_000

@@ -60,7 +60,7 @@ function printFixed(value: CelValue, print: (number: number) => string): string 
 
 const SUPERSCRIPTS = '⁰¹²³⁴⁵⁶⁷⁸⁹'
 
-/** `1.500000×10⁰³`. As in the real server, a precision that was asked for does not count. */
+/** Formats like `1.500000×10⁰³`. As in kube-apiserver, a requested precision is ignored. */
 function printScientific(number: number): string {
   const [mantissa = '', exponent = ''] = number.toExponential(6).split('e')
   const digits = exponent
@@ -70,7 +70,7 @@ function printScientific(number: number): string {
   return `${mantissa}\u00d710${exponent.startsWith('-') ? '⁻' : ''}${digits}`
 }
 
-/** Inside of lists and maps texts are quoted. */
+/** Strings inside lists and maps are quoted. */
 function printInside(value: CelValue): string {
   if (typeof value === 'string') return JSON.stringify(value)
   if (value instanceof Uint8Array) return `b${JSON.stringify(Buffer.from(value).toString())}`

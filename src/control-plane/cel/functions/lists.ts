@@ -82,7 +82,7 @@ function sum({ items }: ListValue, type: (typeof SUMMABLE)[number]): CelValue {
   return items.reduce((total, item) => add(total, item), items.length === 0 ? ZEROS[type] : zeroLike(items))
 }
 
-/** The static type of an untyped list says nothing of its items. */
+/** An untyped list has no static item type, so the zero is chosen by its first item. */
 function zeroLike([first]: readonly CelValue[]): CelValue {
   if (typeof first === 'number') return 0
   if (first instanceof Uint) return ZEROS.uint

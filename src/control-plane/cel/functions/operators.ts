@@ -50,7 +50,7 @@ function divisor(value: bigint, problem: string): bigint {
   return value
 }
 
-/** Lists that are sets or maps stay such: what both hold is there once, with the later content. */
+/** Concatenating set or map lists keeps the list type. An item in both appears once, with the content from the right. */
 function joinLists(left: ListValue, right: ListValue): ListValue {
   if (left.kind === 'set') {
     const added = right.items.filter((item) => !left.items.some((known) => equalValues(known, item)))

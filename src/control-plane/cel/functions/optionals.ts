@@ -1,4 +1,4 @@
-/** Values that may be absent. `or` and `orValue` are lazy, so they are no functions. */
+/** Optional values. `or` and `orValue` are lazy, so they are macros instead of functions. */
 import { CelError } from '../cel-error.ts'
 import { type CelValue, ListValue, MapValue, NONE, OptionalValue, Uint } from '../cel-value.ts'
 import type { FunctionTable } from './overload.ts'

@@ -15,7 +15,7 @@ export interface Overload {
  */
 export type FunctionTable = Readonly<Record<string, (...args: never[]) => CelValue>>
 
-/** Names that only look like receivers. */
+/** Function namespaces, which look like method receivers in an expression. */
 const NAMESPACES: ReadonlySet<string> = new Set(['sets', 'strings', 'optional', 'format', 'ip', 'math', 'lists'])
 
 /** Key of a function: `name/2`, or `.name/2` for a method with one argument besides its receiver. */
@@ -50,7 +50,7 @@ function parseSignature(signature: string): { key: string; args: CelType[]; resu
   return { key: functionKey(fullName, args.length, isMethod), args, result: parseType(result) }
 }
 
-/** At the commas outside of angle brackets. */
+/** Splits at the commas outside angle brackets. */
 function splitArguments(list: string): string[] {
   if (list === '') return []
   return list.split(/,(?![^<]*>)/).map((text) => text.trim())

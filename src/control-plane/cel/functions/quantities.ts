@@ -3,7 +3,7 @@ import { CelError } from '../cel-error.ts'
 import { OpaqueValue } from '../cel-value.ts'
 import type { FunctionTable } from './overload.ts'
 
-/** Digits with a decimal point so many places from the right: 1.5 is `{ digits: 15n, scale: 1 }`. */
+/** A decimal number with `scale` digits after the point: 1.5 is `{ digits: 15n, scale: 1 }`. */
 interface Decimal {
   readonly digits: bigint
   readonly scale: number
@@ -47,7 +47,7 @@ function of(value: OpaqueValue): Decimal {
   return value.payload as Decimal
 }
 
-/** Both with the same scale. */
+/** Converts both numbers to the same scale. */
 function align(left: Decimal, right: Decimal): readonly [left: bigint, right: bigint, scale: number] {
   const scale = Math.max(left.scale, right.scale)
   const [a, b] = [left, right].map(({ digits, scale: own }) => digits * 10n ** BigInt(scale - own))

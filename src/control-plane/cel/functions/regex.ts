@@ -1,4 +1,4 @@
-/** Patterns of rules are RE2: time linear in the text, whatever the pattern. */
+/** Rules use RE2, so matching takes linear time for any pattern. */
 
 import type { RE2JS } from 're2js'
 import { errorMessage } from '../../../base/error-message.ts'

@@ -22,7 +22,7 @@ function parse(text: string, normalise = false): Version | undefined {
   return { numbers: [BigInt(major), BigInt(minor), BigInt(patch)], pre: parts }
 }
 
-/** `v1.02` as `1.2.0`. */
+/** Normalizes a version such as `v1.02` to `1.2.0`. */
 function normalised(text: string): string {
   const [, core = '', rest = ''] = /^v?([\d.]*)(.*)$/s.exec(text) ?? []
   const numbers = core.split('.').map((part) => part.replace(/^0+(?=\d)/, ''))
@@ -62,7 +62,7 @@ function comparePre(left: readonly string[], right: readonly string[]): bigint {
   return left.length < right.length ? -1n : 0n
 }
 
-/** Numbers come before words. */
+/** Numeric identifiers sort before alphanumeric ones. */
 function comparePart(left: string, right: string): bigint {
   if (left === right) return 0n
   const [a, b] = [/^\d+$/.test(left), /^\d+$/.test(right)]

@@ -68,7 +68,7 @@ function lastIndexOf(text: string, part: string, from: bigint): bigint {
   return positionAt(text, text.lastIndexOf(part, start))
 }
 
-/** The index in code points for one in UTF-16 units. */
+/** Converts an index in UTF-16 units to one in code points. */
 function positionAt(text: string, unit: number): bigint {
   return unit < 0 ? -1n : BigInt(points(text.slice(0, unit)).length)
 }

@@ -3,7 +3,7 @@ import { type CelValue, ListValue, NONE, OpaqueValue, OptionalValue } from '../c
 import { parseTimestamp } from '../time-text.ts'
 import type { FunctionTable } from './overload.ts'
 
-/** What is wrong with a text; empty: nothing. */
+/** Returns the problems with a string, or an empty list if it is valid. */
 type Judge = (text: string) => string[]
 
 const LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?'
@@ -38,7 +38,7 @@ function judgeBy(pattern: string, max: number, problem: string): Judge {
   ]
 }
 
-/** Of a name's prefix the last dash does not count. */
+/** A name prefix may end in a dash. */
 function forPrefix(judge: Judge): Judge {
   return (text) => judge(text.endsWith('-') ? `${text.slice(0, -1)}a` : text)
 }

@@ -39,7 +39,7 @@ const part =
   (value: OpaqueValue): string =>
     read(value.payload as Url)
 
-/** As Go escapes a path: what is escaped already stays. */
+/** Escapes a path as Go does, keeping existing escapes. */
 function escapePath(path: string): string {
   return path.replace(/[^A-Za-z0-9\-_.~$&+,/:;=@!'()*%]/gu, (char) => encodeURIComponent(char))
 }

@@ -6,7 +6,7 @@ import { admissionColumns, networkColumns, storageColumns } from './network-stor
 import { podColumns } from './pod.ts'
 import { workloadColumns } from './workloads.ts'
 
-/** Of a kind for which the real server has no printer: name and creation time. */
+/** The columns of a kind without a printer in kube-apiserver: name and creation time. */
 const PLAIN: readonly PrinterColumn[] = [
   NAME,
   column('Created At', ({ metadata }) => metadata.creationTimestamp, 'date'),

@@ -29,7 +29,7 @@ interface Summary {
   ready: number
   total: number
   restarts: number
-  /** RFC 3339, so the greatest text is the latest; empty: none. */
+  /** An RFC 3339 time, so string order is time order. Empty if there was no restart. */
   lastRestart: string
 }
 
@@ -102,7 +102,7 @@ function summariseMain(pod: StoredObject, summary: Summary): void {
   summary.restarts = 0
   summary.lastRestart = ''
   for (const container of [...sidecarStatuses(pod), ...containers]) addRestarts(container, summary)
-  // The first container that waits or has ended decides, so the last is looked at first.
+  // The first waiting or terminated container determines the status, so iterate in reverse.
   let error = ''
   for (const container of containers.toReversed()) {
     const reason = mainReason(container)

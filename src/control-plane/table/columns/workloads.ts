@@ -1,4 +1,4 @@
-/** Columns of the kinds that make pods, and of what scales and protects those. */
+/** The columns of workload kinds, their autoscalers and their disruption budgets. */
 import { at, listAt, numberAt, textAt } from '../../builtin/fields.ts'
 import type { PrinterColumn, StoredObject } from '../../registry/resource-definition.ts'
 import {

@@ -34,7 +34,7 @@ export interface StoredEntries {
 
 export interface Ca {
   readonly cert: string
-  /** The first release did not keep it. */
+  /** The private key. The first release did not store it. */
   readonly key?: string
 }
 
@@ -51,7 +51,7 @@ export const endOf = (pem: string): number => new X509Certificate(pem).validToDa
 export const certificatesIn = (text: string): string[] =>
   (text.match(/-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g) ?? []).map((block) => `${block}\n`)
 
-/** Keys find their certificates by matching, so that a write that was interrupted between two files does no harm. */
+/** Pairs keys with certificates by their public key, so a write that was interrupted between two files is harmless. */
 export function parseAuthority(entries: Entries, place: string): Authority {
   try {
     const all = certificatesIn(entries[CA_FILE] ?? '')

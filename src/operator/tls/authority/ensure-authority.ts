@@ -9,7 +9,7 @@ import { type Authority, type AuthorityStore, CA_FILE, type Ca, endOf, entriesOf
 
 export interface TlsContext {
   readonly clock: Pick<Clock, 'now' | 'after'>
-  /** Tells the administrator. It may be called with the same message at every refresh. */
+  /** Warns the administrator. It may be called with the same message at every refresh. */
   warn(message: string): void
 }
 
@@ -36,7 +36,7 @@ export async function ensureAuthority(
   }
 }
 
-/** Undefined: another replica wrote first. */
+/** Returns undefined if another replica wrote first. */
 async function reconcile(
   store: AuthorityStore,
   context: TlsContext,
@@ -49,7 +49,7 @@ async function reconcile(
   const requestedOverlapMs = readRequest(entries.rotate, store.place, context)
   const steps = planAuthority(omitUndefined({ ...observe(authority, use, now), requestedOverlapMs }), now)
   for (const step of steps) authority = await execute(step, authority, now)
-  // A request that cannot be read stays, so that it can be corrected.
+  // Keep an invalid rotation request, so that the administrator can correct it.
   const rotate = requestedOverlapMs === undefined ? entries.rotate : undefined
   const changed = steps.length > 0 || restored !== undefined
   if (changed && !(await replace(omitUndefined({ ...entriesOf(authority, now), rotate })))) return undefined
@@ -91,7 +91,7 @@ async function execute(step: AuthorityStep, authority: Authority, now: number): 
   }
 }
 
-/** The time in the name tells two CAs in one file apart. */
+/** The timestamp in the common name distinguishes two CAs in one bundle. */
 async function createCa(now: number): Promise<Ca> {
   const { createPki } = await import('../../../pki/index.ts')
   const { caCert, caKey } = await createPki({ commonName: `kobe ${formatTimestamp(now)}`, hosts: [] })

@@ -22,7 +22,7 @@ export interface StatelessFlags {
   readonly tlsSecret?: string
   /** A load balancer serves a publicly trusted certificate for the public URL. */
   readonly tlsOffload: boolean
-  /** Where the address and CA are published, besides the operator's namespace. */
+  /** Namespaces in which the address and CA are published, besides the operator's own. */
   readonly clientNamespaces: readonly string[]
 }
 

@@ -1,6 +1,6 @@
 /** The objects that a stateless operator shares with the chart (deploy/chart/templates). */
 export const SERVICE = 'kobe'
-/** On the Service: the release's current `publicUrl`. */
+/** The Service annotation that holds the release's current `publicUrl`. */
 export const PUBLIC_URL_ANNOTATION = 'kobe.kunobi.ninja/public-url'
 export const CA_SECRET = 'kobe-ca'
 /** The self-issued certificate, for an Ingress. */

@@ -1,6 +1,6 @@
 /**
- * Publishes the address, the CA and the first token for clients. The chart creates the admin Secret and the ConfigMaps
- * without them; one that does not exist is not wanted.
+ * Publishes the address, the CA and the first token for clients. The chart creates the admin Secret and the ConfigMaps without these
+ * values. If one of those objects does not exist, the user has disabled it.
  */
 
 import { randomBytes } from 'node:crypto'
@@ -40,7 +40,7 @@ export async function publishAdmin(context: StatelessContext, exposure: Exposure
   await fill(client, SECRETS, secret, addressPending ? { ...data, 'config.json': null } : data)
 }
 
-/** Helm cannot create an object in the release that installs its CRD. The Secret owns the policy, so both go together. */
+/** Helm cannot create an object in the release that installs its CRD. The Secret owns the policy, so they are deleted together. */
 async function applyAdminPolicy(client: KubeClient, secret: Secret, rules: unknown): Promise<void> {
   const body = {
     apiVersion: apiVersionOf(ACCESS_POLICIES),
@@ -60,7 +60,7 @@ export async function publishIngressCertificate(context: StatelessContext, { tls
   const secret = await getIfPresent(client, SECRETS, ref)
   const { ca, cert, key } = tls.internal
   const stored = { ca, cert: secretText(secret, 'tls.crt') ?? '', key: secretText(secret, 'tls.key') ?? '' }
-  // Another replica's certificate is as good, and a change makes ingress controllers reload.
+  // Keep a usable certificate from another replica, because a change makes ingress controllers reload.
   if (secretText(secret, 'ca.crt') === ca && isUsable(stored, [hostOf(new URL(publicUrl))], clock.now())) return
   const metadata = { ...ref, ownerReferences: [ownerReference(SERVICES, service.metadata)] }
   const data = encodeSecretData({ 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key })
@@ -84,7 +84,7 @@ async function fill<T extends KubeObject & { data?: Record<string, string> }>(
   try {
     await client.patch(type, refOf(object), { type: 'merge', body: { metadata: fenceOf(object), data } })
   } catch (error) {
-    // Another replica was first, and its token stands. The next refresh checks again.
+    // On a conflict, another replica wrote first and its token is kept. The next refresh checks again.
     if (!isKubeError(error, 'Conflict')) throw error
   }
 }

@@ -32,7 +32,7 @@ export async function openStatelessTls(context: StatelessContext, log: Log, sign
   }
 }
 
-/** cert-manager may still be issuing it. */
+/** Waits for the Secret of `--tls-secret`, which cert-manager may still be issuing. */
 async function waitForCertificate(context: StatelessContext, log: Log, signal: AbortSignal): Promise<void> {
   const { client, namespace, tlsSecret: name, clock } = context
   while (name !== undefined && (await getIfPresent(client, SECRETS, { namespace, name })) === undefined) {
