@@ -88,7 +88,7 @@ async function leaseAndRelease(): Promise<void> {
   await callApi({ ...api, method: 'DELETE', path: `/v1/leases/${id}` })
 }
 
-/** Of the operator's process, which is the first in its container. */
+/** Returns the resource usage of the operator's process, which is the first process in its container. */
 async function usage() {
   const proc = await host.kubectl([
     '-n',

@@ -49,7 +49,7 @@ function getNodes(kubeconfig: string, cache: string): Promise<string> {
   return kubectl(kubeconfig, ['get', 'nodes', `--cache-dir=${join(world.kobe.dir, cache)}`])
 }
 
-/** Answers the path of the kubeconfig. */
+/** Returns the path of the kubeconfig. */
 async function lease(profile: string, token: string): Promise<string> {
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/json' }
   const call = async (path: string, init?: RequestInit) => {

@@ -1,4 +1,4 @@
-/** From `POST /v1/leases` to a kubeconfig that answers, one lease after the other on a warm pool; and the CLI as a whole. */
+/** Measures the time from `POST /v1/leases` to a working kubeconfig, for sequential leases on a warm pool, and the whole CLI command. */
 import { readFileSync } from 'node:fs'
 import { Agent, request } from 'node:https'
 import { join } from 'node:path'

@@ -71,7 +71,7 @@ interface Printed {
   readonly burst: Awaited<ReturnType<typeof measureBurst>>
 }
 
-/** The bounds are those that Kobe keeps against release 3a7d871. */
+/** These bounds are relative to commit 3a7d871. */
 const BOUNDS: Readonly<Record<string, Bound>> = {
   cpuMsPerLease: { ratio: 0.6 },
   operatorCpuMsPerLease: {},

@@ -85,7 +85,7 @@ const settings = {
   cores: availableParallelism(),
   count,
   storage,
-  /** `sources`: one was changed since set-up. */
+  /** `sources` means that a source file has changed since setup. */
   program: currentBundle(bundleFolder(root), 'member-process') === undefined ? 'sources' : 'bundle',
 }
 const print = (result: object) => process.stdout.write(`${JSON.stringify({ ...settings, ...result }, undefined, 2)}\n`)

@@ -8,7 +8,7 @@ import { startNodesWorld } from '../test/support/nodes-world.ts'
 const WORKERS = Number(process.argv[2] ?? 200)
 const AT_A_TIME = Number(process.argv[3] ?? 20)
 const CONTROL = 3
-/** Of the simulated world and its cloud: off, power, boot, Ready. Milliseconds. */
+/** The milliseconds that the simulated world and its cloud take for off, power, boot and Ready. */
 const DOWN_MS = 30 + 30 + 100 + 50
 const MOST_WRITES = 8
 
@@ -65,11 +65,11 @@ console.log(
       writesPerNode: perNode,
       writes: ours,
       evictions,
-      /** Of the simulated provider: requests to the cloud, which keeps them in a ConfigMap. */
+      /** These are the simulated provider's requests to the cloud, which stores them in a ConfigMap. */
       providerWrites: configmaps,
       seconds: Math.round(seconds * 10) / 10,
       boundSeconds: (batches * DOWN_MS) / 1000,
-      /** Of everything: API server, nodes, cloud and operator share the process. */
+      /** This is the total, because the API server, nodes, cloud and operator share the process. */
       cpuSeconds: Math.round((cpu.user + cpu.system) / 100_000) / 10,
     },
     null,

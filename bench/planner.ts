@@ -1,7 +1,7 @@
 /**
- * CPU time of the planners: reconciles of a pool of 200 members, settled and in the middle of an upgrade, passes over a cluster
- * of 5,000 nodes, and placing the pods of a batch among its 150,000; argument: how many reconciles and passes.
- * `--baseline <commit>`: beside those of that commit, at most a tenth above.
+ * Measures the CPU time of the planners: reconciles of a pool of 200 members (settled and in mid-upgrade), reconciles of a cluster of 5,000
+ * nodes, and placing the pods of a batch among its 150,000 pods. The argument is the number of reconciles. `--baseline <commit>` compares
+ * with that commit and allows at most a tenth more.
  */
 import { parseArgs } from 'node:util'
 

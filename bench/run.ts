@@ -1,4 +1,4 @@
-/** `npm run bench -- <name>`: one measurement as a command; JSON on stdout, what it does on stderr. */
+/** `npm run bench -- <name>` runs one benchmark. It prints JSON on stdout and progress on stderr. */
 import { spawnSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'

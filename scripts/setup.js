@@ -55,7 +55,7 @@ function finishInstall() {
   writeFileSync(marker, wanted)
 }
 
-// `npx kobe` looks in node_modules/.bin first: with the links it neither installs nor asks anything.
+// `npx kobe` looks in node_modules/.bin first. With these links it neither installs anything nor prompts.
 function linkOwnCommands() {
   if (process.platform === 'win32') return
   const bin = join(root, 'node_modules', '.bin')
@@ -73,18 +73,18 @@ function linkOwnCommands() {
   }
 }
 
-// A changed source makes a new one; until then members run from the sources.
+// A changed source needs a new bundle. Until there is one, members run from the sources.
 function bundle() {
   spawnSync(ownNode, [join(root, 'scripts', 'bundle', 'index.ts')], { cwd: root, stdio: ['ignore', 'ignore', 2] })
 }
 
-// Only speed is at stake: a failure here shows itself, with a better message, in whatever is started next.
+// This only affects speed. Whatever starts next reports the same failure with a better message.
 function warmUp() {
   spawnSync(ownNode, [join(root, 'bin', 'kobe.js'), '--version'], { stdio: 'ignore' })
   spawnSync(ownNode, [join(root, 'scripts', 'warm-cache.ts')], { cwd: root, stdio: ['ignore', 'ignore', 2] })
 }
 
-// Two set-ups at once would remove each other's files. Whoever waited finds the work done.
+// Concurrent setups would remove each other's files, so they run one at a time. One that had to wait finds the work already done.
 function alone(work) {
   const lock = join(root, '.cache', 'setup.lock')
   mkdirSync(dirname(lock), { recursive: true })
@@ -96,7 +96,7 @@ function alone(work) {
   }
 }
 
-// The lock names its process: one that was killed holds nothing.
+// The lock holds its owner's PID, so the lock of a killed process can be taken over.
 function take(lock) {
   try {
     writeFileSync(lock, String(process.pid), { flag: 'wx' })
@@ -111,10 +111,10 @@ function take(lock) {
 function isHeld(lock) {
   try {
     const pid = Number(readFileSync(lock, 'utf8'))
-    // Empty: it was made this very moment, or by a process that was killed in that moment.
+    // An empty lock file was either just created, or its process was killed while creating it.
     return pid === 0 ? Date.now() - statSync(lock).mtimeMs < 5000 : process.kill(pid, 0)
   } catch (error) {
-    // EPERM: it lives, and is somebody else's.
+    // EPERM means that the process exists and belongs to another user.
     return error.code === 'EPERM'
   }
 }

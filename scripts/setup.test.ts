@@ -8,7 +8,7 @@ import { afterEach, beforeEach, expect, test } from 'vitest'
 const run = promisify(execFile)
 let root: string
 
-/** A checkout with nothing installed, and an `npm` that says when it begins and ends. */
+/** Creates a checkout with nothing installed, and a fake `npm` that logs when it starts and ends. */
 beforeEach(async () => {
   root = await mkdtemp(join(tmpdir(), 'kobe-setup-'))
   for (const folder of ['scripts', 'tools', 'bin']) await mkdir(join(root, folder))
@@ -32,14 +32,14 @@ test('several set-ups at once install once, one after another', async () => {
   expect(await log()).toBe('begin\nend\n')
 })
 
-test('a set-up that was killed holds up nobody', async () => {
+test('a killed setup does not block the next one', async () => {
   await mkdir(join(root, '.cache'))
   await writeFile(join(root, '.cache', 'setup.lock'), '99999999')
   await setUp()
   expect(await log()).toBe('begin\nend\n')
 })
 
-test('another lock file installs again', async () => {
+test('a changed lock file triggers a new install', async () => {
   await setUp()
   await writeFile(join(root, 'package-lock.json'), '{"changed":true}')
   await setUp()

@@ -8,12 +8,12 @@ const ROOT = join(import.meta.dirname, '..', '..')
 
 export interface Baseline {
   readonly root: string
-  /** The whole name of the commit. */
+  /** The full commit hash. */
   readonly commit: string
   remove(): void
 }
 
-/** Throws when there is no such commit, or no git. Nothing is left in the repository, not even when this is killed. */
+/** Throws if the commit does not exist or git is missing. It leaves nothing in the repository, even if the process is killed. */
 export function openBaseline(name: string): Baseline {
   const git = (...args: string[]) => execFileSync('git', args, { cwd: ROOT, stdio: ['ignore', 'pipe', 'inherit'] })
   const commit = git('rev-parse', '--verify', `${name}^{commit}`).toString().trim()

@@ -1,6 +1,6 @@
 /**
- * As many requests as there are warm members, all at once: until the last of them is bound, and what that costs. Asked twice:
- * of an operator that has bound nothing before (`first`), whose code the engine still has to compile, and of one that has.
+ * Sends as many requests at once as there are warm members, and measures the time and cost until the last one is bound. It runs twice: on
+ * an operator that has bound nothing yet (`first`), whose code is not compiled yet, and on one that has.
  */
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
 import { measureShare } from '../../test/support/processor-share.ts'

@@ -1,4 +1,4 @@
-/** Many leases live, some of them end: how long after `expiresAt` a lease is Expired. Leases and members are put there directly. */
+/** Measures how long after `expiresAt` a lease becomes Expired while many others are live. Leases and members are created directly. */
 import { randomUUID } from 'node:crypto'
 import { formatTimestamp } from '../../src/api/timestamp.ts'
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
@@ -14,10 +14,10 @@ import { summarize } from './statistics.ts'
 
 const POOLS = 20
 const ENDING = 300
-/** They end over so many seconds. */
+/** The expiry times are spread over this many seconds. */
 const SPREAD_SECONDS = 10
 const PARALLEL = 32
-/** Far from those that a pool would make. */
+/** Member numbers start far above those that a pool would use. */
 const FIRST_MEMBER = 100_000
 
 export async function measureExpiry(
@@ -26,7 +26,7 @@ export async function measureExpiry(
   { living }: { readonly living: number },
 ): Promise<object> {
   for (let pool = 0; pool < POOLS; pool += 1) {
-    // Full with the first member, so that the pool makes none of its own for leases that are not bound yet.
+    // The first member fills the pool, so that it creates none of its own for leases that are not bound yet.
     await kobe.makePool(`expiry-${pool}`, { scaling: { minReady: 0, maxClusters: 1 } })
   }
   await inParallel(living, (index) => seed(kobe, index, Date.now() + 3_600_000))

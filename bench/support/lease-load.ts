@@ -1,7 +1,7 @@
 /**
- * An open loop of lease requests: each starts at its time, so that a slow answer delays no other and hides nothing.
- *   warm   -> there is a warm member for every lease, and each is held until all have been asked for: what a lease costs
- *   churn  -> each is given back at once; the members behind them are destroyed and replaced all the while, as fast as they go
+ * An open loop of lease requests. Each starts on schedule, so a slow response neither delays others nor hides latency.
+ * - warm: every lease has a warm member and is held until all have been requested. This measures the cost of a lease.
+ * - churn: each lease is released at once, and the members are continuously destroyed and replaced.
  */
 import { CLUSTER_LEASES } from '../../src/api/v1alpha1/resources.ts'
 import type { FakeKobe, FakeOperator } from '../../test/support/fake-kobe/fake-kobe.ts'
@@ -20,7 +20,7 @@ const SPARE = 20
 export interface Load {
   readonly rate: number
   readonly seconds: number
-  /** Given back at once. */
+  /** Whether each lease is released at once. */
   readonly churn: boolean
 }
 
@@ -45,7 +45,7 @@ export async function measureLoad(kobe: FakeKobe, operator: FakeOperator, load: 
     }),
   )
   const took = performance.now() - started
-  // In this order: each asking begins the counts anew.
+  // The order matters, because each call resets the counts.
   const figures = await operator.figures()
   const share = await shareOf()
   const cpu = { operator: figures.cpuMs - cpuBefore, host: (await kobe.hostCpuMs()) - hostBefore }
@@ -91,7 +91,7 @@ async function release(operator: FakeOperator, id: string | undefined): Promise<
   if (id !== undefined) await operator.call('DELETE', `/v1/leases/${id}`)
 }
 
-/** A life is over when its object is gone. */
+/** A lease's lifecycle ends when its object is gone. */
 async function untilNoneIsLeft({ client }: FakeKobe): Promise<void> {
   await eventually('every lease is gone', 180_000, async () => {
     const { items } = await client.list(CLUSTER_LEASES, { namespace: NAMESPACE, limit: 1 })
@@ -110,7 +110,7 @@ function sum(left: Readonly<Record<string, number>>, right: Readonly<Record<stri
 
 const LEASE_WRITES = /ClusterLease|ConfigMap|Secret/
 
-/** `lease`: what a lease costs, its binding and its token included; the rest is the change of the member behind it. */
+/** `lease` counts the writes for a lease, including its binding and token. The rest are for replacing its member. */
 function writesPer({ written }: Pick<OperatorFigures, 'written'>, count: number) {
   const per = (choose: (kind: string) => boolean) => {
     const sum = Object.entries(written).reduce((total, [kind, times]) => total + (choose(kind) ? times : 0), 0)

@@ -1,7 +1,7 @@
 /**
- * A queue meets capacity: from a member that is Ready to the lease that is bound to it, both as a watch shows them.
- *   steady   -> 25 members a second, each at its time whatever the others do
- *   at once  -> ten members in the same moment, again and again: the last of them waits for the work of all
+ * Measures the time from a member becoming Ready to a queued lease being bound to it, both as seen by a watch.
+ * - steady: 25 members a second, each on schedule regardless of the others.
+ * - at once: ten members at the same moment, repeatedly. The last one waits for the work on all of them.
  */
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS } from '../../src/api/v1alpha1/resources.ts'
 import { createInformer } from '../../src/kube/cache/informer.ts'
@@ -19,7 +19,7 @@ const PER_SECOND = 25
 const AT_ONCE = 10
 
 interface Bindings {
-  /** Milliseconds from a Ready member to the lease that is bound to it, since it was emptied. */
+  /** The milliseconds from each Ready member to its bound lease, collected since this list was last emptied. */
   readonly afterMs: number[]
   stop(): void
 }
@@ -27,13 +27,13 @@ interface Bindings {
 export async function measureQueue(kobe: FakeKobe, operator: FakeOperator): Promise<object> {
   await warmUp(kobe, operator)
   const bindings = await followBindings(kobe)
-  // No member at first: the whole queue waits.
+  // The pool starts without members, so the whole queue waits.
   await kobe.makePool(POOL, { scaling: { minReady: 0, maxClusters: 1 } })
   const asked = await Promise.all(
     Array.from({ length: QUEUED }, () => operator.call('POST', '/v1/leases', { profile: POOL, ttl: '10m' })),
   )
   const accepted = asked.filter(({ status }) => status === 202).length
-  // That one came while all were still asking.
+  // Discard the first binding, which happened while requests were still being sent.
   await eventually('the first lease is bound', 30_000, async () => bindings.afterMs.splice(0).length >= 1)
   await operator.figures()
   const { steady, perSecond } = await comeSteadily(kobe, bindings)

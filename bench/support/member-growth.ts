@@ -1,6 +1,6 @@
 /**
- * What a member of this checkout costs beside one of an earlier commit: started in turn, each alone, so that whatever else
- * the machine does meets both. Medians.
+ * Compares the median cost of a member of this checkout with that of an earlier commit. Members start alternately and one at a time, so
+ * that other load on the machine affects both sides.
  */
 import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
@@ -13,22 +13,22 @@ import { openBaseline } from './baseline.ts'
 import { type Checkout, destroyMember, memoryOf, openCheckout, startMember } from './member-start.ts'
 import { summarize } from './statistics.ts'
 
-/** More than this times the baseline is too much. */
+/** The highest allowed multiple of the baseline's value. */
 const BOUND = 1.1
 
 export interface GrowthOptions {
   /** Commit to compare with. */
   readonly baseline: string
-  /** Members of each. */
+  /** The number of members to start for each checkout. */
   readonly count: number
   readonly storage: 'memory' | 'sqlite'
-  /** How long a member is left alone before its memory is looked at. */
+  /** How long a member stays idle before its memory is measured. */
   readonly settleMs: number
 }
 
 const FIGURES = ['startMs', 'ensureMs', 'cpuMs', 'rss', 'pss'] as const
 type Figures = Readonly<Record<(typeof FIGURES)[number], number>>
-/** A start on a busy machine takes as long as the machine is busy: these say what the program does. */
+/** The figures that are bounded. They reflect what the program does, whereas a start on a busy machine mostly reflects the load. */
 const BOUNDED = ['startMs', 'cpuMs', 'rss', 'pss'] as const
 
 export async function measureGrowth(options: GrowthOptions): Promise<{ readonly ok: boolean }> {
@@ -51,7 +51,7 @@ export async function measureGrowth(options: GrowthOptions): Promise<{ readonly 
   }
 }
 
-/** Set up as `npm start` would: a baseline that ran from its sources would flatter a checkout that runs from its bundle. */
+/** Sets up the checkout as `npm start` would. A baseline that ran from sources would make a bundled checkout look too good. */
 function open(root: string, folder: string): Promise<Checkout> {
   const bundler = join(root, 'scripts', 'bundle', 'index.ts')
   if (existsSync(bundler)) execFileSync(process.execPath, [bundler], { stdio: ['ignore', 'ignore', 'inherit'] })

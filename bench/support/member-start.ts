@@ -1,4 +1,4 @@
-/** Starts members of one checkout and says what each took. Times are milliseconds, memory MiB; Linux only. */
+/** Starts members of one checkout and reports the cost of each. Times are in milliseconds and memory is in MiB. Linux only. */
 import { readdir, readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
@@ -16,15 +16,15 @@ export interface Checkout {
 }
 
 export interface CheckoutOptions {
-  /** Its folder. */
+  /** The folder of the checkout. */
   readonly root: string
   readonly stateDir: string
   readonly compileCacheDir: string
-  /** Default: those of the checkout. */
+  /** Defaults to the checkout's own flags. */
   readonly nodeFlags?: readonly string[]
 }
 
-/** The launcher of that very checkout starts its members. */
+/** Opens a checkout so that its own launcher starts the members. */
 export async function openCheckout({ root, nodeFlags, ...options }: CheckoutOptions): Promise<Checkout> {
   const at = (file: string): Promise<unknown> => import(join(root, 'src', 'backends', 'embedded', file))
   const { createLauncher } = (await at('launcher.ts')) as typeof LauncherModule
@@ -40,7 +40,7 @@ export interface Started {
   readonly startMs: number
   /** From the first `ensure` call, with keys and files, to the Running event. */
   readonly ensureMs: number
-  /** Time that its process was running on a core until then: hardly changes when the machine is busy. */
+  /** The CPU time of its process until then, which hardly changes when the machine is busy. */
   readonly cpuMs: number
 }
 
@@ -86,7 +86,7 @@ export async function memoryOf(pid: number): Promise<{ readonly rss: number; rea
   return { rss: await field('status', 'VmRSS'), pss: await field('smaps_rollup', 'Pss') }
 }
 
-/** Of all threads of a process, milliseconds. */
+/** Returns the CPU time of all threads of a process, in milliseconds. */
 export async function cpuTime(pid: number): Promise<number> {
   const threads = await readdir(`/proc/${pid}/task`)
   const nanoseconds = await Promise.all(

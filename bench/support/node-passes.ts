@@ -7,7 +7,7 @@ import { summarize } from './statistics.ts'
 
 export const NODES = 5_000
 
-/** Most CPU milliseconds of one pass, as the median over the passes. */
+/** The limit for the median CPU milliseconds of one reconcile. */
 export const PASS_LIMIT_MS = 50
 
 const members = [

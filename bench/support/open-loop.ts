@@ -1,3 +1,3 @@
-/** Waits for a moment of `performance.now()`: what is begun at its time, whatever came before, hides no delay. */
+/** Waits until a given `performance.now()` time. Starting work on schedule, regardless of earlier work, keeps delays visible. */
 export const until = (moment: number): Promise<void> =>
   new Promise((resolve) => setTimeout(resolve, Math.max(0, moment - performance.now())))

@@ -1,4 +1,4 @@
-/** Plays the kubelet, the endpoints and the API servers of k3s members, each with the member's own CA. */
+/** Stands in for the kubelet, the endpoints and the API servers of k3s members, each with the member's own CA. */
 
 import { once } from 'node:events'
 import { createServer } from 'node:https'

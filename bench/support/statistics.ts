@@ -1,4 +1,4 @@
-/** What a series of measurements is summed up as. */
+/** Summary statistics of a series of measurements. */
 export interface Summary {
   readonly n: number
   readonly min: number

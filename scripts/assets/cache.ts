@@ -4,7 +4,7 @@ import { statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { join, resolve } from 'node:path'
 
-/** `name` says what is in it and of which version. */
+/** `name` identifies the content and its version. */
 export function sharedCache(name: string): string {
   const cache = process.env['XDG_CACHE_HOME'] || join(homedir(), '.cache')
   return join(cache, 'kobe', 'assets', name)

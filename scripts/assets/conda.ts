@@ -4,15 +4,15 @@ import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
 export interface CondaPackages {
-  /** For messages. */
+  /** The name to use in messages. */
   readonly title: string
   readonly dir: string
   readonly packages: readonly string[]
-  /** Default: the programs need no libraries. */
+  /** Also installs the packages' dependencies. By default, the programs are assumed to need no libraries. */
   readonly withDependencies?: boolean
 }
 
-/** The folder, after installing into it if it is missing; or why that cannot be done on this machine. */
+/** Returns the folder, after installing into it if it is missing, or the reason why this machine cannot install it. */
 export function ensureConda(wanted: CondaPackages): string | { readonly skipped: string } {
   const { title, dir } = wanted
   if (existsSync(dir)) return dir
@@ -28,7 +28,7 @@ export function ensureConda(wanted: CondaPackages): string | { readonly skipped:
 
 function install({ dir, packages, withDependencies }: CondaPackages): boolean {
   mkdirSync(dirname(dir), { recursive: true })
-  // Elsewhere until it is whole; what micromamba unpacks on the way goes with it.
+  // Install into a temporary folder until complete. Whatever else micromamba unpacks is removed with that folder.
   const work = mkdtempSync(`${dir}-`)
   const target = join(work, 'programs')
   const where = ['--root-prefix', join(work, 'root'), '--prefix', target, '--relocate-prefix', dir]
@@ -51,7 +51,7 @@ function install({ dir, packages, withDependencies }: CondaPackages): boolean {
   }
 }
 
-/** Somebody else may be faster: then theirs is as good. */
+/** Another process may finish first, in which case its result is used. */
 function moveOnce(from: string, to: string): void {
   try {
     renameSync(from, to)

@@ -38,7 +38,7 @@ export function containersDir(): string | undefined {
   return existsSync(dir()) ? dir() : undefined
 }
 
-/** Where the programs are, after getting them if they are not there; or why they cannot be had on this machine. */
+/** Returns the folder of the programs, fetching them if needed, or the reason why this machine cannot get them. */
 export function ensureContainers(): string | { readonly skipped: string } {
   if (existsSync(dir())) return dir()
   if (!hasDebianPackages()) {

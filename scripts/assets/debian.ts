@@ -7,8 +7,8 @@ export const hasDebianPackages = (): boolean =>
   ['apt-get', 'dpkg-deb'].every((program) => spawnSync(program, ['--version']).status === 0)
 
 /**
- * Makes the folder `target` from packages, each by name or as `name=version`. `finish` completes it before it gets its name.
- * @throws Error when apt-get cannot download them.
+ * Unpacks packages, each given by name or as `name=version`, into the folder `target`. `finish` runs before the folder gets its final name.
+ * @throws Error if apt-get cannot download them.
  */
 export function unpackPackages(target: string, packages: readonly string[], finish?: (root: string) => void): void {
   mkdirSync(dirname(target), { recursive: true })
@@ -21,14 +21,14 @@ export function unpackPackages(target: string, packages: readonly string[], fini
       execFileSync('dpkg-deb', ['-x', file, 'root'], quiet)
     }
     finish?.(root)
-    // Somebody else may have been faster.
+    // Another process may have finished first.
     if (!existsSync(target)) renameSync(root, target)
   } finally {
     rmSync(work, { recursive: true, force: true })
   }
 }
 
-/** A version that Debian has replaced is taken as it is offered now: within a release these are corrections only. */
+/** If Debian has replaced a pinned version, the current one is used. Within a release, updates contain only fixes. */
 function download(packages: readonly string[], quiet: object): void {
   const offered = packages.map((name) => name.replace(/=.*/, ''))
   const attempt = (names: readonly string[]) => spawnSync('apt-get', ['download', '-q', ...names], quiet).status === 0

@@ -7,7 +7,7 @@ export interface ImageOptions {
   /** The folder that becomes the root of the image. */
   readonly files: string
   readonly archive: string
-  /** In full, such as `docker.io/library/busybox:1.35`. */
+  /** The full name, such as `docker.io/library/busybox:1.35`. */
   readonly name: string | readonly string[]
   /** `Entrypoint`, `Cmd`, `Env`, `Volumes` ... */
   readonly config: Readonly<Record<string, unknown>>

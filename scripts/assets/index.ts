@@ -1,6 +1,6 @@
 /**
- * `npm run assets`: gets the programs for tests that are not on every machine. Without a word: the real Kubernetes, and what its nodes
- * need to run containers. Each word is something that fewer tests need.
+ * `npm run assets` fetches the programs that tests need and that not every machine has. Without arguments, it fetches the real Kubernetes
+ * and what its nodes need to run containers. Each argument names something that fewer tests need.
  */
 
 import { join } from 'node:path'
@@ -30,7 +30,7 @@ function main([what = 'kubernetes', ...rest]: readonly string[]): number {
   return 2
 }
 
-/** Answers 1 only when tests have no real API server: containers are needed by fewer of them. */
+/** Returns 1 only if there is no real API server. Missing container tools are tolerated, because fewer tests need them. */
 function getKubernetes(): number {
   const kubernetes = ensureKubernetes()
   if (typeof kubernetes !== 'string') console.error(kubernetes.skipped)

@@ -8,9 +8,9 @@ import { sharedCache } from './cache.ts'
 type Command = readonly [string, ...string[]]
 
 interface Recipe {
-  /** Succeed where the tool chain is installed. */
+  /** Commands that succeed if the tool chain is installed. */
   readonly requires: readonly Command[]
-  /** Run in the source folder. */
+  /** Returns the build commands, which run in the source folder. */
   build(out: string): readonly Command[]
   run(out: string, source: string): Command
 }
@@ -60,7 +60,7 @@ function outputDir(name: string): string {
   return sharedCache(`judge-${name}-${hash.digest('hex').slice(0, 12)}`)
 }
 
-/** Undefined when it has not been built on this machine. */
+/** Returns undefined if the program has not been built on this machine. */
 export function judgeCommand(name: JudgeName): Command | undefined {
   const out = outputDir(name)
   return existsSync(out) ? RECIPES[name].run(out, sourceDir(name)) : undefined

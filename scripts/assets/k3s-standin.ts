@@ -19,7 +19,7 @@ const SOURCE = join(import.meta.dirname, '..', '..', 'test', 'assets', 'k3s-stan
 const REPOSITORY = 'localhost/k3s-standin'
 const VERSIONS = ['v1.34.3+k3s1', 'v1.34.3+k3s2'] as const
 
-/** As in the real image. */
+/** The same configuration as in the real image. */
 const CONFIG = {
   Env: ['PATH=/bin'],
   Entrypoint: ['/bin/k3s'],
@@ -27,7 +27,7 @@ const CONFIG = {
   Volumes: { '/var/lib/kubelet': {}, '/var/lib/rancher/k3s': {}, '/var/lib/cni': {}, '/var/log': {} },
 }
 
-/** The stand-in, built first if its source has changed; or why it cannot be built on this machine. */
+/** Returns the stand-in, rebuilding it if its source has changed, or the reason why this machine cannot build it. */
 export function ensureK3sStandIn(): K3sImage | { readonly skipped: string } {
   const [kubernetes, containers] = [kubernetesDir(), containersDir()]
   if (kubernetes === undefined || containers === undefined) {

@@ -1,7 +1,7 @@
 /**
- * Builds the published command line client of the public API, of a pinned version, from its crate with cargo, into the cache
- * that all checkouts share; for tests only. `npm run assets -- kobectl`; needs cargo, takes about a quarter of an hour on two
- * cores once, no time afterwards. It is never part of a release.
+ * `npm run assets -- kobectl` builds a pinned version of the public API's published CLI from its crate, into the cache that all checkouts
+ * share. It needs cargo, and the first build takes about 15 minutes on two cores. The client is only for tests and is never part of a
+ * release.
  */
 import { execFileSync, spawnSync } from 'node:child_process'
 import { copyFileSync, existsSync, mkdirSync, renameSync, rmSync } from 'node:fs'
@@ -10,7 +10,7 @@ import { sharedCache } from './cache.ts'
 
 export const KOBECTL_VERSION = '0.62.0'
 const CRATE = 'kobectl'
-/** The crate calls its program as we call ours. */
+/** The crate's binary has the same name as Kobe's CLI. */
 const PROGRAM = 'kobe'
 
 const dir = (): string => sharedCache(`${CRATE}-${KOBECTL_VERSION}`)
@@ -21,7 +21,7 @@ export function kobectlPath(): string | undefined {
   return existsSync(file) ? file : undefined
 }
 
-/** Answers the exit code: 0 when it is there and of the right version, 1 when it cannot be had. */
+/** Returns the exit code: 0 if the right version of the client is present, and 1 if it cannot be built. */
 export function buildKobectl(): number {
   const ready = kobectlPath()
   if (ready !== undefined) {
@@ -44,7 +44,7 @@ export function buildKobectl(): number {
   return 0
 }
 
-/** One job: it shares the machine with tests. What was compiled stays until it is done, so an interrupted build goes on. */
+/** Builds with one job, because tests share the machine. Compiled output is kept until the end, so an interrupted build resumes. */
 function build(): string | undefined {
   const work = join(dir(), '.build')
   const target = join(dir(), CRATE)
@@ -53,7 +53,7 @@ function build(): string | undefined {
   const folders = ['--root', join(work, 'out'), '--target-dir', join(work, 'target')]
   const { status } = spawnSync('cargo', [...args, ...folders], { stdio: ['ignore', 'inherit', 'inherit'] })
   if (status !== 0) return undefined
-  // Under another name until it is whole and proven.
+  // Use a temporary name until the binary is complete and verified.
   copyFileSync(join(work, 'out', 'bin', PROGRAM), `${target}.new`)
   verify(`${target}.new`)
   renameSync(`${target}.new`, target)

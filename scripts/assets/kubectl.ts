@@ -23,7 +23,7 @@ const SHA512 = 'QJYajbSLiKepLMn4Iu/xftbhYERkaqYcwtMH6EyqiiRZryV9g67fkfBk5BIfgRqO
 
 export type Tools = { readonly kubectl: string; readonly helm: string }
 
-/** Where the tools are, after making sure that they are there; or why they cannot be had on this machine. */
+/** Returns the paths of the tools, fetching them if needed, or the reason why this machine cannot get them. */
 export function ensureKubectl(root: string): Tools | { readonly skipped: string } {
   if (process.platform !== 'linux' || process.arch !== 'x64') {
     return { skipped: `kubectl for tests comes as linux/amd64 only; this is ${process.platform}/${process.arch}` }

@@ -42,7 +42,7 @@ export function recordedKubernetesDir(): string | undefined {
   return PROGRAMS.every(({ name }) => existsSync(join(dir(), name))) ? dir() : undefined
 }
 
-/** Answers the exit code. */
+/** Returns the exit code. */
 export function buildKubernetes(root: string): number {
   const ready = recordedKubernetesDir()
   if (ready !== undefined) {
@@ -62,7 +62,7 @@ export function buildKubernetes(root: string): number {
 
 function build(program: Program, root: string): void {
   console.log(`building ${program.name} ...`)
-  // Built under another name: one that was interrupted is never taken for the program.
+  // Build under a temporary name, so that an interrupted build is never mistaken for the program.
   const target = join(dir(), program.name)
   const stamp = 'k8s.io/component-base/version'
   // Without the stamps it reports v0.0.0-master, and kubectl and helm complain.

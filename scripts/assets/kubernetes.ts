@@ -10,7 +10,7 @@ import { ensureConda } from './conda.ts'
 
 const VERSION = '1.34.3'
 
-/** One build of each, by its digest. None of them needs a library. */
+/** Each package is pinned to one build by its digest. None of them needs a library. */
 const PACKAGES = [
   `kubernetes-server[version='==${VERSION}',sha256=631a0431adb3dde7c9599b4dc0f8b8b2c53d2c7bb3b1dc558f66adef0024c907]`,
   `kubernetes-node[version='==${VERSION}',sha256=d1f62e267993e810823d9feecd9937b0295115d285a703e345630a9df4131c16]`,
@@ -34,7 +34,7 @@ export function assetsDir(given: string | undefined = process.env['KUBEBUILDER_A
   return candidates.find((bin) => existsSync(join(bin, 'kube-apiserver')) && existsSync(join(bin, 'etcd')))
 }
 
-/** Where the programs are, after installing them if they are not there; or why they cannot be had on this machine. */
+/** Returns the folder of the programs, installing them if needed, or the reason why this machine cannot get them. */
 export function ensureKubernetes(): string | { readonly skipped: string } {
   return ensureConda({ title: `Kubernetes ${VERSION}`, dir: dir(), packages: PACKAGES })
 }

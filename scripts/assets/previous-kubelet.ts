@@ -8,7 +8,7 @@ const SHA256 = '9b18045f00f969cfd1691a7744bdd536e531c80b01178b73fadfc3fc181cb8aa
 
 const dir = (): string => sharedCache(`kubelet-${VERSION}`)
 
-/** Exists once it is installed. */
+/** The file exists only after it has been installed. */
 export const previousKubeletPath = (): string => join(dir(), 'bin', 'kubelet')
 
 export function installPreviousKubelet(): void {

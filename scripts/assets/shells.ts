@@ -9,17 +9,17 @@ import { hasDebianPackages, unpackPackages } from './debian.ts'
 
 export interface Shells {
   readonly zsh: string
-  /** What a zsh has to be told first, so that it finds its modules and functions where they were unpacked. */
+  /** Commands that zsh must run first to find its unpacked modules and functions. */
   readonly zshSetup: string
   readonly fish: string
   /** Variables that both need. */
   readonly env: Readonly<Record<string, string>>
 }
 
-/** `libpcre2-32-0` is the one library of fish that systems do not have anyway. */
+/** `libpcre2-32-0` is the only library that fish needs and systems usually lack. */
 const PACKAGES = ['zsh', 'zsh-common', 'fish', 'fish-common', 'libpcre2-32-0']
 
-/** Where they are, without fetching anything; undefined: not on this machine. */
+/** Returns the shells without fetching anything, or undefined if they are not on this machine. */
 export function findShells(): Shells | undefined {
   const [zsh, fish] = [onPath('zsh'), onPath('fish')]
   if (zsh !== undefined && fish !== undefined) return { zsh, zshSetup: '', fish, env: {} }
@@ -27,7 +27,7 @@ export function findShells(): Shells | undefined {
   return existsSync(root) ? unpackedIn(root) : undefined
 }
 
-/** The same after fetching what is missing; or why they cannot be had on this machine. */
+/** Returns the shells, fetching them if needed, or the reason why this machine cannot get them. */
 export function ensureShells(): Shells | { readonly skipped: string } {
   const found = findShells()
   if (found !== undefined) return found
@@ -45,7 +45,7 @@ export function ensureShells(): Shells | { readonly skipped: string } {
   return findShells() ?? { skipped: 'the packages of zsh and fish do not hold what is needed' }
 }
 
-/** Beside its share/ fish expects etc/, and then takes both from there. */
+/** fish uses the unpacked share/ only if there is an etc/ beside it. */
 function giveFishItsSettings(root: string): void {
   if (!existsSync(join(root, 'usr', 'etc'))) symlinkSync('../etc', join(root, 'usr', 'etc'))
 }

@@ -32,7 +32,7 @@ interface Bundle {
 /** Writes the bundles of the checkout at `root` into `folder`. Each manifest is written last, and atomically. */
 export async function bundlePrograms(root: string, folder: string, programs: readonly Program[]): Promise<void> {
   mkdirSync(folder, { recursive: true })
-  // Taken before anything is read, so that a change during the work makes the bundle stale.
+  // Record the state before reading anything, so that a change during bundling makes the bundle stale.
   const before = statesBelow(join(root, 'src'))
   // The lock file stands for the packages.
   const tools = [import.meta.filename, join(root, 'package-lock.json')]
@@ -73,8 +73,8 @@ async function bundle(root: string, folder: string, program: Program): Promise<B
 }
 
 /**
- * `.mjs`, or Node would first have to find out what it is. Named after what is in it: a member that runs and one that starts
- * never share a name for different code.
+ * The extension `.mjs` saves Node from detecting the module type. The name is derived from the content, so a running member and a starting
+ * one never use the same name for different code.
  */
 function writeChunk(folder: string, program: Program, chunk: OutputChunk): string {
   const code = toAscii(chunk.code)
@@ -84,16 +84,16 @@ function writeChunk(folder: string, program: Program, chunk: OutputChunk): strin
   return name
 }
 
-/** The engine keeps a program with one letter outside of Latin-1 in twice the memory: 4 MiB of each member. */
+/** V8 stores a script in twice the memory if it has any character outside Latin-1, which would cost each member 4 MiB. */
 function toAscii(code: string): string {
   return code.replace(/[^\0-\x7f]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-/** `require` of a source beside the one that asks, with the ending of either. */
+/** Matches a `require` of a sibling source file that reuses the requiring file's extension. */
 const REQUIRE_SOURCE = /\brequire\(`\.\/([\w-]+)\$\{extname\(import\.meta\.url\)\}`\)/
 const MAKE_REQUIRE = /^const require = createRequire\(import\.meta\.url\)$/m
 
-/** What a source finds by its own place is found from there; what it requires of our sources becomes part of the bundle. */
+/** Resolves paths that a source derives from its own location against that location, and bundles the Kobe sources it requires. */
 function placedAtItsSource(): Plugin {
   return {
     name: 'placed-at-its-source',

@@ -1,4 +1,4 @@
-/** Run at set-up and before each `npm start`: makes the bundles that are not current. */
+/** Rebuilds stale bundles. It runs during setup and before each `npm start`. */
 import { join } from 'node:path'
 import { bundleFolder, currentBundle, PROGRAMS } from '../../src/backends/embedded/processes/program-bundle.ts'
 
@@ -15,7 +15,7 @@ async function main(): Promise<void> {
 try {
   await main()
 } catch (error) {
-  // Only speed is lost.
+  // A failure here only costs speed.
   const reason = error instanceof Error ? error.message : String(error)
   process.stderr.write(`kobe: the programs will start from their sources, which takes longer: ${reason}\n`)
 }

@@ -15,7 +15,7 @@ const PROGRAM = join(import.meta.dirname, 'cluster.sh')
 export const clusterDir = (name: string): string => join(CLUSTERS, name)
 export const kubeconfigOf = (name: string): string => join(clusterDir(name), 'kubeconfig')
 
-/** Why clusters cannot run on this machine; undefined when they can, though the programs may still have to be fetched. */
+/** Returns why clusters cannot run on this machine, or undefined if they can. The programs may still need to be fetched. */
 export function whyNoCluster(): string | undefined {
   if (process.platform !== 'linux') return `test clusters run on Linux only; this is ${process.platform}`
   if (process.getuid?.() !== 0) return 'test clusters need root, for namespaces and mounts'
@@ -23,7 +23,7 @@ export function whyNoCluster(): string | undefined {
   return undefined
 }
 
-/** The same for suites, which fetch nothing. */
+/** Like `whyNoCluster`, but for suites, which fetch nothing. */
 export function whyNoClusterNow(): string | undefined {
   const missing = kubernetesDir() === undefined || containersDir() === undefined
   return whyNoCluster() ?? (missing ? 'its programs are not here: `npm run assets` fetches them' : undefined)
@@ -34,13 +34,13 @@ export interface UpOptions {
   readonly nodes: number
   /** Archives of images, as `docker save` writes them, that all nodes have besides busybox:1.35; there is no registry. */
   readonly images?: readonly string[]
-  /** The cluster ends with this process: when it is gone, the next command takes the cluster down. Default: it stays. */
+  /** The PID of the owning process. Once it has exited, the next command takes the cluster down. By default the cluster stays up. */
   readonly owner?: number
 }
 
 /**
- * Starts a cluster, and resolves when all nodes are Ready.
- * @throws Error that says what cannot be had here, or what did not start and where its logs are.
+ * Starts a cluster, and resolves when all nodes are Ready. @throws Error that names what is unavailable, or what failed to start and where
+ * its logs are.
  */
 export async function startCluster({ name, nodes, images = [], owner }: UpOptions): Promise<void> {
   const missing = whyNoCluster()
@@ -61,16 +61,16 @@ function ensurePrograms(): { readonly containers: string } {
   return { containers }
 }
 
-/** Ends it and removes its folder; also what is left of one that was interrupted, and of those whose owners are gone. */
+/** Stops the cluster and removes its folder. Also cleans up an interrupted cluster, and clusters whose owners have exited. */
 export async function endCluster(name: string): Promise<void> {
   await removeAbandoned()
   if (existsSync(clusterDir(name))) await command({ name, words: ['down'] })
 }
 
-/** Boots a node that was stopped, with a new boot ID; or a further one. */
+/** Boots a stopped node with a new boot ID, or starts an additional node. */
 export const startNode = (name: string, node: string): Promise<string> => command({ name, words: ['start', node] })
 
-/** Ends all that runs on a node at once, like a power cut. */
+/** Kills everything on a node at once, like a power cut. */
 export const stopNode = (name: string, node: string): Promise<string> => command({ name, words: ['stop', node] })
 
 /** A line for each node: its name, and `running` or `stopped`. */
@@ -113,9 +113,9 @@ async function removeAbandoned(): Promise<void> {
   }
 }
 
-/** When a process started, in ticks since boot: a number that comes back belongs to another one. */
+/** Returns when a process started, in ticks since boot. This distinguishes it from a later process that reuses its PID. */
 function startOf(pid: number): string | undefined {
   const file = `/proc/${pid}/stat`
-  // The name of the program, in parentheses, may hold anything; the start is the 20th field after it.
+  // The program name, in parentheses, may contain anything. The start time is the 20th field after it.
   return existsSync(file) ? readFileSync(file, 'utf8').split(') ').at(-1)?.split(' ')[19] : undefined
 }

@@ -1,4 +1,4 @@
-/** The images of a cluster: unpacked once, by containerd itself, into a store with which each node begins. */
+/** The images of a cluster. containerd unpacks them once into a store that each node starts with. */
 import { type ChildProcess, execFileSync, spawn, spawnSync } from 'node:child_process'
 import {
   existsSync,
@@ -15,11 +15,11 @@ import { join } from 'node:path'
 import { setTimeout as pause } from 'node:timers/promises'
 import { digestOfFiles, sharedCache } from '../assets/cache.ts'
 
-/** Stores of images that were changed since are of no use to anybody. */
+/** Older stores hold outdated images and are no longer useful. */
 const KEPT_STORES = 3
 const START_TIMEOUT_MS = 60_000
 
-/** The folder of the store with the images in these archives, after making it if it is not there. */
+/** Returns the folder of the store with the images in these archives, creating it if needed. */
 export async function imageStore(containers: string, archives: readonly string[]): Promise<string> {
   const stores = sharedCache('image-stores')
   const store = join(stores, digestOfFiles(archives))
@@ -28,7 +28,7 @@ export async function imageStore(containers: string, archives: readonly string[]
     const work = mkdtempSync(join(stores, 'new-'))
     try {
       await unpack({ programs: join(containers, 'usr', 'bin'), archives, work })
-      // Somebody else may have been faster.
+      // Another process may have finished first.
       if (!existsSync(store)) renameSync(join(work, 'store'), store)
     } finally {
       rmSync(work, { recursive: true, force: true })
@@ -58,7 +58,7 @@ async function unpack({ programs, archives, work }: UnpackInput): Promise<void> 
   const address = join(work, 'socket')
   writeFileSync(settings, 'disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]\n')
   const folders = ['--root', join(work, 'store'), '--state', join(work, 'state'), '--address', address]
-  // It ends with this process, however that ends.
+  // containerd exits with this process, however this process ends.
   const containerd = spawn(
     'setpriv',
     ['--pdeathsig', 'KILL', join(programs, 'containerd'), '--config', settings, ...folders],

@@ -1,4 +1,4 @@
-/** What follows from src/operator/catalog.ts and the table of gates: the reference page and the choices of the CLI. */
+/** Generates the reference page and the CLI's choices from src/operator/catalog.ts and the table of gates. */
 import { GATE_DEFINITIONS } from '../../src/api/v1alpha1/pool-policy.ts'
 import { BACKENDS, PROVIDERS } from '../../src/operator/catalog.ts'
 import type { Generator } from './generated-files.ts'

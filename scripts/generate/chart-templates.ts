@@ -54,7 +54,7 @@ function rbacTemplate(file: string): [string, string][] {
   const manifests = parseAllDocuments(readFileSync(join(RBAC, file), 'utf8'))
     .map((document): Manifest => document.toJS())
     .filter(({ kind }) => kind?.includes('Role'))
-    // Helm installs the CRDs, so the operator gets no right to.
+    // Helm installs the CRDs, so the operator does not get permission to install them.
     .map((role) => ({
       ...role,
       rules: role.rules?.filter(({ resources }) => !resources?.includes('customresourcedefinitions')),

@@ -13,7 +13,7 @@ const NAMESPACE = { type: 'string', pattern: DNS_LABEL, maxLength: 63 }
 const OPEN = { type: 'object' }
 const emptyOr = (pattern: string) => ({ type: 'string', pattern: `^(${pattern})?$` })
 
-/** Values whose default does not say enough. */
+/** Schemas for values whose type cannot be inferred from the default. */
 const OVERRIDES: Readonly<Record<string, object>> = {
   // `--set image.tag=42` is a number.
   'image.tag': { type: ['string', 'integer'] },

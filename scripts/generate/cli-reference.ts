@@ -1,4 +1,4 @@
-/** The parts of docs/reference/cli.md that follow from the command table: commands, options of all, exit codes. */
+/** Generates the parts of docs/reference/cli.md that come from the command table: commands, global options and exit codes. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { usageOf } from '../../src/cli/build-command.ts'

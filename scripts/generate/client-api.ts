@@ -47,7 +47,7 @@ export const clientApi: Generator = {
   },
 }
 
-/** Only the routes of the API proper: probes, metrics and the description itself are no calls of a client. */
+/** Returns only the routes that a client calls, which excludes probes, metrics and the OpenAPI document itself. */
 function routesOf(description: { readonly paths: Readonly<Record<string, Record<string, Operation>>> }): Route[] {
   return Object.entries(description.paths)
     .filter(([path]) => path.startsWith('/v1/'))
@@ -99,7 +99,7 @@ function parametersOf(parameters: readonly Parameter[], place: string): JSONSche
   )
 }
 
-/** A query whose parameters may all be left out may be left out itself. */
+/** The query is optional if all of its parameters are optional. */
 const isNeeded = ({ required }: JSONSchema): boolean => Array.isArray(required) && required.length > 0
 
 function closed(properties: Record<string, JSONSchema>, required: string[]): JSONSchema {
@@ -111,7 +111,7 @@ function jsonOf(content: Content | undefined): JSONSchema | undefined {
   return schema === undefined ? undefined : withUnknown(schema)
 }
 
-/** A schema that says nothing of the value would become a type of objects; it is `unknown`. */
+/** Types a schema without constraints as `unknown`. It would otherwise become an object type. */
 function withUnknown(schema: JSONSchema): JSONSchema {
   if (Object.keys(schema).every((key) => key === 'description')) return { ...schema, tsType: 'unknown' }
   const { properties, items } = schema

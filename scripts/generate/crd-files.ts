@@ -20,7 +20,7 @@ export const crdFiles: Generator = {
   },
 }
 
-/** No line folding and no anchors: every value stands where it belongs, so that a change is one line in a diff. */
+/** Line folding and anchors are disabled, so that a changed value is one line in a diff. */
 export function toYaml(value: unknown, header = HEADER): string {
   return header + stringify(value, { lineWidth: 0, aliasDuplicateObjects: false, version: '1.1' })
 }

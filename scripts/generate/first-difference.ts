@@ -1,4 +1,4 @@
-/** Where two texts part, for a person. */
+/** Describes where two texts first differ. */
 export function firstDifference(before: string, after: string): string {
   const old = before.split('\n')
   const fresh = after.split('\n')

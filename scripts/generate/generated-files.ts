@@ -1,9 +1,9 @@
-/** What a generator answers: the whole content of each file, by path from the root of the repository. */
+/** A generator's output: the full content of each file, by path from the repository root. */
 export type GeneratedFiles = ReadonlyMap<string, string>
 
 export interface Generator {
   readonly name: string
-  /** Folders in which nothing but the files of this generator may lie. */
+  /** Folders that may contain only this generator's files. */
   readonly owns?: readonly string[]
   run(): GeneratedFiles | Promise<GeneratedFiles>
 }

@@ -1,6 +1,6 @@
 /**
- * Writes every file that follows from the schemas: `node scripts/generate/index.ts`.
- * With `--check` nothing is written; exit code 1 and the names of the files that differ, and of citations that no longer hold.
+ * `node scripts/generate/index.ts` writes every file that is derived from the schemas. With `--check` it writes nothing, and exits with 1
+ * after listing any files that differ and any citations that are no longer valid.
  */
 
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -19,7 +19,7 @@ import { lintSchemas } from './lint-schema.ts'
 import { metricsReference } from './metrics-reference.ts'
 import { reasonsReference } from './reasons-reference.ts'
 
-/** Every generator, in order. A new one is a line here. */
+/** All generators, in order. Add new ones here. */
 const GENERATORS: readonly Generator[] = [
   crdFiles,
   chartTemplates,
@@ -37,9 +37,9 @@ const ROOT = join(import.meta.dirname, '..', '..')
 
 interface Change {
   readonly path: string
-  /** Absent: the file has to go. */
+  /** The new content. If unset, the file must be deleted. */
   readonly content?: string
-  /** What differs, for a person. */
+  /** A human-readable description of the difference. */
   readonly detail: string
 }
 

@@ -94,7 +94,7 @@ function defaultOf(schema: StructuralSchema): string {
 
 const cell = (text = ''): string => text.replaceAll('|', '\\|').replaceAll('\n', ' ')
 
-/** What the API server refuses beyond types and ranges, in its own words. */
+/** Returns the messages of the validation rules that go beyond types and ranges. */
 function rules(schema: StructuralSchema): string[] {
   const messages = messagesOf(schema)
   return messages.length === 0 ? [] : ['### Rules', '', ...messages.map((message) => `- ${message}`), '']

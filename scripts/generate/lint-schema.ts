@@ -5,7 +5,7 @@ import { createValidator } from '../../src/api/parse.ts'
 import type { StructuralSchema } from '../../src/api/structural.ts'
 import { KIND_NAMES, KINDS } from '../../src/api/v1alpha1/kinds.ts'
 
-/** All that may stand in a schema: what a structural schema allows, less what the kinds have no use for. */
+/** The keywords allowed in a schema: those of a structural schema, except the ones that the kinds do not use. */
 const KEYWORDS = new Set([
   'type',
   'description',
@@ -35,7 +35,7 @@ const KEYWORDS = new Set([
 /** What a structural schema must not say inside an alternative. */
 const NOT_IN_ALTERNATIVES = ['type', 'description', 'default', 'additionalProperties', 'nullable']
 
-/** One finding in a sentence each; empty when all is well. */
+/** Returns one sentence for each problem. */
 export function lintSchemas(): string[] {
   return KIND_NAMES.flatMap((kind) => {
     const { metadata: _known, ...properties } = KINDS[kind].schema.properties ?? {}
@@ -62,7 +62,7 @@ function childrenOf(schema: StructuralSchema): Array<[string, StructuralSchema]>
   ]
 }
 
-/** All are applied; each answers its problems. */
+/** Every rule is applied and returns the problems that it finds. */
 const RULES: ReadonlyArray<(schema: StructuralSchema) => string[]> = [
   function isStructural(schema) {
     const unknown = Object.keys(schema)

@@ -1,4 +1,4 @@
-/** `docs/reference/metrics.md`: every metric that an operator serves, out of the registries that make them. */
+/** Generates `docs/reference/metrics.md` from the registries, with every metric that an operator serves. */
 import { type Metric, Registry } from 'prom-client'
 import { createOperatorMetrics } from '../../src/controllers/metrics.ts'
 import { createNodeMetrics } from '../../src/controllers/node-metrics.ts'
@@ -13,7 +13,7 @@ export const metricsReference: Generator = {
   run: () => new Map([[METRICS_PAGE, document()]]),
 }
 
-/** In the order in which the operator makes them: a metric that two of them share belongs to the first. */
+/** The sections are in the order in which the operator creates them. A metric that two of them share is listed under the first. */
 const SECTIONS: readonly (readonly [string, (registry: Registry) => unknown])[] = [
   ['Pools, leases and the operator', createOperatorMetrics],
   ['Standing clusters', createNodeMetrics],
@@ -70,7 +70,7 @@ function document(): string {
   return [INTRODUCTION, '', ...sections, EXAMPLES].join('\n')
 }
 
-/** prom-client has them, and its types do not tell. */
+/** prom-client metrics have label names at run time, but its types do not declare them. */
 function labelsOf(metric: Metric | undefined): string {
   const { labelNames = [] } = (metric ?? {}) as { readonly labelNames?: readonly string[] }
   return labelNames.map((label) => `\`${label}\``).join(', ')

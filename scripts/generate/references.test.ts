@@ -8,11 +8,11 @@ import { REASONS_PAGE, reasonsReference } from './reasons-reference.ts'
 
 const ROOT = join(import.meta.dirname, '..', '..')
 
-/** What stands in the first column of the tables. */
+/** Returns the cells in the first column of the tables. */
 const firstCells = (page: string): string[] => [...page.matchAll(/^\| `(\w+)` \|/gm)].map(([, cell]) => cell ?? '')
 
 describe('the page of metrics', () => {
-  it('names every metric that the source makes, each once', async () => {
+  it('lists every metric that the source defines, exactly once', async () => {
     const made = new Set<string>()
     for await (const file of glob('src/**/*.ts', { cwd: ROOT })) {
       if (file.endsWith('.test.ts')) continue
@@ -24,7 +24,7 @@ describe('the page of metrics', () => {
     expect(named.toSorted()).toEqual([...made].toSorted())
   })
 
-  it('alerts on nothing that does not exist', async () => {
+  it('uses only existing metrics in alerts', async () => {
     const page = (await metricsReference.run()).get(METRICS_PAGE) ?? ''
     const [tables = '', alerts = ''] = page.split('## Alerts')
     for (const [name] of alerts.matchAll(/kobe_[a-z_]+/g)) expect(tables).toContain(`\`${name}\``)

@@ -11,7 +11,7 @@ export interface ImageBuild {
   readonly context: string
   /** The build argument BASE. Default: a base packed from this machine. */
   readonly base?: string | undefined
-  /** In full, such as `localhost/kobe:0.1.0`. */
+  /** The full tag, such as `localhost/kobe:0.1.0`. */
   readonly tag: string
   /** Where the image is written, in the format of `docker save`. */
   readonly archive: string

@@ -8,8 +8,8 @@ import { ROOT } from './tiers.ts'
 export type ToolReasons = Partial<Record<ToolName, string | undefined>>
 
 /**
- * CI accepts a skip only for want of one of these, and only on a machine that cannot have it. Each has its reason there, and is
- * undefined elsewhere: a download or a build that fails is never accepted.
+ * CI accepts a skip only if one of these tools is missing and the machine cannot support it. Each entry holds the reason on such a machine
+ * and is undefined elsewhere, so a failed download or build is never accepted.
  */
 export const acceptedSkips = (): ToolReasons => ({
   cluster: whyNoCluster(),

@@ -1,10 +1,10 @@
 /**
- * A provider runs the machines under the nodes of a standing cluster. Controllers know only this file.
+ * A provider runs the machines behind the nodes of a managed cluster. Controllers depend only on this file.
  *
- * Every call answers what is *observed now* and returns quickly: stopping, starting and creating go on in the background and
- * the call is repeated until the machine is in the wanted state. All calls are idempotent, and resumable: nothing is
- * remembered between two calls, so a call of another process, or after a restart, continues where the last one was.
- * `test/contract/provider-contract.ts` is the suite that every provider passes, the fake too.
+ * Every call returns quickly with what is *observed now*. Stopping, starting and creating continue in the background, and the caller
+ * repeats the call until the machine is in the desired state. All calls are idempotent and resumable: a provider keeps no state between
+ * calls, so another process, or a restarted one, continues where the last call left off. Every provider, including the fake, passes the
+ * suite in `test/contract/provider-contract.ts`.
  */
 
 import type { CoreCondition } from '../api/builtin/common.ts'
@@ -29,24 +29,24 @@ export type { MachineRequest, MachineSettings, MachineState, SettingsProblem }
 export const MACHINE_TYPES = { control: 'control', worker: 'worker', etcd: 'etcd' } as const
 export type MachineType = keyof typeof MACHINE_TYPES
 
-/** Whose machines; never more than the provider needs to find them. */
+/** Identifies a cluster to its provider. It holds only what the provider needs to find the machines. */
 export interface ClusterTarget {
-  /** Of the ManagedCluster. */
+  /** The namespace of the ManagedCluster. */
   readonly namespace: string
   readonly name: string
-  /** UID of the ManagedCluster: machines of a namesake that was deleted are not its machines. */
+  /** The UID of the ManagedCluster. Machines of a deleted cluster with the same name do not belong to this one. */
   readonly uid: string
-  /** `spec.provider` as it stands; each provider parses its own part. */
+  /** The unparsed `spec.provider`. Each provider parses its own part. */
   readonly config: { readonly type: string } & Readonly<Record<string, unknown>>
-  /** The cluster's own API, for providers that work through it. Absent while it cannot be reached. */
+  /** The cluster's own API, for providers that work through it. It is unset while the API is unreachable. */
   readonly api?: ClusterApi
-  /** The ManagedCluster is being deleted: nothing may be put into the cluster any more. */
+  /** True while the ManagedCluster is being deleted. The provider must then create nothing in the cluster. */
   readonly isDeleted?: boolean
 }
 
 export interface ClusterApi {
   readonly client: KubeClient
-  /** Served by watches: they cost no request. */
+  /** Nodes and pods come from informer caches, so listing them sends no request. */
   readonly nodes: { list(): readonly Node[] }
   readonly pods: { list(): readonly ClusterPod[] }
 }
@@ -71,7 +71,7 @@ interface Failure {
 
 export interface Machine extends ListedMachine {
   readonly dedicationGroups: readonly string[]
-  /** Why the last request for it failed. The next request, or new settings, clear it. */
+  /** Why the last request for this machine failed. The next request, or new settings, clear it. */
   readonly failure?: Failure
 }
 
@@ -79,7 +79,7 @@ export interface ScalingGroup extends ScalingGroupFacts {
   readonly failure?: Failure
 }
 
-/** Absent fields stay as they are. */
+/** A change to a scaling group. Omitted fields keep their values. */
 export interface GroupUpdate {
   readonly size?: number
   readonly settings?: MachineSettings
@@ -95,7 +95,7 @@ export interface EtcdMember extends EtcdMemberFacts {
 }
 
 export interface EtcdHealth {
-  /** As the cluster lists them, those that do not answer too. */
+  /** All members that the cluster lists, including those that do not respond. */
   readonly members: readonly EtcdMember[]
 }
 
@@ -104,7 +104,7 @@ export interface ProviderCapabilities extends Capabilities {
 }
 
 export interface Footprint {
-  /** For a person who has to remove it. */
+  /** A description for a person who has to remove the footprint by hand. */
   readonly description: string
   remove(): Promise<void>
 }
@@ -112,66 +112,70 @@ export interface Footprint {
 export interface Provider {
   readonly type: string
   capabilities(config: ClusterTarget['config']): ProviderCapabilities
-  /** All machines of the cluster, those on their way in and out too, in any order. One request of the provider, or few. */
+  /** Lists all machines of the cluster in any order, including those being created or terminated. Sends one request, or only a few. */
   listMachines(cluster: ClusterTarget): Promise<readonly Machine[]>
-  /** Towards Stopped. A machine that is stopped, or stopping, is left alone. @throws NotFound */
+  /** Requests a stop. Has no effect on a machine that is stopped or stopping. @throws NotFound */
   stop(cluster: ClusterTarget, machineId: string): Promise<Machine>
   /**
-   * Towards Running. No room is either thrown as InsufficientCapacity or found later: the machine is then Stopped with a
-   * `failure` of that code. A machine that is running, or starting, is left alone. @throws NotFound, InsufficientCapacity
+   * Requests a start. Has no effect on a machine that is running or starting. A lack of capacity is either thrown as InsufficientCapacity
+   * or detected later, in which case the machine is Stopped with a `failure` of that code. @throws NotFound, InsufficientCapacity
    */
   start(cluster: ClusterTarget, machineId: string): Promise<Machine>
   /**
-   * Restarts the machine in place if it still runs the boot `bootId`, so a repeated or late call never restarts it twice. The
-   * machine is Starting from this call until its Node has another boot ID, and never Stopped. If the restart did not happen and
-   * no longer can, the machine is Running with a `failure`; a call after that tries again. Present with the capability `reboot`.
+   * Restarts the machine in place if its boot ID is still `bootId`, so a repeated or late call never restarts it twice. The machine is
+   * Starting from this call until its Node has another boot ID, and is never Stopped. If the restart did not happen and no longer can, the
+   * machine is Running with a `failure`, and the next call retries. Implemented by providers with the capability `reboot`.
    * @throws NotFound, Refused
    */
   reboot?(cluster: ClusterTarget, machineId: string, bootId: string): Promise<Machine>
   /**
-   * Gives a stopped machine the settings that are present; disks only grow, dedication groups stay. What it has already is not
-   * written again. @throws NotFound, Conflict (it is not stopped), Refused (it cannot have them)
+   * Applies the given settings to a stopped machine, skipping those it already has. Disks only grow, and dedication groups are kept.
+   * @throws NotFound, Conflict (the machine is not stopped), Refused (the machine cannot have these settings)
    */
   applySettings(cluster: ClusterTarget, machineId: string, settings: MachineSettings): Promise<Machine>
   /**
-   * Undefined when it was observed to be gone. A call for a machine that is Terminating or gone has no effect, also not on the
-   * size of its group. Deleting the Node and removing the etcd member are up to the caller.
+   * Requests termination, and returns undefined once the machine is observed to be gone. If the machine is Terminating or gone, the call
+   * changes nothing, not even the size of its group. The caller must delete the Node and remove the etcd member.
    */
   terminate(cluster: ClusterTarget, machineId: string, options?: TerminateOptions): Promise<Machine | undefined>
-  /** Present with the capability `scalingGroups`. */
+  /** Implemented by providers with the capability `scalingGroups`. */
   listGroups?(cluster: ClusterTarget): Promise<readonly ScalingGroup[]>
   /**
-   * Sets the launch settings, then the absolute size. It never terminates a machine, because the cloud would pick one that is not
-   * drained: shrink with `terminate`. Present with the capability `scalingGroups`.
+   * Sets the launch settings, then the absolute size. It never terminates a machine, because the cloud would pick one that is not drained.
+   * Use `terminate` to shrink a group. Implemented by providers with the capability `scalingGroups`.
    * @throws Conflict (more machines than `size`), Refused (no such group, a size outside of its limits, invalid settings)
    */
   updateGroup?(cluster: ClusterTarget, group: string, update: GroupUpdate): Promise<void>
   /**
-   * Takes the machine's member out of etcd; done when `etcdHealth` no longer lists it. No effect if it has none. Also works after
-   * the machine is gone. The caller checks quorum first. Present with the capability `etcdMembership`. @throws Conflict, Refused
+   * Removes the machine's etcd member, if it has one, even after the machine is gone. The removal is complete when `etcdHealth` no longer
+   * lists the member. The caller must check quorum first. Implemented by providers with the capability `etcdMembership`.
+   * @throws Conflict, Refused
    */
   removeEtcdMember?(cluster: ClusterTarget, machineId: string): Promise<void>
   /**
-   * One machine per request; those that exist by name are left as they are. No room is either thrown or found later: the machine
-   * is then in state Error with a `failure`, and must be terminated before another try. @throws InsufficientCapacity, Refused
+   * Creates one machine per request, unless a machine with that name exists. A lack of capacity is either thrown or detected later, in
+   * which case the machine is in state Error with a `failure` and must be terminated before a retry. @throws InsufficientCapacity, Refused
    */
   createMachines(cluster: ClusterTarget, requests: readonly MachineRequest[]): Promise<readonly Machine[]>
-  /** The kubelet and control plane of one machine, in place. Done when `kubernetesVersion` says so. @throws NotFound, Refused */
+  /**
+   * Upgrades the kubelet and control plane of one machine in place. The upgrade is complete when `kubernetesVersion` shows the new version.
+   * @throws NotFound, Refused
+   */
   upgradeMachine(cluster: ClusterTarget, machineId: string, version: string): Promise<Machine>
-  /** What an upgrade does once per cluster, on the first control node. */
+  /** Runs the part of an upgrade that happens once per cluster, on the first control node. */
   clusterUpgradeStep(cluster: ClusterTarget, machineId: string, version: string): Promise<{ readonly done: boolean }>
-  /** Asked member by member. @throws Transient when nothing can be said: that is unhealthy too */
+  /** Checks each etcd member separately. @throws Transient if the health cannot be determined, which also counts as unhealthy */
   etcdHealth(cluster: ClusterTarget): Promise<EtcdHealth>
-  /** Whether the API server on this control machine answers. False for every failure to answer. */
+  /** Reports whether the API server on this control machine responds. Any failure to respond returns false. */
   serves(cluster: ClusterTarget, machineId: string): Promise<boolean>
   /**
-   * Settings that the cluster as a whole was made with, for providers that know clusters; undefined: none. They are those of the
-   * machines of a type that has no settings of its own [C].
+   * Returns the settings that the whole cluster was created with, or undefined if there are none. They apply to every machine type that has
+   * no settings of its own [C]. Implemented by providers that have a notion of a cluster.
    */
   clusterSettings?(cluster: ClusterTarget): Promise<MachineSettings | undefined>
-  /** What the provider keeps in the cluster between operations; undefined: nothing. It is removed before the ManagedCluster goes. */
+  /** Returns what the provider keeps in the cluster between operations, if anything. It is removed before the ManagedCluster is gone. */
   footprint?(cluster: ClusterTarget): Footprint | undefined
-  /** What is wrong with settings for machines of a type; empty when nothing is. */
+  /** Returns the problems with these settings for machines of this type, or an empty list if they are valid. */
   validateSettings(
     cluster: ClusterTarget,
     type: MachineType,
@@ -182,21 +186,21 @@ export interface Provider {
 export type ProviderErrorCode =
   /** No such machine. */
   | 'NotFound'
-  /** No room for it now, here. */
+  /** There is currently no capacity for the machine in this location. */
   | 'InsufficientCapacity'
   /** Too many requests: wait `retryAfterMs`. */
   | 'Throttled'
-  /** Not in the present state of the machine; or somebody else changed it: look again. */
+  /** The machine's current state does not allow the call, or someone else changed the machine. Read it again. */
   | 'Conflict'
-  /** Never with these arguments or credentials. The call had no effect. */
+  /** The call can never succeed with these arguments or credentials. It had no effect. */
   | 'Refused'
-  /** No answer in time, or anything else that may pass by itself. Whether the call had an effect is unknown. */
+  /** A timeout or another failure that may be temporary. Whether the call had an effect is unknown. */
   | 'Transient'
 
 export class ProviderError extends Error {
   override readonly name = 'ProviderError'
   readonly code: ProviderErrorCode
-  /** Milliseconds; present with Throttled when the provider says so. */
+  /** The delay in milliseconds before a retry. It is set with Throttled if the provider reports one. */
   readonly retryAfterMs?: number
 
   constructor(code: ProviderErrorCode, message: string, options: { cause?: unknown; retryAfterMs?: number } = {}) {

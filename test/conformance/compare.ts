@@ -1,4 +1,4 @@
-/** Sends scenarios to our server and compares its answers with the recorded ones. */
+/** Sends scenarios to the embedded server and compares its responses with the recorded ones. */
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { differences } from './differences.ts'
@@ -7,11 +7,11 @@ import { runScenario } from './run-scenario.ts'
 import type { Scenario } from './scenario.ts'
 import type { Endpoint } from './transport.ts'
 
-/** How one transcript compares. */
+/** The result of comparing one transcript. */
 export interface Verdict {
   readonly scenario: string
   readonly request: string
-  /** Empty: they agree. */
+  /** Empty if the transcripts agree. */
   readonly differences: readonly string[]
 }
 
@@ -37,7 +37,7 @@ export async function readExpectedDifferences(): Promise<ExpectedDifference[]> {
   return JSON.parse(await readFile(join(import.meta.dirname, 'expected-differences.json'), 'utf8'))
 }
 
-/** Those that differ though nobody expects it. */
+/** Returns the verdicts with unexpected differences. */
 export function surprises(verdicts: readonly Verdict[], expected: readonly ExpectedDifference[]): Verdict[] {
   const known = new Set(expected.map(({ scenario, request }) => `${scenario} ${request}`))
   return verdicts.filter(

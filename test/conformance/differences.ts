@@ -1,4 +1,4 @@
-/** Where two transcripts differ, in words. The order of members does not matter, that of list items and events does. */
+/** Describes where two transcripts differ. The order of object keys is ignored, but the order of list items and events matters. */
 import type { Transcript } from './run-scenario.ts'
 
 export function differences(recorded: Transcript, answered: Transcript | undefined): string[] {

@@ -1,7 +1,7 @@
 /**
- * Replaces what differs from run to run by placeholders that keep identity: the same uid is the same placeholder in all
- * steps of a scenario, and each new resourceVersion of an object the next one of that object. Named after the object, so
- * that one difference does not shift the placeholders of all that follows.
+ * Replaces values that differ between runs with placeholders that preserve identity. A UID gets the same placeholder in all steps of a
+ * scenario, and each new resourceVersion of an object gets that object's next placeholder. Placeholders are named after the object, so that
+ * one difference does not shift all later ones.
  */
 
 type Json = Record<string, unknown>
@@ -16,7 +16,7 @@ const TWO_DAYS_MS = 2 * 24 * 3_600_000
 
 export interface NormaliseOptions {
   readonly showsManagedFields: boolean
-  /** Self-made addresses of the server under test. */
+  /** The URL of the server under test, which appears in addresses that the server generates. */
   readonly url: string
 }
 
@@ -32,18 +32,18 @@ export class Placeholders {
     this.#options = options
   }
 
-  /** Of a parsed answer or event. */
+  /** Normalises a parsed response or event. */
   normalise(value: unknown): unknown {
     this.#learn(value)
     return sortFindings(this.#walk(value, ''))
   }
 
-  /** Of an answer that is not JSON. */
+  /** Normalises a response that is not JSON. */
   text(value: string): string {
     return this.#text(value)
   }
 
-  /** Names uids and generated names before any text that holds them is replaced. */
+  /** Assigns placeholders to UIDs and generated names before any text that contains them is replaced. */
   #learn(value: unknown): void {
     if (Array.isArray(value)) {
       for (const item of value) this.#learn(item)
@@ -82,7 +82,7 @@ export class Placeholders {
 
   #isKept(name: string, owner: Json): boolean {
     if (name === 'managedFields') return this.#options.showsManagedFields
-    // Columns of tables are described in the server's own words.
+    // Each server has its own wording for the descriptions of table columns.
     return name !== 'description' || !('format' in owner && 'priority' in owner)
   }
 
@@ -93,7 +93,7 @@ export class Placeholders {
     return this.#walk(item, name)
   }
 
-  /** A list's version is as new as the last write to anything: it says nothing about the scenario. */
+  /** A list's version reflects the last write to any object, so it says nothing about the scenario. */
   #version(meta: Json, version: string): string {
     const { uid } = meta
     if (typeof uid !== 'string') return version === '' || version === '0' ? version : '<rv>'
@@ -126,7 +126,7 @@ export class Placeholders {
         .replaceAll(CLUSTER_IP, (address) => this.#address(address))
         .replaceAll(/current: \d+/g, 'current: <rv>')
         .replaceAll(/in record \(\d+\)/g, 'in record (<rv>)')
-        // A generated name that was refused is in no metadata.
+        // A generated name that was refused does not appear in any metadata.
         .replaceAll(/\bGen-[a-z0-9]{5}\b/g, 'Gen-<generated>')
         .replaceAll(QUOTED_OBJECT, 'Invalid value: <object>: ')
     )
@@ -138,9 +138,7 @@ export class Placeholders {
   }
 }
 
-/**
- * The real server looks at the fields of a custom object in another order each time. The message repeats the causes.
- */
+/** The real server validates the fields of a custom object in a different order each time. The message repeats the causes. */
 function sortFindings(status: unknown): unknown {
   if (!isObject(status) || !isObject(status['details'])) return status
   const { group, causes } = status['details']

@@ -1,4 +1,4 @@
-/** Sends all scenarios to the real server and keeps what it answers. */
+/** Sends all scenarios to the real server and records its responses. */
 import { recordedDigest } from '../support/real-pair.ts'
 import { type Recording, writeRecording } from './recordings.ts'
 import { runScenario } from './run-scenario.ts'
@@ -32,8 +32,8 @@ export async function onRealServer(
 }
 
 /**
- * What `/version` says of the build.
- * @throws Error when it is not a kube-apiserver: our own answers must never become the measure of our answers.
+ * Returns the build that `/version` reports. @throws Error if the server is not a kube-apiserver, because the embedded server's responses
+ * must never become its own reference.
  */
 export async function identify(
   endpoint: Endpoint,

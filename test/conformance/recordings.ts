@@ -1,4 +1,4 @@
-/** The recorded answers of the real server, one file per scenario. */
+/** The recorded responses of the real server, one file per scenario. */
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Transcript } from './run-scenario.ts'
@@ -10,13 +10,13 @@ export interface Recording {
     readonly gitVersion: string
     readonly buildDate: string
     readonly platform: string
-    /** Of the kube-apiserver program. */
+    /** The digest of the kube-apiserver binary. */
     readonly sha256: string
   }
   readonly transcripts: readonly Transcript[]
 }
 
-/** Undefined: the scenario has not been recorded. */
+/** Returns undefined if the scenario has not been recorded. */
 export async function readRecording(scenario: string): Promise<Recording | undefined> {
   try {
     return JSON.parse(await readFile(join(DIR, `${scenario}.json`), 'utf8')) as Recording

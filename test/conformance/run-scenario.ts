@@ -1,25 +1,25 @@
-/** Sends a scenario to a server and notes what came back, normalised. */
+/** Sends a scenario to a server and records the normalised responses. */
 import { parse } from 'yaml'
 import { judgeStream, type SeenEvent, scopeOfPath } from '../support/watch-law.ts'
 import { Placeholders } from './placeholders.ts'
 import type { CloseWatch, OpenWatch, RequestStep, Scenario, Step } from './scenario.ts'
 import { type Answer, type Endpoint, type OpenedWatch, Transport } from './transport.ts'
 
-/** One request and all that answered it: what is recorded and compared. */
+/** One request with its response and events. This is the unit that is recorded and compared. */
 export interface Transcript {
-  /** Number of its step in the scenario, from 1, and the request. */
+  /** The number of the step in the scenario, counted from 1, followed by the request. */
   readonly request: string
   readonly status: number
   readonly headers: Readonly<Record<string, string>>
   readonly body?: unknown
-  /** Of a watch. */
+  /** The events, if the request is a watch. */
   readonly events?: readonly unknown[]
 }
 
 const WAIT_MS = 10_000
 const WATCH_DEADLINE_MS = 5000
 
-/** Those that clients act on. */
+/** The response headers that clients act on. */
 const HEADERS = ['content-type', 'warning', 'retry-after', 'location', 'allow'] as const
 
 export async function runScenario(endpoint: Endpoint, scenario: Scenario): Promise<Transcript[]> {
@@ -134,7 +134,7 @@ class Run {
     })
   }
 
-  /** @throws Error when the watch broke what every watch must obey, on whichever server */
+  /** @throws Error if the watch violated the guarantees of every watch, on either server */
   #judge(path: string, lines: readonly string[]): void {
     const events = lines.map((line) => JSON.parse(line) as SeenEvent)
     const broken = judgeStream(events, scopeOfPath(this.#fill(path)))
@@ -176,7 +176,7 @@ function bodyText(body: unknown): string {
 function parsed({ headers, text }: Answer): unknown {
   const type = String(headers['content-type'])
   if (text === '') return undefined
-  // The index of OpenAPI documents is JSON that the real server calls plain text.
+  // The real server labels the index of OpenAPI documents as plain text, although it is JSON.
   if (type.startsWith('application/json') || (type.startsWith('text/plain') && text.startsWith('{'))) {
     return parseJson(text)
   }
@@ -184,7 +184,7 @@ function parsed({ headers, text }: Answer): unknown {
   return type.includes('protobuf') ? '<protobuf>' : text
 }
 
-/** Text that is not JSON, such as the lines of a stream, stands for itself. */
+/** Text that is not JSON, such as the lines of a stream, is returned unchanged. */
 function parseJson(text: string): unknown {
   try {
     // Large integers are compared by their digits.

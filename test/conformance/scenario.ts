@@ -1,19 +1,19 @@
 /**
- * What a conformance scenario is made of: requests, in order, to a namespace that no other scenario touches. `{ns}` stands
- * for it; `{x}` for what an earlier step saved as `x`.
+ * A conformance scenario is a sequence of requests to a namespace that no other scenario touches. `{ns}` stands for that namespace, and
+ * `{x}` for the value that an earlier step saved as `x`.
  */
 
 export interface Scenario {
-  /** File name of its recording, and with `c-` before it the name of its namespace. */
+  /** The file name of its recording. Its namespace has the same name with the prefix `c-`. */
   readonly name: string
   readonly steps: readonly Step[]
-  /** Default false: managedFields are left out of the transcripts of all scenarios that are not about them. */
+  /** Keeps managedFields in the transcripts. Defaults to false, because most scenarios are not about them. */
   readonly showsManagedFields?: boolean
-  /** Default true. False: the scenario has no namespace made for it. */
+  /** Whether a namespace is created for the scenario. Defaults to true. */
   readonly needsNamespace?: boolean
   /** Recorded from the release that `npm run assets` installs, not from the one that is built from source. */
   readonly fromInstalledRelease?: true
-  /** Why the scenario waits: it is neither recorded nor compared. */
+  /** The reason why the scenario is disabled. It is then neither recorded nor compared. */
   readonly switchedOff?: string
 }
 
@@ -23,23 +23,23 @@ export interface RequestStep extends RequestOptions {
   readonly kind: 'request'
   readonly method: string
   readonly path: string
-  /** Text goes out as it is, everything else as JSON. */
+  /** A string is sent unchanged, and anything else as JSON. */
   readonly body?: unknown
 }
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>
-  /** Headers of the answer that are compared besides the usual ones. */
+  /** Response headers to compare in addition to the usual ones. */
   readonly compareHeaders?: readonly string[]
-  /** For an answer whose words cannot be the same. */
+  /** Compares only the status, for a response whose text cannot match. */
   readonly statusOnly?: true
-  /** Name for later steps -> dotted path in the answer. */
+  /** Values to save for later steps, as a map from name to dotted path in the response. */
   readonly save?: Readonly<Record<string, string>>
-  /** Sends the request again until this status is answered, at most ten seconds; only the last answer counts. */
+  /** Repeats the request for up to ten seconds until it returns this status. Only the last response counts. */
   readonly until?: number
-  /** Sends the request again until the value at this path of the answer is that; undefined: until it is gone. */
+  /** Repeats the request until the response has this value at this path. An undefined value waits until the field is gone. */
   readonly untilValue?: readonly [path: string, value: unknown]
-  /** Only this part of the answer is compared: for documents too large to keep. */
+  /** Compares only this part of the response, for documents that are too large to record. */
   // biome-ignore lint/suspicious/noExplicitAny: reaches into answers of any kind.
   readonly pick?: (body: any) => unknown
 }
@@ -52,7 +52,7 @@ export interface OpenWatch {
   readonly headers?: Readonly<Record<string, string>>
 }
 
-/** Waits for that many events (or for the server's end of the watch), then records what came. */
+/** Waits for the given number of events, or for the server to end the watch, then records the events. */
 export interface CloseWatch {
   readonly kind: 'close'
   readonly id: string

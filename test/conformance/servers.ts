@@ -27,7 +27,10 @@ export async function startOurs(): Promise<ServerUnderTest> {
   }
 }
 
-/** The pair that is recorded, and of the real controller manager what our server does by itself: deletion, aggregation of roles. */
+/**
+ * Starts the recorded etcd and kube-apiserver, plus the real controllers for what the embedded server does by itself: deletion and role
+ * aggregation.
+ */
 export async function startReal(recorded = true): Promise<ServerUnderTest> {
   const pair = await startRealPair({
     recorded,

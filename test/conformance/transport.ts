@@ -20,9 +20,9 @@ export interface Answer {
 export interface OpenedWatch {
   readonly status: number
   readonly headers: IncomingHttpHeaders
-  /** What came until now, one line each. */
+  /** The lines received so far. */
   readonly lines: readonly string[]
-  /** Resolves when that many lines came, when the server has ended, or after the deadline. */
+  /** Resolves when this many lines have arrived, when the server ends the watch, or after the deadline. */
   wait(lines: number, deadlineMs: number): Promise<void>
   stop(): void
 }

@@ -1,6 +1,6 @@
 /**
- * What every backend keeps to. Run by the tests of each backend with a harness of its own; the parts that need a server
- * that really answers are run when the harness has `servers`.
+ * The contract that every backend must meet. Each backend's tests run it with their own harness. The parts that need a real server run only
+ * if the harness has `servers`.
  */
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest'
 import { parse, stringify } from 'yaml'
@@ -11,28 +11,28 @@ import { untilTrue } from './until.ts'
 export interface BackendHarness {
   readonly spec: BackendSpec
   readonly cluster: ClusterTemplate
-  /** A new instance over the same world: what an operator has after a restart. */
+  /** Opens a new instance over the same world, as an operator does after a restart. */
   open(): Promise<Backend>
-  /** Only where members are real servers. */
+  /** Set only if members are real servers. */
   readonly servers?: ServerHarness
-  /** Everything is removed. */
+  /** Removes everything that the harness created. */
   close(): Promise<void>
 }
 
 export interface ServerHarness {
-  /** Answers of one request with the admin kubeconfig; rejects when there is no answer. */
+  /** Sends one request with the admin kubeconfig. Rejects if there is no response. */
   request(kubeconfig: string, method: string, path: string, body?: unknown): Promise<{ status: number; body: unknown }>
   /** The process that hosts the member. */
   pid(name: string): Promise<number>
-  /** What is left of it on the machine: files, processes, an open port. */
+  /** Returns what the member has left on the machine: files, processes or an open port. */
   leftovers(name: string): Promise<string[]>
 }
 
 export interface BackendTraits {
   readonly deadlineMs?: number
-  /** False: members are not real servers, and the harness has no `servers`. */
+  /** Set to false if members are not real servers and the harness has no `servers`. */
   readonly hasServers?: boolean
-  /** False: members are not eligible for a verified cleanup. */
+  /** Set to false if members are not eligible for a verified cleanup. */
   readonly canInspect?: boolean
 }
 
@@ -75,7 +75,7 @@ export function backendContract(
       return target
     }
     let shared: MemberTarget | undefined
-    /** One running member for all tests that leave it running: a real one takes long to start. */
+    /** Tests that leave their member running share one, because a real member is slow to start. */
     const standing = async (): Promise<MemberTarget> => {
       if (shared === undefined) {
         shared = await running()
@@ -112,7 +112,7 @@ export function backendContract(
         expect((await backend.destroy(target)).remaining.length).toBeLessThanOrEqual(2)
       })
 
-      test('tells subscribers when a member starts to answer', async () => {
+      test('notifies subscribers when a member starts to respond', async () => {
         const heard: string[] = []
         const unsubscribe = backend.subscribe((name) => heard.push(name))
         const target = member()
@@ -178,7 +178,7 @@ export function backendContract(
         expect(await backend.destroy(target)).toEqual({ gone: true, remaining: [] })
       })
 
-      test('says what remains until then', async () => {
+      test('reports what remains until the member is gone', async () => {
         const target = await running()
         const answer = await backend.destroy(target)
         expect(answer.gone ? answer.remaining : answer.remaining.length).not.toBe(0)
@@ -201,7 +201,7 @@ export function backendContract(
         expect((await backend.probe(target)).healthy).toBe(false)
       })
 
-      test('and ensure at the same time leave nothing half-way', async () => {
+      test('leaves no partial member when it runs concurrently with ensure', async () => {
         const target = member()
         await Promise.all([1, 2, 3].flatMap(() => [backend.ensure(target), backend.destroy(target)]))
         await gone(target)
@@ -240,7 +240,7 @@ export function backendContract(
       const call = async (target: MemberTarget, method: string, path: string, body?: unknown) =>
         harness.servers!.request(await backend.kubeconfig(target), method, path, body)
 
-      test('answers with its kubeconfig, and reports the version asked for', async () => {
+      test('accepts its kubeconfig, and reports the requested version', async () => {
         const target = await standing()
         const { status, body } = await call(target, 'GET', '/version')
         expect(status).toBe(200)
@@ -283,7 +283,7 @@ export function backendContract(
   })
 }
 
-/** Address and CA of the first, user of the second. */
+/** Combines the address and CA of the first kubeconfig with the user of the second. */
 function mixKubeconfigs(first: string, second: string): string {
   const [one, two] = [first, second].map((text) => parse(text) as { users: { name: string; user: object }[] })
   const users = two!.users.map(({ user }, index) => ({ name: one!.users[index]!.name, user }))

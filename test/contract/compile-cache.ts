@@ -1,4 +1,4 @@
 import { join } from 'node:path'
 
-/** One for all tests on this machine: the first start of a member fills it, later ones are quick. */
+/** All tests on this machine share this cache. The first start of a member fills it, which makes later starts fast. */
 export const compileCacheDir = join(import.meta.dirname, '../../node_modules/.cache/kobe-members')

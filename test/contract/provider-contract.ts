@@ -1,4 +1,4 @@
-/** What every provider keeps to. Run by the tests of each provider with a harness of its own. */
+/** The contract that every provider must meet. Each provider's tests run it with their own harness. */
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest'
 import {
   type ClusterTarget,
@@ -10,19 +10,19 @@ import {
 import { untilTrue } from './until.ts'
 
 export interface ProviderHarness {
-  /** A new instance over the same cloud: what an operator has after a restart. */
+  /** Opens a new instance over the same cloud, as an operator does after a restart. */
   open(): Provider
-  /** A cluster of its own, without machines. */
+  /** Creates a separate cluster without machines. */
   cluster(name: string): Promise<ClusterTarget>
-  /** From now on machines of this offering find no room, or do again. */
+  /** Sets whether this offering is out of capacity. */
   full(cluster: ClusterTarget, offering: string, isFull: boolean): Promise<void>
-  /** The next calls are answered with "too many requests", until called with false. */
+  /** Sets whether calls fail with "too many requests". */
   throttle(cluster: ClusterTarget, isThrottled: boolean): Promise<void>
-  /** For providers that cannot create machines: adds a running one, and answers its ID. */
+  /** For providers that cannot create machines: adds a running one and returns its ID. */
   addMachine?(cluster: ClusterTarget, request: MachineRequest): Promise<string>
-  /** For providers that restart in place: the boot IDs that the machine has had, the present one last. */
+  /** For providers that restart in place: returns the boot IDs that the machine has had, the current one last. */
   boots?(cluster: ClusterTarget, machineId: string): Promise<readonly string[]>
-  /** From now on its restart command fails with these words; undefined: it works again. */
+  /** Makes the machine's restart command fail with this message. Pass undefined to make it work again. */
   inhibit?(cluster: ClusterTarget, machineId: string, message: string | undefined): Promise<void>
   close(): Promise<void>
 }
@@ -42,7 +42,7 @@ const request = (name: string, changes: Partial<MachineRequest> = {}): MachineRe
   ...changes,
 })
 
-/** What a provider has no capability for, it must refuse. */
+/** A provider must refuse any call for which it lacks the capability. */
 export function providerContract(
   title: string,
   createHarness: () => Promise<ProviderHarness>,
@@ -258,7 +258,7 @@ export function providerContract(
       expect(await provider.terminate(cluster, 'none')).toBeUndefined()
     })
 
-    test('too many requests are told with a wait, and do nothing', async () => {
+    test('a throttled call reports a retry delay and has no effect', async () => {
       const { id } = await running('w1')
       await harness.throttle(cluster, true)
       const call = can('restart') ? provider.stop(cluster, id) : reboot(id)

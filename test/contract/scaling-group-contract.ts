@@ -4,9 +4,9 @@ import type { ClusterTarget, Provider } from '../../src/providers/provider.ts'
 import type { ProviderHarness } from './provider-contract.ts'
 
 export interface ScalingGroupHarness extends Pick<ProviderHarness, 'open' | 'throttle' | 'close'> {
-  /** A cluster of its own whose group `workers` has two machines of image `1`. Image `2` exists. */
+  /** Creates a separate cluster whose group `workers` has two machines of image `1`. Image `2` also exists. */
   cluster(name: string): Promise<ClusterTarget>
-  /** From now on launches find no capacity, or do again. */
+  /** Sets whether launches fail for lack of capacity. */
   full(cluster: ClusterTarget, isFull: boolean): Promise<void>
 }
 

@@ -62,7 +62,7 @@ async function leftovers(stateDir: string, name: string, member: RunningMember):
   return left
 }
 
-/** A shared process removes its folder, and ends right after. */
+/** A shared process removes its folder and exits right afterwards. */
 async function endsSoon(identity: ProcessIdentity): Promise<boolean> {
   const end = performance.now() + 2000
   while (performance.now() < end) {

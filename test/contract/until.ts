@@ -5,7 +5,7 @@ export async function untilTrue(condition: () => Promise<boolean>, what: string,
   const end = performance.now() + deadlineMs
   while (!(await condition())) {
     if (performance.now() > end) throw new Error(`after ${deadlineMs} ms it is not the case that ${what}`)
-    // What may take minutes is not worth asking a hundred times a second.
+    // Poll less often when the deadline is long.
     await delay(Math.max(10, deadlineMs / 2000))
   }
 }

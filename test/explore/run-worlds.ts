@@ -14,11 +14,11 @@ export interface Answer {
   readonly exploration: Exploration
 }
 
-/** A worker explores one world after the other, or, with a defect planted in it, until one of them shows it. */
+/** A worker explores its worlds in turn. With a planted defect, it stops at the first world that reveals it. */
 export const exploreIn = (jobs: readonly Job[]): Promise<Answer[]> =>
   workerAnswer(new URL('./worker.ts', import.meta.url), jobs)
 
-/** Starts a worker with that data, and answers the one message that it sends. */
+/** Starts a worker with this data, and returns the single message that it sends. */
 export function workerAnswer<T>(script: URL, workerData: unknown): Promise<T> {
   return new Promise((resolve, reject) => {
     const worker = new Worker(script, { workerData, resourceLimits: { maxOldGenerationSizeMb: 2_800 } })
@@ -28,7 +28,7 @@ export function workerAnswer<T>(script: URL, workerData: unknown): Promise<T> {
   })
 }
 
-/** Runs one task per item, so many at a time, and answers in the order of the items. */
+/** Runs one task per item with limited concurrency, and returns the results in the order of the items. */
 export async function inParallel<T, R>(
   items: readonly T[],
   lanes: number,

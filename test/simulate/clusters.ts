@@ -1,4 +1,4 @@
-/** The clusters of the simulated world: they boot and go in a given time, or fail, and outlive the operator. */
+/** The clusters of the simulated world. They boot and terminate in a given time, or fail, and they outlive the operator. */
 
 import { earliest } from '../../src/base/earliest.ts'
 import type { DestroyEvidence, MemberEvidence, ProbeEvidence } from '../../src/core/instance/observed.ts'

@@ -1,4 +1,4 @@
-/** One pass over an instance: what the instance controller does, on the store of the simulated world. */
+/** Simulates one reconcile of the instance controller, on the store of the simulated world. */
 
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
@@ -12,7 +12,7 @@ import { planInstance } from '../../src/core/instance/plan-instance.ts'
 import { foldProbe } from '../../src/core/instance/probe-schedule.ts'
 import { cached, type World } from './world.ts'
 
-/** Answers when to look again. */
+/** Returns when to reconcile again. */
 export function instancePass(world: World, name: string): number | undefined {
   const instance = cached(world).instances.get(name)
   if (instance === undefined) return undefined
@@ -43,7 +43,7 @@ function leaseOf(world: World, instance: ClusterInstance): LeaseOfInstance {
   if (!status?.leaseRef) return { state: 'none' }
   const seen = cached(world).leases.get(status.leaseRef.name)
   if (seen !== undefined && leaseHolds(instance, seen)) return { state: 'found', lease: seen }
-  // What would end the use of a member is read, not believed.
+  // Before the member is taken out of use, read the lease from the store instead of trusting the cache.
   const lease = world.leases.get(status.leaseRef.name)
   return lease === undefined ? { state: 'absent' } : { state: 'found', lease }
 }

@@ -1,4 +1,4 @@
-/** The promises that hold at every step (I1-I6, I9 of the design). A violation is recorded with its number and a sentence. */
+/** The invariants that hold at every step (I1-I6 and I9). A violation is recorded with its number and a sentence. */
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../src/api/v1alpha1/cluster-lease.ts'
 import type { PoolStatus } from '../../src/api/v1alpha1/cluster-pool.ts'
@@ -17,7 +17,7 @@ export interface Invariants {
     before: ClusterInstance | undefined,
     after: ClusterInstance | undefined,
   ) => void
-  /** `members`: how many the pass saw. */
+  /** `members` is the number of members that the reconcile observed. */
   readonly poolPlanned: (members: number, plan: Plan<PoolAction, PoolStatus>) => void
   readonly recyclePlanned: (world: World, action: Extract<PoolAction, { kind: 'RecycleInstance' }>) => void
   readonly ensured: (world: World, instance: ClusterInstance) => void

@@ -1,4 +1,4 @@
-/** One pass over a lease: what the lease controller does, on the store of the simulated world. */
+/** Simulates one reconcile of the lease controller, on the store of the simulated world. */
 
 import type { ClusterLease, LeaseStatus } from '../../src/api/v1alpha1/cluster-lease.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
@@ -15,7 +15,7 @@ import { planLease } from '../../src/core/lease/plan-lease.ts'
 import type { Plan } from '../../src/core/plan.ts'
 import { cached, type World } from './world.ts'
 
-/** Answers when to look again. */
+/** Returns when to reconcile again. */
 export function leasePass(world: World, name: string): number | undefined {
   const { pools, instances, leases } = cached(world)
   const lease = leases.get(name)
@@ -43,11 +43,11 @@ export function leasePass(world: World, name: string): number | undefined {
   return plan.requeueAfterMs === undefined ? undefined : world.now + plan.requeueAfterMs
 }
 
-/** False when another writer won. */
+/** Returns false if another writer won the race. */
 function writeStatus(world: World, lease: ClusterLease, { actions, status }: Plan<LeaseAction, LeaseStatus>): boolean {
   if (!leaseStatusChanged(lease, status)) return true
   const { name = '', uid = '' } = lease.metadata
-  // Our own intent moved the version; anything else that did is somebody else's write.
+  // This reconcile's own intent or finalizer write changed the version. Any other change came from another writer.
   const wrote = actions.some(({ kind }) => kind === 'RecordIntent' || kind === 'AddFinalizer')
   const { resourceVersion = '' } = (wrote ? world.leases.get(name) : lease)?.metadata ?? {}
   const written = world.leases.update(name, { uid, resourceVersion }, (current) => ({ ...current, status }))
@@ -71,7 +71,7 @@ function boundOf(world: World, lease: ClusterLease): BoundInstance {
   return { state: 'found', instance }
 }
 
-/** False when another writer won. */
+/** Returns false if another writer won the race. */
 function execute(world: World, lease: ClusterLease, action: LeaseAction): boolean {
   world.acts += 1
   const { name = '', uid = '', resourceVersion = '' } = lease.metadata
@@ -93,7 +93,7 @@ function execute(world: World, lease: ClusterLease, action: LeaseAction): boolea
         ...instance,
         status: leasedStatus(instance, action.binding, world.now),
       }))
-    // What the observation says of them has it that they are stored already.
+    // The simulated observation already reports the diagnostics as stored.
     case 'CaptureDiagnostics':
       return true
     case 'CreateConnectToken':
@@ -109,7 +109,7 @@ function execute(world: World, lease: ClusterLease, action: LeaseAction): boolea
   }
 }
 
-/** The Secret with the token is owned by the lease: it goes when that has gone. */
+/** The lease owns the Secret with the token, so the Secret is deleted once the lease is gone. */
 function withoutToken(world: World, name: string, landed: boolean): boolean {
   if (world.leases.get(name) === undefined) world.tokens.delete(name)
   return landed

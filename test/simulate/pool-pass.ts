@@ -1,4 +1,4 @@
-/** One pass over a pool: what the pool controller does, on the store of the simulated world. */
+/** Simulates one reconcile of the pool controller, on the store of the simulated world. */
 
 import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
@@ -11,7 +11,7 @@ import { SPEC_HASH_VERSION } from '../../src/core/pool/spec-hash.ts'
 import { sameStatus } from '../../src/core/status-equality.ts'
 import { cached, type World } from './world.ts'
 
-/** Answers when to look again. */
+/** Returns when to reconcile again. */
 export function poolPass(world: World, name: string): number | undefined {
   const { pools, instances, leases } = cached(world)
   const pool = pools.get(name)
@@ -29,7 +29,7 @@ export function poolPass(world: World, name: string): number | undefined {
   )
   world.invariants.poolPlanned(instances.size, plan)
   world.notes.push(...plan.notes)
-  // IMPORTANT: the status first. It holds the failure records and the highest index.
+  // IMPORTANT: write the status first. It holds the failure records and the highest index.
   if (!sameStatus(pool.status, plan.status)) {
     const fence = { resourceVersion: pool.metadata.resourceVersion ?? '' }
     if (!world.pools.update(name, fence, (current) => ({ ...current, status: plan.status }))) return world.now
@@ -38,14 +38,14 @@ export function poolPass(world: World, name: string): number | undefined {
   return plan.requeueAfterMs === undefined ? undefined : world.now + plan.requeueAfterMs
 }
 
-/** Whether the caches show every own create and recycle; those that they show are forgotten. */
+/** Reports whether the caches show all of the operator's own creates and recycles, and forgets those that they show. */
 function expectationsMet({ expected, ...world }: World): boolean {
   const { instances } = cached({ expected, ...world })
   for (const [key, wanted] of expected) {
     const [name = '', uid] = key.split('/')
     const seen = instances.get(name)
     const shown = seen?.metadata.uid === uid && (wanted === 'created' || seen?.status?.phase === 'Recycling')
-    // Gone altogether, from the caches and in truth: seen, and more.
+    // A member that is gone from both the caches and the store also meets the expectation.
     if (shown || (seen === undefined && world.instances.get(name) === undefined)) expected.delete(key)
   }
   return expected.size === 0

@@ -1,4 +1,4 @@
-/** Runs the world: passes in the order of the controllers, time that goes on, and what people do to the objects. */
+/** Runs the world: reconciles in controller order, advances time, and applies users' changes to the objects. */
 
 import type { ClusterPool } from '../../src/api/v1alpha1/cluster-pool.ts'
 import { earliest } from '../../src/base/earliest.ts'
@@ -9,7 +9,7 @@ import { leasePass } from './lease-pass.ts'
 import { poolPass } from './pool-pass.ts'
 import type { World } from './world.ts'
 
-/** One pass over every object: pools, leases, instances. Answers the next wake-up. */
+/** Reconciles every pool, lease and instance once. Returns the next wake-up time. */
 export function passAll(world: World): number | undefined {
   const wakes = [
     ...world.pools.list().map(({ metadata }) => poolPass(world, metadata.name ?? '')),
@@ -19,7 +19,7 @@ export function passAll(world: World): number | undefined {
   return earliest(...wakes)
 }
 
-/** Passes until a whole round writes nothing and asks for nothing now. Throws when that takes more than `limit` rounds. */
+/** Reconciles until a whole round writes nothing and requests no immediate requeue. Throws if that takes more than `limit` rounds. */
 export function settle(world: World, limit = 200): number | undefined {
   for (let round = 0; round < limit; round += 1) {
     const before = world.acts + world.writes

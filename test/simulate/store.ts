@@ -15,18 +15,18 @@ export interface Fence {
 export interface Store<T extends Stored> {
   readonly list: () => T[]
   readonly get: (name: string) => T | undefined
-  /** False when the name is taken. */
+  /** Returns false if the name is taken. */
   readonly create: (object: Draft<T>) => boolean
-  /** Replaces the object. False when it is gone or not the one the fence asks for. */
+  /** Replaces the object. Returns false if it is gone or does not match the fence. */
   readonly update: (name: string, fence: Fence, change: (object: T) => T) => boolean
   readonly remove: (name: string, fence: Fence) => boolean
 }
 
 export interface StoreHooks<T extends Stored> {
   readonly now: () => number
-  /** A number never given before. */
+  /** Returns a number that has never been used before. */
   readonly serial: () => number
-  /** Called before each write; throws to play a crash. */
+  /** Called before each write. It throws to simulate a crash. */
   readonly beforeWrite: () => void
   /** `after` is undefined when the object is gone. */
   readonly onChange: (before: T | undefined, after: T | undefined) => void

@@ -1,7 +1,7 @@
 /**
- * A world on a virtual clock in which the three planners run as their controllers would run them: observe, plan, execute, one
- * pass at a time, in any order the caller chooses. It is deterministic: no clock, no randomness. Invariants are checked after
- * every write; what is violated is collected in `violations`, and the caller decides.
+ * A world on a virtual clock that runs the three planners as their controllers would: observe, plan and execute, one reconcile at a time,
+ * in any order the caller chooses. It is deterministic, with no real clock and no randomness. Invariants are checked after every write, and
+ * violations are collected in `violations` for the caller to handle.
  */
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../src/api/v1alpha1/cluster-lease.ts'
@@ -18,11 +18,11 @@ export interface WorldOptions {
   readonly start: number
   readonly behaviour: ClusterBehaviour
   readonly capabilities: PoolCapabilities
-  /** Answers 16 hex digits for the template of a pool. */
+  /** Returns 16 hex digits for the template of a pool. */
   readonly hash: (pool: ClusterPool) => string
 }
 
-/** Thrown by a write when the operator was told to die at it. */
+/** Thrown by the write at which the operator is set to crash. */
 export class Crash extends Error {
   override readonly name = 'Crash'
 }
@@ -34,11 +34,11 @@ export interface View {
   readonly leases: ReadonlyMap<string, ClusterLease>
 }
 
-/** What the passes share. */
+/** The state that all reconciles share. */
 export interface World {
-  /** Set while the caches lag; absent: they show everything as it is. */
+  /** The stale view while the caches lag. If unset, the caches are up to date. */
   lagging?: View
-  /** Own creates and recycles of members, by name and phase, that the caches have to show before members are counted again. */
+  /** The operator's own creates and recycles, by name and phase, which the caches must show before members are counted again. */
   readonly expected: Map<string, 'created' | 'Recycling'>
   now: number
   behaviour: ClusterBehaviour
@@ -53,12 +53,12 @@ export interface World {
   readonly probes: Map<string, LastProbe>
   readonly lastServed: Map<string, number>
   readonly invariants: Invariants
-  /** Writes so far, and to which kind. */
+  /** The number of writes so far. `writesTo` breaks it down by kind. */
   writes: number
   readonly writesTo: { pools: number; instances: number; leases: number }
   /** Actions carried out so far, those that write nothing included. */
   acts: number
-  /** The write at which the operator dies: never, unless it is set. */
+  /** The write at which the operator crashes. If unset, it never does. */
   crashAt?: number
   readonly notes: Note[]
   readonly serial: () => number
@@ -118,7 +118,7 @@ const live = ({ pools, instances, leases }: World): View => ({
 /** What the operator sees in its caches. */
 export const cached = (world: World): View => world.lagging ?? live(world)
 
-/** From now on the caches stand still until `catchUp`. */
+/** Freezes the caches until `catchUp`. */
 export function lag(world: World): void {
   world.lagging = live(world)
 }
@@ -134,7 +134,7 @@ function countWrite(world: World, kind: keyof World['writesTo']): void {
   world.writesTo[kind] += 1
 }
 
-/** A new operator: everything in memory is gone, objects and clusters are not. */
+/** Restarts the operator. Its memory is lost, but objects and clusters remain. */
 export function restart(world: World): void {
   world.evidence.clear()
   world.probes.clear()

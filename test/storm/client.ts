@@ -1,4 +1,4 @@
-/** A plain client with one kept connection. It repeats nothing: a request without an answer is one whose end nobody knows. */
+/** A plain client with one keep-alive connection. It never retries, so the outcome of a request without a response is unknown. */
 import { Client } from 'undici'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { createLineSplitter } from '../../src/kube/client/watch-stream.ts'
@@ -25,17 +25,17 @@ export class StormClient {
   readonly #client: Client
 
   constructor(url: string, ca: string) {
-    // No timeouts: who waits for long is to be seen.
+    // Timeouts are disabled so that long waits can be observed.
     this.#client = new Client(url, { connect: { ca }, headersTimeout: 0, bodyTimeout: 0 })
   }
 
-  /** @throws when there was no whole answer. */
+  /** @throws if no complete response arrives. */
   async send(method: Method, path: string, sent: Sent = {}): Promise<Reply> {
     const { statusCode, body } = await this.#request(method, path, sent)
     return { status: statusCode, text: await body.text() }
   }
 
-  /** Reads the answer without keeping it. Resolves to its status and size. */
+  /** Reads and discards the response. Resolves to its status and size. */
   async discard(method: Method, path: string, sent: Sent): Promise<{ status: number; bytes: number }> {
     const { statusCode, body } = await this.#request(method, path, sent)
     let bytes = 0
@@ -57,7 +57,7 @@ export class StormClient {
     for await (const chunk of body) yield* splitter.push(chunk as Buffer)
   }
 
-  /** With the type in each object, as a watch tells them. */
+  /** Lists objects with the type set on each one, as in watch events. */
   async list(path: string): Promise<List> {
     const { status, text } = await this.send('GET', path)
     if (status !== 200) throw new Error(`the list of ${path} was answered ${status}: ${text.slice(0, 300)}`)
@@ -69,7 +69,7 @@ export class StormClient {
     }
   }
 
-  /** Ends what is under way. */
+  /** Aborts the requests in flight. */
   close(): Promise<void> {
     return this.#client.destroy()
   }

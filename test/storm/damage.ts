@@ -1,6 +1,6 @@
 /**
- * Truncated, zeroed and bit-flipped storage files. The server may refuse to start, or set objects aside by name. It may not
- * hang, crash, serve what nobody wrote or call a stored object missing. A damaged write-ahead log may lose its tail.
+ * Tests truncated, zeroed and bit-flipped storage files. The server may refuse to start, or set objects aside by name. It must not hang,
+ * crash, serve data that nobody wrote, or report a stored object as missing. A damaged write-ahead log may lose its tail.
  */
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'

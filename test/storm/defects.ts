@@ -1,6 +1,6 @@
 /**
- * Defects that are planted in the process of an API server to see that the storm finds them. They sit at the seams between its
- * parts; the product has no switch for them.
+ * Defects that are planted in an API server process to verify that the storm test finds them. They are injected between the server's
+ * components, and the product has no switch for them.
  */
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -11,9 +11,9 @@ import { Store, type StoreListener } from '../../src/control-plane/store/store.t
 export type Defect =
   /** Acknowledges a write that is committed only some milliseconds later. */
   | 'late-commit'
-  /** No watch ever tells one event in twenty. */
+  /** Watches drop one event in twenty. */
   | 'dropped-event'
-  /** Watches tell one event in twenty twice. */
+  /** Watches deliver one event in twenty twice. */
   | 'doubled-event'
 
 const LATE_MS = 30

@@ -1,6 +1,6 @@
 /**
- * A client that follows a list as informers do, over connections that are cut and servers that are killed, and keeps what it
- * was told, so that it can be judged.
+ * A client that lists and watches like an informer, across dropped connections and killed servers. It records the events it receives so
+ * that they can be checked.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
@@ -8,7 +8,7 @@ import { judgeStream, type SeenEvent } from '../support/watch-law.ts'
 import type { StormClient } from './client.ts'
 import type { Ledger } from './ledger.ts'
 
-/** What was told without a gap, over however many connections. */
+/** A gapless sequence of events, which may span several connections. */
 interface Stretch {
   readonly from: number
   readonly events: SeenEvent[]
@@ -21,10 +21,10 @@ interface Told {
 
 export interface FollowerOptions {
   readonly name: string
-  /** Of the list. */
+  /** The path of the list. */
   readonly path: string
   readonly query?: string
-  /** Absent: it follows all objects, and what it is told is as good as an answer. */
+  /** If unset, it follows all objects, and the events it receives count as much as responses. */
   readonly selects?: (object: ConfigMap) => boolean
   readonly ledger: Ledger
   readonly random: () => number
@@ -33,20 +33,20 @@ export interface FollowerOptions {
 const GONE = 410
 
 export class Follower {
-  /** How often it went on from where it was, and how often it had to begin anew. */
+  /** How often it resumed a watch, and how often it had to start over. */
   resumed = 0
   relisted = 0
   readonly #options: FollowerOptions
   readonly #held = new Map<string, ConfigMap>()
   #stretches: Stretch[] = []
-  /** 0: it knows nothing yet. */
+  /** Zero until it has received any state. */
   #revision = 0
 
   constructor(options: FollowerOptions) {
     this.#options = options
   }
 
-  /** Until the server is gone. */
+  /** Follows the list until the server is gone. */
   async follow(client: StormClient): Promise<void> {
     try {
       for (;;) {
@@ -55,16 +55,16 @@ export class Follower {
         await this.#watch(client)
       }
     } catch {
-      // The connection ended with the server; the caller knows when there is another.
+      // The connection ended with the server. The caller knows when a new server is available.
     }
   }
 
-  /** What it knows is the state of this revision. */
+  /** The revision that its local state corresponds to. */
   get revision(): number {
     return this.#revision
   }
 
-  /** What it holds against what there is. */
+  /** Compares its local state with the server's objects. */
   compare(items: readonly ConfigMap[]): string[] {
     const { name, selects = () => true } = this.#options
     const there = new Map(items.filter(selects).map((object) => [object.metadata.name ?? '', object]))
@@ -73,7 +73,7 @@ export class Follower {
       .map((key) => `${name}: holds ${shown(this.#held.get(key))} of ${key}, which is ${shown(there.get(key))}`)
   }
 
-  /** What it was told against what others were answered. Forgets it then. */
+  /** Compares the events it received with the responses that other clients got, then discards the events. */
   judge(): string[] {
     const { name, selects = () => true, ledger } = this.#options
     const wrong = this.#stretches.flatMap(({ from, events }) => {
@@ -101,7 +101,7 @@ export class Follower {
     this.#reach(revision)
   }
 
-  /** Until the connection is cut, by itself sometimes. */
+  /** Watches until the connection is cut, which it sometimes does itself. */
   async #watch(client: StormClient): Promise<void> {
     const { path, query = '', random } = this.#options
     const from = `watch=1&allowWatchBookmarks=true&resourceVersion=${this.#revision}`

@@ -4,19 +4,19 @@ export interface HeavyRequest {
   readonly name: string
   readonly method: 'GET' | 'POST' | 'PUT' | 'PATCH' | 'DELETE'
   readonly path: string
-  /** `content-type` included; absent: `application/json`. */
+  /** The headers, including `content-type`, which defaults to `application/json`. */
   readonly headers?: Readonly<Record<string, string>>
-  /** Made when it is sent: some are several megabytes. */
+  /** The body is built only when it is sent, because some are several megabytes. */
   readonly makeBody?: () => string | Buffer
-  /** What must be there first. */
+  /** The objects that must exist first. */
   readonly needs?: Preparation
-  /** The status of a request that must be refused. Default: it succeeds. */
+  /** The expected status of a request that must be refused. If unset, the request must succeed. */
   readonly refused?: number
-  /** The server works on after answering, until the object at `path` is gone. */
+  /** The server keeps working after it responds, until the object at `path` is gone. */
   readonly cascades?: true
 }
 
-/** Sent once, in order, whatever number of heavy requests need it; each is answered 2xx. */
+/** Setup requests. They are sent once and in order, however many heavy requests need them, and each must return 2xx. */
 export type Preparation = () => Iterable<HeavyRequest>
 
 const NAMESPACE = '/api/v1/namespaces/default'

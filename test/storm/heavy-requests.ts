@@ -1,6 +1,6 @@
 /**
- * Ordinary but large requests, each of which one user may send at any time. While the API server answers any of them,
- * everybody else must be served as usual: `npm run storm` measures that, tests take single ones.
+ * Valid but large requests that any user may send at any time. While the API server handles one, it must keep serving other clients as
+ * usual. `npm run storm` measures that, and tests use individual requests.
  */
 
 import {
@@ -33,7 +33,7 @@ const needsDeployment: Preparation = () => [
 ]
 const needsTarget: Preparation = () => [create('a config map to patch', CONFIG_MAPS, () => configMap('patched'))]
 
-/** So many objects in a namespace of their own. */
+/** Creates `count` objects in their own namespace. */
 const crowd = (namespace: string, count = 10_000): Preparation =>
   function* () {
     yield create(namespace, '/api/v1/namespaces', () => ({ metadata: { name: namespace } }))

@@ -1,4 +1,4 @@
-/** Heavy requests, one at a time, while a second client keeps reading a small object: how long does that client wait? */
+/** Sends heavy requests one at a time, and measures how long a second client waits while it keeps reading a small object. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import { eventually } from '../support/run.ts'
@@ -17,7 +17,7 @@ export interface Measurement {
   readonly name: string
   /** The server's CPU time during the slowest probe. Other programs on the machine add little to it. */
   readonly waitMs: number
-  /** The slowest probe by the clock. */
+  /** The wall-clock time of the slowest probe. */
   readonly wallMs: number
 }
 
@@ -36,7 +36,7 @@ export async function heavy(surroundings: Surroundings): Promise<Outcome> {
   return { summary, wrong: [...wrong, ...slow], peakMiB }
 }
 
-/** Judges the answers, and leaves the times to the caller. */
+/** Checks the responses. The caller checks the timings. */
 export async function runHeavy(
   { pki, folder, say }: Surroundings,
   requests: readonly HeavyRequest[],
@@ -69,7 +69,7 @@ async function prepare(client: StormClient, requests: Iterable<HeavyRequest>): P
   for (const { method, path, makeBody } of requests) await client.require(method, path, { body: makeBody?.() })
 }
 
-/** Resolves to what is wrong with the answer, if anything. */
+/** Resolves to what is wrong with the response, if anything. */
 async function send(client: StormClient, request: HeavyRequest): Promise<string | undefined> {
   const { method, path, headers, refused } = request
   const { status, bytes } = await client.discard(method, path, { headers, body: request.makeBody?.() })

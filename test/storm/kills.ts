@@ -1,4 +1,4 @@
-/** `kill -9` under load, again and again on one file: what was acknowledged is there, and watches go on without a gap. */
+/** Repeats `kill -9` under load on one storage file. Acknowledged writes must survive, and watches must resume without a gap. */
 import { join } from 'node:path'
 import { setTimeout as delay } from 'node:timers/promises'
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
@@ -18,7 +18,7 @@ export interface KillsOptions {
   readonly seed: number
   readonly rounds: number
   readonly pki: Pki
-  /** For the file; an empty one. */
+  /** An empty folder for the storage file. */
   readonly folder: string
   readonly defect?: Defect
 }
@@ -27,18 +27,18 @@ export interface KillsReport {
   kills: number
   acknowledged: number
   unanswered: number
-  /** Watches that went on from where they were, and that had to begin anew. */
+  /** The number of watches that resumed, and the number that had to start over. */
   resumed: number
   relisted: number
   peakMiB: number
-  /** Sentences; empty: nothing was lost. */
+  /** One sentence for each problem. It is empty if nothing was lost. */
   readonly wrong: string[]
 }
 
 const USUAL_ROUNDS = 50
 const SELECTION = 'labelSelector=half'
 const MOST_WRITES = 400
-/** A start takes about as long on a calm machine. */
+/** Roughly how long a start takes on a quiet machine. */
 const START_MS = 500
 const TOLD_WITHIN_MS = 30_000
 
@@ -51,7 +51,7 @@ export async function kills({ rounds = USUAL_ROUNDS, ...surroundings }: Surround
   return { summary, wrong, peakMiB }
 }
 
-/** Ends after the round in which something was lost: what follows would be about the same loss. */
+/** Stops after the first round that loses data, because later rounds would only report the same loss. */
 export async function runKills(options: KillsOptions): Promise<KillsReport> {
   const kills = new Kills(options)
   for (let round = 1; round <= options.rounds && !kills.hasLost; round += 1) await kills.round(round)
@@ -89,7 +89,7 @@ class Kills {
   }
 
   async round(round: number): Promise<void> {
-    // Some are killed while they start, with the file half recovered.
+    // Some servers are killed during startup, with the file half recovered.
     if (round % 5 === 0) await this.#killEarly()
     await this.#live(`${round}`, (client, url) => this.#use(round, client, url))
   }
@@ -123,7 +123,7 @@ class Kills {
     return { pki, storage, ...(defect === undefined ? {} : { defect }) }
   }
 
-  /** One life of a server: what is there from before is judged, then it is used, then killed. */
+  /** Runs one server: checks the data left by the previous one, uses the server, then kills it. */
   async #live(name: string, use: (client: StormClient, url: string) => Promise<unknown>): Promise<void> {
     const server = new ServerProcess()
     const opening = await server.open(this.#serverOptions())
@@ -157,7 +157,7 @@ class Kills {
     })
     await load.enough
     if (round % 3 === 0) {
-      // With all said and done, a watch must be able to go on after the kill.
+      // Once the writes have stopped and the followers have caught up, a watch must be able to resume after the kill.
       await load.stop()
       await this.#compare(client, `${round}-calm`)
     } else await delay(this.#random() * 5)
@@ -172,7 +172,7 @@ class Kills {
     wrong.push(...this.#ledger.judge(items, revision))
   }
 
-  /** While nobody writes, whoever follows must come to hold what there is. */
+  /** While nobody writes, every follower must converge on the server's state. */
   async #compare(client: StormClient, name: string): Promise<void> {
     const { wrong } = this.#report
     const behind = () => this.#followers.filter(({ revision }) => revision < this.#ledger.revision)
@@ -186,7 +186,7 @@ class Kills {
     for (const follower of this.#followers) wrong.push(...follower.compare(items))
   }
 
-  /** A last write that every follower must hear of. */
+  /** Makes a final write that every follower must receive. */
   async #mark(client: StormClient, name: string): Promise<void> {
     const object = { metadata: { name: `marker-${name}`, labels: { half: 'left' } }, data: dataOf({ whole: name }) }
     const { status, text } = await client.send('POST', OBJECTS, { body: JSON.stringify(object) })

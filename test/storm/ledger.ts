@@ -1,13 +1,13 @@
 /**
- * What writers were told, and whether a server that was killed still knows it.
+ * Records the responses that writers got, and checks that a killed server still has that data.
  *
- * Whatever was seen of an object, in the answer to a write or to a read, is a promise. After the kill the object is that
- * state, or one that writes without an answer could have made of it; and each of those is there whole or not at all.
+ * Any state of an object that appeared in a response to a write or a read must be durable. After the kill, the object must be in that
+ * state, or in one that unacknowledged writes could have produced from it. Each of those writes is applied fully or not at all.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
 
-/** The content of an object: what the last whole write and the last patch after it left. Marks name writes. */
+/** The content of an object, as left by the last full write and the last patch after it. Marks identify writes. */
 export interface Content {
   readonly whole: string
   readonly patch?: string
@@ -17,11 +17,11 @@ export interface Attempt {
   readonly kind: 'create' | 'update' | 'patch' | 'delete'
   readonly name: string
   readonly mark: string
-  /** Of the object that is meant; absent: a new one. */
+  /** The UID of the target object, or unset for a new object. */
   readonly uid?: string
 }
 
-/** Of any length up to 3 kB, so that a write that is cut shows. */
+/** Returns a text of varying length up to 3 kB, so that a truncated write is detectable. */
 const textOf = (mark: string): string =>
   `${mark} `.repeat(1 + ((mark.length * 7919 + mark.charCodeAt(mark.length - 1)) % 300))
 
@@ -31,7 +31,7 @@ export const dataOf = ({ whole, patch }: Content): Record<string, string> => ({
   ...(patch === undefined ? {} : { patch, patchText: textOf(patch) }),
 })
 
-/** Undefined: the object is not there. The uid of one that nobody saw is not known. */
+/** Undefined if the object does not exist. The UID is unknown if no client has seen the object. */
 type State = { readonly content: Content; readonly uid: string | undefined } | undefined
 
 const revisionOf = (object: ConfigMap): number => Number(object.metadata.resourceVersion)
@@ -41,7 +41,7 @@ const contentOf = ({ data }: ConfigMap): Content => ({
 })
 
 export class Ledger {
-  /** Every state that anybody saw since the last judgement, by revision. */
+  /** Every state that any client saw since the last check, by revision. */
   readonly history = new Map<number, ConfigMap>()
   /** The newest state of each object that anybody saw. */
   readonly #seen = new Map<string, ConfigMap>()
@@ -50,13 +50,13 @@ export class Ledger {
   /** The highest revision that anybody saw. */
   revision = 0
 
-  /** What a user knows of an object. */
+  /** Returns the last state that clients saw of an object, unless it was deleted. */
   known(name: string): ConfigMap | undefined {
     const object = this.#seen.get(name)
     return object === undefined || this.#deletedUids.has(object.metadata.uid ?? '') ? undefined : object
   }
 
-  /** A write is on its way. Until it is settled it may have happened or not. */
+  /** Records a write in flight. Until it is settled, it may or may not have taken effect. */
   begin(attempt: Attempt): void {
     this.#open.add(attempt)
   }
@@ -82,12 +82,12 @@ export class Ledger {
     this.#deletedUids.add(uid)
   }
 
-  /** Writes without an answer. */
+  /** The number of writes that got no response. */
   get unanswered(): number {
     return this.#open.size
   }
 
-  /** Compares with what a server holds, in sentences on what is lost or wrong. From then on that is what is known. */
+  /** Compares the ledger with a server's objects and describes what is lost or wrong. Those objects then become the known state. */
   judge(items: readonly ConfigMap[], revision: number): string[] {
     const held = new Map(items.map((object) => [object.metadata.name ?? '', object]))
     const names = new Set([...held.keys(), ...this.#seen.keys()])
@@ -119,7 +119,7 @@ export class Ledger {
     return possible.some(explains) ? [] : [`${name}: is ${shown(held)}, but ${shown(known)} was seen`]
   }
 
-  /** Every state that the writes without an answer may have made, each of them used once at most, in any order. */
+  /** Returns every state that the unacknowledged writes could have produced, each applied at most once and in any order. */
   #reachable(name: string, known: ConfigMap | undefined): State[] {
     const open = [...this.#open].filter((attempt) => attempt.name === name)
     const start: State = known && { content: contentOf(known), uid: known.metadata.uid }

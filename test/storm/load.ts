@@ -3,19 +3,19 @@ import { StormClient } from './client.ts'
 import { Writer, type WriterOptions } from './writer.ts'
 
 const WRITERS = 6
-/** A busy machine ends a load too. */
+/** A time limit, so that the load also ends on a busy machine. */
 const LONGEST_MS = 3000
 
 export interface LoadOptions extends Pick<WriterOptions, 'ledger' | 'random' | 'onWrong'> {
   readonly name: string
   readonly url: string
   readonly ca: string
-  /** Acknowledged writes. */
+  /** The number of acknowledged writes to wait for. */
   readonly enough: number
 }
 
 export interface Load {
-  /** Resolves after enough writes; they go on. */
+  /** Resolves after enough writes. The writers continue. */
   readonly enough: Promise<void>
   readonly acknowledged: () => number
   /** Resolves when no write is under way any more. */

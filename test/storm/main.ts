@@ -55,7 +55,7 @@ export async function main(args: readonly string[]): Promise<number> {
   return conclude(outcomes, `npm run storm -- --seed ${seed} ${args.filter((_, at) => !isSeed(args, at)).join(' ')}`)
 }
 
-/** Removed however we end; a signal ends us as an exit does. */
+/** Creates a folder that is removed when the process exits, including on a signal. */
 function makeFolder(): string {
   const folder = mkdtempSync(join(tmpdir(), 'kobe-storm-'))
   process.on('exit', () => rmSync(folder, { recursive: true, force: true, maxRetries: 5 }))

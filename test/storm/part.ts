@@ -1,22 +1,22 @@
-/** One kind of trouble, and what it came to. */
+/** One part of the storm test, and its outcome. */
 import type { Pki } from '../../src/control-plane/index.ts'
 
 export interface Surroundings {
   readonly seed: number
-  /** How long it goes on, as each part counts it. Absent: the usual. */
+  /** The number of rounds, in the part's own unit. Each part has a default. */
   readonly rounds?: number
   readonly pki: Pki
-  /** A new one, removed at the end. */
+  /** A new folder, which is removed at the end. */
   readonly folder: string
   readonly say: (line: string) => void
 }
 
 export interface Outcome {
-  /** In one line. */
+  /** A one-line summary. */
   readonly summary: string
-  /** Sentences on what was lost, was wrong or broke a bound. */
+  /** One sentence for each loss, wrong result or exceeded bound. */
   readonly wrong: readonly string[]
-  /** Of the largest server, MiB; 0 where the system does not tell. */
+  /** The peak memory of the largest server in MiB, or 0 if the system does not report it. */
   readonly peakMiB: number
 }
 

@@ -1,4 +1,4 @@
-/** Clients that ask for much and read nothing: each may hold a bounded amount of memory, and others lose no event. */
+/** Tests clients that request a lot and read nothing. Each may hold only a bounded amount of memory, and others must lose no event. */
 import { once } from 'node:events'
 import { connect, type TLSSocket } from 'node:tls'
 import { StormClient } from './client.ts'
@@ -56,7 +56,7 @@ const get = (path: string, headers = ''): string =>
 async function sendAndStall(url: string, ca: string, request: string): Promise<TLSSocket> {
   const { hostname, port } = new URL(url)
   const socket = connect({ host: hostname, port: Number(port), ca })
-  // Being cut is what it is there for.
+  // The server is expected to cut this connection.
   socket.on('error', () => undefined).write(request)
   const head = String(await once(socket, 'data'))
   if (!/^HTTP\/1.1 (101|200)/.test(head)) throw new Error(`a reader was refused: ${head.slice(0, 300)}`)

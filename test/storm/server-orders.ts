@@ -1,4 +1,4 @@
-/** What a parent and the process of an API server say to each other. */
+/** The messages between an API server process and its parent. */
 import type { ControlPlaneOptions } from '../../src/control-plane/index.ts'
 import type { Defect } from './defects.ts'
 
@@ -12,5 +12,5 @@ export type Answer =
   | { readonly refused: string; readonly code: string }
   | { readonly closed: true }
   | { readonly liveBytes: number }
-  /** At any time: what `onError` was told. */
+  /** An error passed to `onError`. It can be sent at any time. */
   | { readonly reported: string }

@@ -1,6 +1,6 @@
 /**
- * Run as a process of its own: an API server that its parent opens, closes and kills. One process may open several, one after
- * the other. It ends with its parent.
+ * Runs an API server in a child process. The parent opens, closes and kills it. One process may open several servers in turn, and it exits
+ * with its parent.
  */
 import { type ControlPlane, startControlPlane } from '../../src/control-plane/index.ts'
 import type { Answer, Order } from './server-orders.ts'
@@ -24,7 +24,7 @@ async function follow(order: Order): Promise<Answer> {
     controlPlane = undefined
     return { closed: true }
   }
-  // Loaded only for a judge that is judged itself.
+  // Defects are loaded only when the storm test itself is being tested.
   if (order.defect !== undefined) (await import('./defects.ts')).plant(order.defect)
   try {
     controlPlane = await startControlPlane({ ...order.options, onError: (error) => tell({ reported: textOf(error) }) })

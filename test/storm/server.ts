@@ -18,16 +18,16 @@ export interface ServerOptions {
 
 export type Opening =
   | { readonly url: string }
-  /** What it said instead of starting; code `Silent`: nothing in time; `Died`: its process ended. */
+  /** The error if it did not start. The code is `Silent` if it did not reply in time, and `Died` if its process exited. */
   | { readonly refused: string; readonly code: string }
 
-/** Milliseconds of a thread: on a processor, and ready to run while others had it. */
+/** The milliseconds that a thread spent running, and waiting for a CPU. */
 export interface ThreadTime {
   readonly ran: number
   readonly waited: number
 }
 
-/** Of the thread that answers requests. Undefined where the system does not tell (it is not Linux). */
+/** Returns the times of the thread that serves requests, or undefined on systems other than Linux. */
 export function mainThreadOf(pid: number): ThreadTime | undefined {
   const text = readProc(pid, `task/${pid}/schedstat`)
   const [ran = 0, waited = 0] = (text ?? '').split(' ').map(Number)
@@ -43,7 +43,7 @@ function readProc(pid: number, file: string): string | undefined {
 }
 
 export class ServerProcess {
-  /** What its `onError` was told. */
+  /** The errors passed to the server's `onError`. */
   readonly reported: string[] = []
   readonly #child: ChildProcess
   readonly #exited: Promise<unknown>
@@ -55,7 +55,7 @@ export class ServerProcess {
       execArgv: ['--disable-warning=ExperimentalWarning', '--expose-gc'],
     })
     this.#exited = once(this.#child, 'exit')
-    // One that hangs would not notice that we are gone. Before other listeners: they remove its folder.
+    // A hung child would not notice that the parent has exited. This must run before other listeners, which remove its folder.
     const end = (): boolean => this.#child.kill('SIGKILL')
     process.prependListener('exit', end)
     this.#child.on('exit', () => process.off('exit', end))
@@ -87,7 +87,7 @@ export class ServerProcess {
     return opening.url
   }
 
-  /** As a user stops it. */
+  /** Stops the server gracefully, as a user would. */
   async close(): Promise<void> {
     await this.#ask({ do: 'close' }, 30_000)
   }
@@ -109,7 +109,7 @@ export class ServerProcess {
     return mainThreadOf(this.pid)
   }
 
-  /** MiB: now, and the most that it ever was. */
+  /** Returns the current and peak memory in MiB. */
   memory(): { readonly now: number; readonly peak: number } {
     const status = readProc(this.pid, 'status') ?? ''
     const field = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+)`, 'm').exec(status)?.[1] ?? 0) / 1024

@@ -1,4 +1,4 @@
-/** Writes without a pause over one kept connection, as several users do to the same objects. */
+/** Writes continuously over one keep-alive connection, like one of several users who change the same objects. */
 import type { ConfigMap } from '../../src/api/builtin/core.ts'
 import type { Method, Reply, Sent, StormClient } from './client.ts'
 import { type Attempt, dataOf, type Ledger } from './ledger.ts'
@@ -11,10 +11,10 @@ export interface WriterOptions {
   readonly client: StormClient
   readonly ledger: Ledger
   readonly random: () => number
-  /** Begins the mark of each of its writes. */
+  /** The prefix of the mark of each of its writes. */
   readonly name: string
   readonly onAcknowledged: () => void
-  /** What no server should answer. */
+  /** Called for a response that no server should send. */
   readonly onWrong: (sentence: string) => void
 }
 
@@ -27,12 +27,12 @@ export class Writer {
     this.#options = options
   }
 
-  /** After the write that is under way. */
+  /** Stops after the write in flight. */
   stop(): void {
     this.#stopped = true
   }
 
-  /** Until it is stopped or gets no answer. */
+  /** Writes until it is stopped or a request gets no response. */
   async run(): Promise<void> {
     const { client, ledger } = this.#options
     try {
@@ -45,7 +45,7 @@ export class Writer {
         await this.#note(attempt, reply)
       }
     } catch {
-      // The server is gone, and with it the answer: the ledger keeps the attempt.
+      // The server died before it responded, so the ledger keeps the attempt as unsettled.
     }
   }
 
@@ -62,11 +62,11 @@ export class Writer {
 
   async #note({ kind, name, mark, uid }: Attempt, { status, text }: Reply): Promise<void> {
     const { client, ledger, onAcknowledged, onWrong } = this.#options
-    // A patch with the UID of a deleted namesake is refused as a change of an immutable field.
+    // A patch with the UID of a deleted object of the same name is refused as a change of an immutable field.
     const isNamesake =
       kind === 'patch' && status === 422 && JSON.parse(text).details?.causes?.[0]?.field === 'metadata.uid'
     if (status === 404 || status === 409 || isNamesake) {
-      // Somebody else was faster.
+      // Another writer won the race.
       const now = await client.send('GET', `${OBJECTS}/${name}`)
       if (now.status === 200) ledger.see(JSON.parse(now.text) as ConfigMap)
     } else if (status >= 300) {
@@ -86,7 +86,7 @@ function render(
 ): [Method, string, Sent] {
   const path = `${OBJECTS}/${name}`
   const resourceVersion = known?.metadata.resourceVersion
-  // Half of the writes insist on the state that they know.
+  // Half of the writes are conditional on the resourceVersion that the writer knows.
   const fence = random() < 0.5 ? { resourceVersion } : {}
   const labels = { half: random() < 0.5 ? 'left' : 'right' }
   const whole = { metadata: { name, uid, labels, ...fence }, data: dataOf({ whole: mark }) }

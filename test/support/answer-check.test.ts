@@ -13,7 +13,7 @@ const answer = (body: unknown, over: Partial<SeenAnswer> = {}): string | undefin
 const lease = { id: 'lease-1', phase: 'Pending', profile: 'p' }
 
 describe('checkAnswer', () => {
-  it('takes what is described', () => {
+  it('accepts a response that matches the document', () => {
     expect(answer(lease)).toBeUndefined()
     expect(answer({ error: 'x', reason: 'lease_not_found' }, { status: 404 })).toBeUndefined()
     expect(answer({ error: 'x', reason: 'route_not_found' }, { status: 404, url: '/nowhere' })).toBeUndefined()
@@ -28,7 +28,7 @@ describe('checkAnswer', () => {
     ['a reason that belongs elsewhere', answer({ error: 'x', reason: 'pool_not_found' }, { status: 404 }), 'reason'],
     ['a path that is not described', answer({}, { url: '/v1/nothing' }), 'no such operation'],
     ['another type', answer(lease, { contentType: 'text/html' }), 'text/html'],
-  ])('tells %s', (_case, misfit, names) => {
+  ])('reports %s', (_case, misfit, names) => {
     expect(misfit).toContain(names)
   })
 })

@@ -1,7 +1,4 @@
-/**
- * Whether an answer of the HTTP API is one that the OpenAPI document describes: its status, the reason of an error, and every
- * field of its body.
- */
+/** Checks a response of the HTTP API against the OpenAPI document: its status, its error reason, and every field of its body. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js'
@@ -9,11 +6,11 @@ import { ROOT } from './run.ts'
 
 export interface SeenAnswer {
   readonly method: string
-  /** As it was asked for, query included. */
+  /** The requested URL, including the query. */
   readonly url: string
   readonly status: number
   readonly contentType: string
-  /** As it was sent. */
+  /** The raw response body. */
   readonly text: string
 }
 
@@ -28,25 +25,25 @@ export interface OpenApiDocument {
   readonly paths: Readonly<Record<string, Readonly<Record<string, Operation>>>>
 }
 
-/** Answered before a route is found, or whatever the route. */
+/** Error reasons that can occur before routing, or on any route. */
 const ANYWHERE = new Set(['bad_request', 'route_not_found', 'headers_too_large'])
 
 let committed: AnswerCheck | undefined
 
-/** By the committed document, which a test keeps equal to the routes. Answers what does not fit; undefined: nothing. */
+/** Checks against the committed document, which a test keeps in sync with the routes. Returns the mismatch, if any. */
 export const checkAnswer: AnswerCheck = (answer) => committedCheck()(answer)
 
-/** Reads the document, once: who measures does it before. */
+/** Loads the document on first use. Call it before a measurement so that loading is not timed. */
 export function committedCheck(): AnswerCheck {
   committed ??= createAnswerCheck(JSON.parse(readFileSync(join(ROOT, 'deploy', 'openapi.json'), 'utf8')))
   return committed
 }
 
-/** Answers what does not fit; undefined: all is as described. */
+/** Returns a description of the mismatch, or undefined if the response matches the document. */
 export type AnswerCheck = (answer: SeenAnswer) => string | undefined
 
 function createAnswerCheck(document: OpenApiDocument): AnswerCheck {
-  // The document is no JSON schema itself: to compare it with the schema of schemas takes long and says nothing.
+  // The document is not itself a JSON schema, so validating it against the meta-schema is slow and proves nothing.
   const ajv = new Ajv2020({
     formats: { int32: true, 'date-time': (text: string) => !Number.isNaN(Date.parse(text)) },
     strict: false,

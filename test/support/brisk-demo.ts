@@ -60,7 +60,7 @@ export async function startBriskDemo(cleanup: AsyncDisposableStack) {
   }
   const { stopTime, startTime, createTime } = CLOUD_ANNOTATIONS
   await demo.script({ [stopTime]: '50ms', [startTime]: '50ms', [createTime]: '50ms' })
-  // They would only slow the drains down.
+  // Disruption budgets would only slow the drains down.
   for (const budget of (await client.list(DISRUPTION_BUDGETS)).items)
     await client.delete(DISRUPTION_BUDGETS, refOf(budget))
   await demo.idle()

@@ -8,7 +8,7 @@ const HOUR_MS = 3_600_000
 
 export interface TestCertificates {
   readonly ca: string
-  /** For the addresses and localhost. */
+  /** The server certificate, valid for the given addresses and localhost. */
   readonly server: { readonly cert: string; readonly key: string }
   readonly client: { readonly cert: string; readonly key: string }
 }
@@ -21,7 +21,7 @@ function generateKeys(): Promise<webcrypto.CryptoKeyPair> {
   return crypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']) as Promise<webcrypto.CryptoKeyPair>
 }
 
-/** They end in an hour; a negative number: so many milliseconds ago. */
+/** The certificates expire in `endsInMs`, one hour by default. A negative value creates certificates that have already expired. */
 export async function createTestCertificates(
   endsInMs = HOUR_MS,
   addresses: readonly string[] = ['127.0.0.1'],

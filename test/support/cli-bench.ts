@@ -1,4 +1,4 @@
-/** The command line in this process, in a folder of its own, against a server whose answers a test writes. */
+/** Runs the CLI in this process, in its own folder, against a server with scripted responses. */
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -23,15 +23,15 @@ export interface CliResult {
 export interface CliBench extends AsyncDisposable {
   readonly dir: string
   readonly server: ScriptedServer
-  /** By method and path, such as `GET /v1/pools`; a test changes them as it goes. */
+  /** Responses by method and path, such as `GET /v1/pools`. A test may change them at any time. */
   readonly answers: Record<string, ScriptedAnswer>
-  /** What Ctrl-C does; a test that goes on after one sets another. */
+  /** Abort this to simulate Ctrl-C. A test that continues afterwards must assign a new controller. */
   interrupt: AbortController
   kobe(...argv: string[]): Promise<CliResult>
   kobeWith(io: Partial<CliIo>, ...argv: string[]): Promise<CliResult>
-  /** Requests of this method and path so far. */
+  /** Returns the requests received so far with this method and path. */
   sent(line: string): ScriptedRequest[]
-  /** Body of the first of them. */
+  /** Returns the body of the first request with this method and path. */
   bodyOf(line: string): Readonly<Record<string, unknown>>
 }
 
@@ -80,7 +80,7 @@ export const json =
   (_, response) =>
     sendJson(response, status, body)
 
-/** Each request is answered by the next of these; the last one stays. */
+/** Uses these responses in order, one per request, and then repeats the last one. */
 export function inTurn(...turns: ScriptedAnswer[]): ScriptedAnswer {
   return (request, response) => (turns.length > 1 ? turns.shift() : turns[0])?.(request, response)
 }

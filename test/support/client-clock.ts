@@ -1,4 +1,4 @@
-/** Time for `kobe/client` and the CLI. A pause that a caller waits for passes at once; background timers wait for `advance`. */
+/** A clock for `kobe/client` and the CLI. Sleeps that a caller awaits return at once. Background timers fire only on `advance`. */
 import type { Clock } from '../../src/client/retry.ts'
 
 export class ClientClock implements Clock {

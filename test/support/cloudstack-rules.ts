@@ -1,6 +1,6 @@
 /**
- * The rules of the CloudStack source by number, as they hold here: what each says, and what shows that it holds.
- * C: rolling node settings. P: states moved by compare-and-set. D: the drain, scale-down, upgrade.
+ * The numbered rules of the CloudStack source as they apply to Kobe, each with its evidence. C rules cover rolling node settings, P rules
+ * cover compare-and-set state changes, and D rules cover drain, scale-down and upgrade.
  */
 
 export interface RuleHome {

@@ -4,13 +4,13 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net'
 
 export interface CuttingProxy extends AsyncDisposable {
   readonly port: number
-  /** Ends every connection without a word. */
+  /** Closes every connection abruptly. */
   cutAll(): void
-  /** Open connections go silent for good, as when a machine between loses its state; new ones work. */
+  /** Stalls all open connections permanently, as when a middlebox loses its state. New connections work. */
   stallAll(): void
   /** While true, every connection is refused. */
   refuse(isDown: boolean): void
-  /** While true, new connections are taken and hear nothing, and open ones go silent for good: a machine that hangs. */
+  /** Simulates a hung machine. While true, new connections are accepted but get no response. Open ones stall permanently. */
   hang(isHung: boolean): void
   close(): Promise<void>
 }

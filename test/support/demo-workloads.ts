@@ -1,4 +1,4 @@
-/** Workloads and damage that tests add to the demo of nodes. */
+/** Workloads and faults that tests add to the nodes demo. */
 import { PODS } from '../../src/api/builtin/pod.ts'
 import { hasReadyCondition } from '../../src/api/node-facts.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'

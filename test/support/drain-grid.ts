@@ -1,6 +1,6 @@
 /**
- * The drain grid: every kind of pod, under every kind of budget, with every first answer of the eviction API, with time and
- * without. A cell is played against a model of the API on a virtual clock, and its end compared with what the rules say.
+ * The drain grid combines every kind of pod, every kind of budget and every first response of the eviction API, with and without enough
+ * time. Each cell runs against a model of the API on a virtual clock, and its outcome is compared with the drain rules.
  */
 
 import type { TrimmedPod } from '../../src/api/builtin/pod.ts'
@@ -64,9 +64,9 @@ export function allCells(): Cell[] {
 export const UID = 'ours'
 const SHORT_MS = 8_000
 const JOB_ENDS_MS = 20_000
-/** From the request to end until the pod is gone. */
+/** The time from an eviction or deletion until the pod is gone. */
 const ENDING_MS = 1_500
-/** The pod goes by itself, and its controller makes a namesake on another node. */
+/** The time after which the pod disappears by itself and its controller creates one with the same name on another node. */
 const NAMESAKE_MS = 2_000
 const OPERATION_MS = 600_000
 
@@ -74,19 +74,19 @@ export interface Played {
   readonly end: DrainPlan
   readonly endedAt: number
   readonly requests: readonly { readonly at: number; readonly action: DrainAction; readonly answer: EvictionAnswer }[]
-  /** The namesake, or a pod that must stay, was ended. */
+  /** True if the drain removed the replacement pod of the same name, or a pod that must stay. */
   readonly wronged: boolean
 }
 
 interface Model {
   now: number
-  /** Undefined: gone. */
+  /** The pod, or undefined once it is gone. */
   pod: TrimmedPod | undefined
   endsAt: number
   namesake: boolean
 }
 
-/** Plays a cell to its end. @throws when it has none within 200 steps */
+/** Runs a cell to completion. @throws if it does not finish within 200 steps */
 export function play(cell: Cell): Played {
   const model: Model = {
     now: 0,
@@ -133,7 +133,7 @@ function observe(cell: Cell, { pod }: Model, memory: DrainMemory) {
   }
 }
 
-/** The next thing that happens: a pod ends, a job finishes, or the plan wants to look again. */
+/** Advances to the next event: a pod terminates, a job finishes, or the plan's requeue delay ends. */
 function advance(cell: Cell, model: Model, lookInMs: number): void {
   const events = [
     lookInMs > 0 ? model.now + lookInMs : model.now + OPERATION_MS,
@@ -141,7 +141,7 @@ function advance(cell: Cell, model: Model, lookInMs: number): void {
     ...(cell.kind === 'waitCompleted' ? [JOB_ENDS_MS] : []),
     ...(cell.namesake === 'a namesake elsewhere' ? [NAMESAKE_MS] : []),
   ].filter((at) => at > model.now)
-  // After a request the planner is asked again at once, so that a hot loop would show.
+  // After a request the planner runs again at once, so that a hot loop would show.
   model.now = lookInMs === 0 ? model.now + 1 : Math.min(...events)
   if (model.pod === undefined) return
   if (model.endsAt >= 0 && model.now >= model.endsAt) model.pod = undefined
@@ -211,7 +211,7 @@ function serve(cell: Cell, model: Model, action: DrainAction, before: number): E
 
 export interface Expected {
   readonly outcome: 'Drained' | 'Failed'
-  /** Of the failure. */
+  /** The cause of the failure. */
   readonly cause?: string
   /** No request at all is sent. */
   readonly untouched?: boolean
@@ -219,7 +219,7 @@ export interface Expected {
 
 const OURS_TO_MOVE = new Set<Cell['kind']>(['managed', 'volume', 'critical', 'emptyDir', 'finished'])
 
-/** What the rules say, told without the planner. */
+/** Computes the expected outcome from the rules, independently of the planner. */
 export function expectedEnd(cell: Cell): Expected {
   const { kind, clock, namesake } = cell
   const forced = clock === 'too little, Force'
@@ -231,7 +231,7 @@ export function expectedEnd(cell: Cell): Expected {
   if (OURS_TO_MOVE.has(kind)) return expectedOfRequests(cell, forced)
   if (namesake === 'a namesake elsewhere' || forced) return { outcome: 'Drained' }
   if (clock === 'too little, Fail') return { outcome: 'Failed', cause: 'LongJob', untouched: true }
-  // It is asked at 20 s, when it has finished; only the first answer can be in the way.
+  // The pod is evicted at 20 s, when it has finished, so only the first response can block the drain.
   return cell.first === '403' ? { outcome: 'Failed', cause: 'Forbidden' } : afterwards(cell)
 }
 
@@ -240,7 +240,7 @@ function expectedOfRequests(cell: Cell, forced: boolean): Expected {
   if (cell.first === '200' || cell.first === '404' || cell.first === 'no answer, applied') return { outcome: 'Drained' }
   if (cell.first === '403') return { outcome: 'Failed', cause: 'Forbidden' }
   if (cell.first === '500' && cell.budget === 'two') return { outcome: 'Failed', cause: 'SeveralBudgets' }
-  // It goes before it is asked a second time.
+  // The pod disappears before the second request.
   if (cell.namesake === 'a namesake elsewhere') return { outcome: 'Drained' }
   if (cell.first === '429 retry-after' && cell.clock === 'too little, Fail') {
     return { outcome: 'Failed', cause: 'BudgetExhausted' }
@@ -248,7 +248,7 @@ function expectedOfRequests(cell: Cell, forced: boolean): Expected {
   return afterwards(cell)
 }
 
-/** The second answer and all after it. */
+/** The expected outcome from the second response onwards. */
 function afterwards({ kind, budget, first }: Cell): Expected {
   const finished = kind === 'finished' || kind === 'waitCompleted'
   if (first === '500' && budget === 'two') return { outcome: 'Failed', cause: 'SeveralBudgets' }

@@ -1,6 +1,6 @@
 /**
- * Cells of the drain grid that `kubectl drain` has a word on, played twice on simulated nodes: by the real kubectl on one node and
- * by our drain on its twin. Both must leave the same pods, and agree on whether the node is drained.
+ * Runs the cells of the drain grid that apply to `kubectl drain` twice on simulated nodes: with the real kubectl on one node, and with
+ * Kobe's drain on an identical one. Both must leave the same pods and agree on whether the node is drained.
  */
 
 import { DAEMON_SETS, type DaemonSet } from '../../src/api/builtin/apps.ts'
@@ -36,10 +36,10 @@ export interface SampleCell {
   readonly deleteEmptyDirData: boolean
 }
 
-/** Has no factor in common with the number of cells, so that every step meets other kinds, budgets and flags. */
+/** The stride is coprime with the number of cells, so each step picks a different combination of kind, budget and flags. */
 const STRIDE = 37
 
-/** So many different cells out of all of them. */
+/** Picks `count` distinct cells. */
 export function sampleCells(count: number): SampleCell[] {
   const all = SAMPLE_KINDS.flatMap((kind) =>
     BUDGETS.flatMap((budget) =>
@@ -56,7 +56,7 @@ export type Side = 'kubectl' | 'kobe'
 
 export interface End {
   readonly drained: boolean
-  /** Of the cell's own pods. */
+  /** How many of the cell's own pods are left. */
   readonly left: number
 }
 
@@ -168,7 +168,7 @@ function budgetsFor({ budget }: SampleCell): readonly (readonly [string, number]
       ]
 }
 
-/** Any controller kind counts: a ConfigMap stays what it is, and makes no pods. */
+/** Any kind can be a controller. A ConfigMap is convenient because it does not change and creates no pods. */
 function ownerOf({ metadata }: DraftObject) {
   const { name = '', uid = '' } = metadata
   return { apiVersion: 'v1', kind: 'ConfigMap', name, uid, controller: true }

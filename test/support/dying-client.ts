@@ -1,9 +1,9 @@
-/** A way to the API server that ends after so many writes, as it does for a process that is killed. */
+/** An API client that stops working after a number of writes, as if its process had been killed. */
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { KubeError } from '../../src/kube/errors.ts'
 
 export interface Death {
-  /** It dies at this write, counted from 1. Events and elections are not counted. */
+  /** The write at which the client dies, counted from 1. Events and leader election writes are not counted. */
   readonly writes: number
   /** Whether the last write reaches the server. */
   readonly fate: 'applied' | 'lost'

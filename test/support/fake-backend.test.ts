@@ -25,7 +25,7 @@ describe('the fake backend', () => {
   const target: MemberTarget = { namespace: 'kobe-system', name: 'pool-a-1', uid: 'u1', backend: spec, cluster }
   const other = { ...target, name: 'pool-a-2', uid: 'u2' }
 
-  test('writes down every call', async () => {
+  test('records every call', async () => {
     const backend = createFakeBackend({ clock: systemClock })
     await backend.ensure(target)
     await backend.probe(target)
@@ -53,7 +53,7 @@ describe('the fake backend', () => {
     expect((await backend.ensure(other)).state).toBe('Running')
   })
 
-  test('answers the state and the health that it is given', async () => {
+  test('returns the configured state and health', async () => {
     const backend = createFakeBackend({ clock: systemClock })
     backend.setState(target.name, { state: 'Failed', message: 'broken' })
     expect(await backend.ensure(target)).toEqual({ state: 'Failed', message: 'broken' })

@@ -1,6 +1,6 @@
 /**
- * A backend in memory, for tests of what uses a backend. It keeps the rules of the interface (it passes the same contract
- * suite as the real ones) and can be told to be slow, full, broken or wrong.
+ * An in-memory backend for tests of code that uses a backend. It passes the same contract suite as the real backends, and can be configured
+ * to be slow, full, broken or wrong.
  */
 import type { Backend as BackendSpec } from '../../src/api/v1alpha1/cluster-pool.ts'
 import {
@@ -33,18 +33,18 @@ export interface FakeMember {
   readonly goneAt?: number
 }
 
-/** What outlives a backend instance, as processes and files do for real ones. */
+/** The state that outlives a backend instance, like the processes and files of a real backend. */
 export type FakeWorld = Map<string, FakeMember>
 
 export interface FakeBackendOptions {
   readonly clock: Clock
-  /** Default: an empty one. */
+  /** Defaults to an empty world. */
   readonly world?: FakeWorld
   /** From the first `ensure` to Running, milliseconds. Default 0. */
   readonly provisionMs?: number
   /** From the first `destroy` to gone, milliseconds. Default 0. */
   readonly destroyMs?: number
-  /** Members that fit; more are `Unschedulable`. Default: no limit. */
+  /** The capacity in members. Any further member is `Unschedulable`. Unlimited by default. */
   readonly maxMembers?: number
   readonly capabilities?: Partial<BackendCapabilities>
 }
@@ -52,20 +52,20 @@ export interface FakeBackendOptions {
 export interface FakeBackend extends Backend {
   readonly calls: readonly FakeCall[]
   readonly world: ReadonlyMap<string, FakeMember>
-  /** The next call of this method throws; `times` calls in a row when given. */
+  /** Makes the next call of this method throw, or the next `times` calls if given. */
   failNext(method: FakeMethod, error: Error, times?: number): void
-  /** `ensure` answers this from now on; undefined: what is the case. */
+  /** Overrides the state that `ensure` returns. Pass undefined to restore the real state. */
   setState(name: string, state: MemberState | undefined): void
-  /** `probe` answers this from now on; undefined: what is the case. */
+  /** Overrides the result that `probe` returns. Pass undefined to restore the real result. */
   setHealth(name: string, health: ProbeResult | undefined): void
-  /** `destroy` never gets rid of it while set. */
+  /** While `held` is true, `destroy` never finishes removing the member. */
   holdDestroy(name: string, held: boolean): void
-  /** For members made from now on. */
+  /** Sets the delays for members created from now on. */
   setDelays(delays: { readonly provisionMs?: number; readonly destroyMs?: number }): void
   setMaxMembers(maxMembers: number): void
-  /** Tells subscribers that a member may have changed state. */
+  /** Notifies subscribers that a member may have changed state. */
   notify(name: string): void
-  /** The member is gone, as if somebody removed it behind our back. */
+  /** Removes the member, as if someone had deleted it outside of Kobe. */
   lose(name: string): void
 }
 
@@ -273,7 +273,7 @@ class InMemoryBackend implements FakeBackend {
   }
 }
 
-/** Well-formed, but nothing listens there: `.invalid` never resolves. */
+/** Renders a well-formed kubeconfig that reaches no server, because `.invalid` never resolves. */
 function renderFakeKubeconfig({ name, uid }: FakeMember): string {
   const cluster = { name, cluster: { server: `https://${name}.fake.invalid:6443` } }
   const user = { name: 'admin', user: { token: `token-of-${uid}` } }

@@ -8,7 +8,7 @@ interface Timer {
   readonly fn: () => void
 }
 
-/** Turns of the event loop that are given to what a timer has set going: promises, in-memory clients. */
+/** How many event loop turns to allow for the work that a timer starts, such as promises and in-memory clients. */
 const TURNS = 8
 
 export class FakeClock implements Clock {
@@ -51,7 +51,7 @@ export class FakeClock implements Clock {
     return next === undefined ? undefined : next.due - this.#elapsed
   }
 
-  /** Moves time on, firing what becomes due in order, and lets what that sets going run. */
+  /** Advances time, fires due timers in order, and lets the work that they start run. */
   async advance(ms: number): Promise<void> {
     const target = this.#elapsed + ms
     await this.settle()
@@ -64,7 +64,7 @@ export class FakeClock implements Clock {
     this.#moveTo(target)
   }
 
-  /** Steps the wall clock alone, as a time server or an administrator does. */
+  /** Changes only the wall clock, as a time server or an administrator would. */
   stepWall(ms: number): void {
     this.#wall += ms
   }

@@ -13,7 +13,7 @@ async function createHarness(): Promise<ProviderHarness> {
     return cloud
   }
   const times = { stopMs: 15, startMs: 15, createMs: 15 }
-  /** One fake has one cloud; the suite has a cluster per test. */
+  /** Each fake provider has one cloud, but the suite uses one cluster per test. */
   const open = (): Provider =>
     new Proxy(createFakeProvider({ clock: systemClock, cloud: createFakeCloud() }), {
       get: (fake, method: keyof Provider) =>

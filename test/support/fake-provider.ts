@@ -1,7 +1,7 @@
 /**
- * A provider in memory, for tests of what uses a provider. It keeps the rules of the interface (it passes the same contract
- * suite as the others) and can be told to be slow, full, throttled or stuck. `simulated: {scalingGroups: true}` in the
- * cluster's provider settings turns on scaling groups.
+ * An in-memory provider for tests of code that uses a provider. It passes the same contract suite as the real providers, and can be
+ * configured to be slow, full, throttled or stuck. `simulated: {scalingGroups: true}` in the cluster's provider settings turns on scaling
+ * groups.
  */
 import type { Clock } from '../../src/kube/clock.ts'
 import type { ClusterTarget, Provider } from '../../src/providers/provider.ts'
@@ -14,18 +14,18 @@ import {
   type RecordStore,
 } from '../../src/providers/simulated/record-provider.ts'
 
-/** What outlives a provider, as a cloud does; tests write to it. */
+/** The cloud state, which outlives a provider instance. Tests may modify it. */
 export interface FakeCloud {
   readonly machines: Map<string, MachineRecord>
   cluster: ClusterRecord
-  /** Names. */
+  /** The names of machines that are stuck. */
   readonly stuck: Set<string>
   readonly etcdDown: Set<string>
   readonly apiDown: Set<string>
-  /** Names, offerings, images or zones. */
+  /** The machine names, offerings, images or zones for which there is no capacity. */
   readonly noRoom: Set<string>
   readonly fixedDiskOfferings: Set<string>
-  /** Thrown by the next calls, first to last. */
+  /** Errors that the next calls throw, in order. */
   readonly failures: Error[]
   /** Every call, `update` or `read`, with what it changed. */
   readonly calls: string[]

@@ -1,10 +1,10 @@
 /**
- * A client that counts its requests and can fail as a process or a network does:
- *   dies before write n  -> the write never happens, and neither does anything after it
- *   dies after write n   -> the write happens, its answer and everything after it do not
- *   loses answer n       -> the write happens, the caller is told `Unreachable`, and all goes on
- * It can also hold back the events of watches.
- * Events are not counted: they are written in the background and nothing depends on them.
+ * A client that counts its requests and can simulate a process or network failure:
+ * - It dies before write n: neither that write nor anything after it happens.
+ * - It dies after write n: the write happens, but no response arrives and nothing after it happens.
+ * - It loses response n: the write happens, the caller gets `Unreachable`, and later requests work.
+ *
+ * It can also delay watch events. Writes of Events are not counted, because they happen in the background and nothing depends on them.
  */
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
@@ -17,18 +17,18 @@ export interface Write {
   readonly kind: string
   readonly name: string
   readonly subresource?: string
-  /** Code of the error it was answered with. */
+  /** The error code, if the write failed. */
   failed?: string
 }
 
 export interface FaultyClient extends KubeClient {
   readonly writes: readonly Write[]
   readonly reads: readonly string[]
-  /** Requests without an answer; watches do not count. */
+  /** Returns the number of requests that await a response, excluding watches. */
   inFlight(): number
   /** Every request fails from now on. */
   die(): void
-  /** Holds back what the watches of that kind would tell, so that caches grow stale; the answer lets it through. */
+  /** Holds back watch events of this kind, so that caches become stale. The returned function releases them. */
   holdWatch(kind: string): () => void
   /** Called before each write is sent; a test may hold it back. */
   beforeWrite: (write: Write) => Promise<void> | void
@@ -36,7 +36,7 @@ export interface FaultyClient extends KubeClient {
 
 export interface FaultyOptions {
   readonly fault?: Fault
-  /** The process of the client has just died. */
+  /** Called when the client's simulated process dies. */
   readonly onDeath?: () => void
 }
 
@@ -137,6 +137,6 @@ function entryOf(
   return { verb, kind, name: name ?? '', ...(subresource === undefined ? {} : { subresource }) }
 }
 
-/** `patch ClusterLease/status`, for counts. */
+/** Formats a write as a key for counting, such as `patch ClusterLease/status`. */
 export const describeWrite = ({ verb, kind, subresource, failed }: Write): string =>
   `${verb} ${kind}${subresource === undefined ? '' : `/${subresource}`}${failed === undefined ? '' : ` -> ${failed}`}`

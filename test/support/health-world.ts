@@ -1,4 +1,4 @@
-/** A cluster for health checks: what a pass has gathered, a monitor, and a clock that stands still. */
+/** A fixture for health checks: the state that a reconcile has observed, a monitor, and a stopped clock. */
 import { SECRETS } from '../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../src/api/resource.ts'
 import { withManagedClusterDefaults } from '../../src/api/v1alpha1/defaults.ts'
@@ -32,17 +32,17 @@ export interface HealthWorld {
   readonly monitor: HealthMonitor
   readonly told: string[]
   readonly checked: CheckResult[]
-  /** What caches hold, by plural. */
+  /** The cached objects, by plural resource name. */
   readonly objects: Map<string, KubeObject[]>
-  /** Undefined: the API of the cluster cannot be reached. */
+  /** The session, or undefined if the cluster's API is unreachable. */
   session: ClusterSession | undefined
   members: readonly Member[]
   facts: Partial<CheckInput['facts']>
   holder: OperationHolder | undefined
   input(check: CheckSpec): CheckInput
-  /** What is known now. */
+  /** Returns the facts that are currently known. */
   look(check: CheckSpec): HealthFacts
-  /** What is known after the try that this look began. */
+  /** Returns the facts after the attempt that this call starts has finished. */
   settled(check: CheckSpec): Promise<HealthFacts>
   secret(name: string, data: Readonly<Record<string, string>>): Promise<void>
 }

@@ -1,6 +1,6 @@
 /**
- * The API servers that tests of the client layer run against: our own, and a real kube-apiserver with etcd where the
- * programs are installed (real-pair.ts).
+ * The API servers that tests of the client layer run against: the embedded one, and a real kube-apiserver with etcd if those programs are
+ * installed (real-pair.ts).
  */
 import { readFile } from 'node:fs/promises'
 import { createPki, renderKubeconfig, startControlPlane } from '../../src/control-plane/index.ts'
@@ -12,7 +12,7 @@ import { WatchLaw } from './watch-law.ts'
 export interface HostUnderTest {
   readonly kubeconfig: string
   readonly url: string
-  /** Closed by `stop`. */
+  /** Returns a client that `stop` closes. */
   client(): ClosableKubeClient
   /** A client whose connections a test can cut. */
   cuttableClient(): Promise<{ client: ClosableKubeClient; proxy: CuttingProxy }>

@@ -1,4 +1,4 @@
-/** Standing clusters in the world of `http-world.ts`. */
+/** Managed clusters for the fixture in `http-world.ts`. */
 import { withManagedClusterDefaults } from '../../src/api/v1alpha1/defaults.ts'
 import type {
   ManagedCluster,
@@ -13,7 +13,7 @@ export interface ClusterChanges {
   readonly status?: ManagedClusterStatus
 }
 
-/** Running, with one group of workers that has the offering `small`. */
+/** Creates a Running cluster with one group of workers that has the offering `small`. */
 export async function makeCluster(
   { kube }: HttpWorld,
   name: string,

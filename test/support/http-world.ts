@@ -1,4 +1,4 @@
-/** The HTTP app over objects in memory, with real informers; the controllers are played by the test. */
+/** The HTTP app over in-memory objects, with real informers. The test stands in for the controllers. */
 
 import { randomBytes, randomUUID } from 'node:crypto'
 import type { FastifyInstance } from 'fastify'
@@ -56,7 +56,7 @@ export interface HttpWorldOver<Client extends KubeClient> extends AsyncDisposabl
   ): Promise<ClusterPool>
   policy(name: string, token: string, rule?: Partial<AccessRule>): Promise<AccessPolicy>
   instance(pool: string, index: number): Promise<ClusterInstance>
-  /** Plays the operator: binds the lease to a new instance, as two fenced writes would. */
+  /** Stands in for the operator: binds the lease to a new instance, as two fenced writes would. */
   bind(leaseName: string, options?: { ttlMs?: number }): Promise<ClusterLease>
   setLeaseStatus(leaseName: string, status: Partial<LeaseStatus>): Promise<ClusterLease>
   /** Sends a request as the holder of `TOKEN`. */
@@ -76,7 +76,7 @@ export interface HttpAnswer {
 
 export interface WorldOptions {
   readonly deps?: Partial<HttpDeps>
-  /** Without the policy `ci` (token `TOKEN`, every pool, three leases). */
+  /** Omits the policy `ci` (token `TOKEN`, every pool, three leases). */
   readonly bare?: boolean
 }
 
@@ -174,7 +174,7 @@ export async function createHttpWorldOver<Client extends KubeClient>(
       for (const one of [app, ...extra]) await one.close()
       stop.abort()
       await Promise.all(informers.map(({ informer }) => informer.stopped()))
-      // Every answer of every test is one that the document describes.
+      // Every response in every test must match the OpenAPI document.
       if (misfits.length > 0) throw new Error(misfits.join('\n'))
     },
   }
@@ -188,7 +188,7 @@ interface Cached {
   readonly informer: Informer<KubeObject>
 }
 
-/** Resolves when the cache holds what the API server does. */
+/** Resolves when the cache has caught up with the API server. */
 async function untilSame(kube: KubeClient, { type, informer }: Cached): Promise<void> {
   const versions = (objects: readonly KubeObject[]): string =>
     objects
@@ -204,7 +204,7 @@ async function untilSame(kube: KubeClient, { type, informer }: Cached): Promise<
   }
 }
 
-/** Clusters of which nothing is to be said. */
+/** A ClusterInsight that has nothing to report about any cluster. */
 export const QUIET_INSIGHT: ClusterInsight = {
   nodes: async () => [],
   checkRotation: async () => ({ groups: [] }),
@@ -240,7 +240,7 @@ function checkAnswers(app: FastifyInstance, misfits: string[]): void {
   })
 }
 
-/** What the pool controller would see, with a backend that can do nothing special. */
+/** Returns what the pool controller would observe, given a backend without optional capabilities. */
 function observed({ pools, instances, leases }: Caches, name: string): PoolObserved | undefined {
   const pool = pools.get(NAMESPACE, name)
   if (pool === undefined) return undefined
@@ -258,7 +258,7 @@ function observed({ pools, instances, leases }: Caches, name: string): PoolObser
   }
 }
 
-/** What the lease controller would see, with a policy as `ci` has it. */
+/** Returns what the lease controller would observe, given a policy like `ci`. */
 function observedLease({ pools, instances, leases }: Caches, name: string): LeaseObserved | undefined {
   const lease = leases.get(NAMESPACE, name)
   if (lease === undefined) return undefined

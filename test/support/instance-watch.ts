@@ -1,4 +1,4 @@
-/** Follows the instances of a pool with kubectl, at every resourceVersion, and tells what held at each of them. */
+/** Watches the instances of a pool with kubectl and reports their state at every resourceVersion. */
 import { KUBECTL, type Running, start } from './run.ts'
 
 export interface WatchedInstance {
@@ -21,7 +21,7 @@ export interface Moment {
 
 export interface InstanceWatch {
   events(): InstanceEvent[]
-  /** The moments after the first `known` events, which only told what was there. */
+  /** Returns the states after the first `known` events, which only list the objects that already existed. */
   moments(known: number): Moment[]
   stop(): Promise<void>
 }

@@ -51,7 +51,7 @@ export async function startK3sBackend() {
   const destroy = (target: MemberTarget) =>
     eventually('it is gone', 30_000, async () => (await backend.destroy(target)).gone)
 
-  /** A backend whose operator dies after so many writes. */
+  /** Returns a backend whose operator dies after this many writes. */
   function dyingAfter(writes: number): Backend {
     let left = writes
     const write = <T>(send: () => Promise<T>) => (left-- > 0 ? send() : Promise.reject(new Error('killed')))

@@ -14,9 +14,9 @@ import { type RealCluster, type RealClusterOptions, startRealCluster } from './r
 import { kubectl, type Running, type RunOptions } from './run.ts'
 
 export const NAMESPACE = 'kobe-system'
-/** For one step. A member starts in 20 s on a quiet machine and takes ten times that on a busy one. */
+/** The timeout for one step. A member starts in 20 s on a quiet machine and takes ten times that on a busy one. */
 export const K3S_STEP_MS = 360_000
-/** For a test or a hook. */
+/** The timeout for a test or a hook. */
 export const K3S_TEST_MS = 1_200_000
 
 export function k3sImage(): K3sImage {
@@ -45,7 +45,7 @@ export interface K3sLease {
   readonly id: string
   readonly cluster_name: string
   readonly kubeconfigPath: string
-  /** Through `/connect`. Guests have the images busybox:1.35 and registry.k8s.io/pause:3.10. */
+  /** Runs kubectl through `/connect`. Leased clusters have the images busybox:1.35 and registry.k8s.io/pause:3.10. */
   kubectl(args: readonly string[], options?: RunOptions): Promise<string>
 }
 
@@ -63,7 +63,7 @@ export async function startK3sWorld({ nodes = 1, images = [] }: RealClusterOptio
 export class K3sWorld {
   readonly cluster: RealCluster
   readonly kobe: TestKobe
-  /** Admin of the host. */
+  /** An admin client for the host cluster. */
   readonly client: ClosableKubeClient
   readonly instances: Informer<ClusterInstance>
   readonly history = createPoolHistory()
@@ -105,7 +105,7 @@ export class K3sWorld {
     })
   }
 
-  /** Size 1 unless given. Does not wait for members. */
+  /** Creates a pool, of size 1 by default. Does not wait for members. */
   async makePool(name: string, { backend, k3s, cluster, ...rest }: K3sPoolSpec = {}): Promise<void> {
     const { repository, versions } = k3sImage()
     await this.apply({
@@ -153,14 +153,14 @@ export class K3sWorld {
     return { ...lease, kubectl: (args, options) => kubectl(lease.kubeconfigPath, args, { ...defaults, ...options }) }
   }
 
-  /** UIDs by `Kind name`. Found by name in all namespaces, so that a missing label hides nothing. */
+  /** Returns the member's object UIDs by `Kind name`. It searches all namespaces by name, so a missing label hides nothing. */
   async objectsOf(member: string): Promise<Map<string, string>> {
     const lists = await Promise.all(MEMBER_KINDS.map((type) => this.client.list(type)))
     const objects = lists.flatMap(({ items }) => items).filter(({ metadata }) => metadata.name.includes(`${member}-`))
     return new Map(objects.map(({ kind, metadata }) => [`${kind} ${metadata.name}`, metadata.uid]))
   }
 
-  /** Fails with the state of every member. */
+  /** Waits for the condition. On failure, the error includes the state of every member. */
   async until(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
     try {
       await untilTrue(async () => await condition(), what, K3S_STEP_MS)
@@ -176,7 +176,7 @@ export class K3sWorld {
     this.#stop.abort()
     await this.instances.stopped()
     this.client.close()
-    // The operator talks to members by their addresses, so it ends before the cluster.
+    // The operator connects to members by their addresses, so it must stop before the cluster does.
     await this.kobe.dispose()
     await this.cluster.dispose()
   }

@@ -1,4 +1,4 @@
-/** A Kobe of its own for a test: `kobe up` in a temporary folder, on free ports, with its CLI. */
+/** A private Kobe for one test: `kobe up` in a temporary folder, on free ports, with its CLI. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -10,11 +10,11 @@ export interface TestKobe {
   readonly stateDir: string
   readonly hostKubeconfig: string
   readonly env: Record<string, string>
-  /** Starts `kobe up` and waits for its screen. */
+  /** Starts `kobe up` and waits for its startup screen. */
   up(args?: readonly string[]): Promise<Running>
   /** Runs one CLI command to the end. */
   cli(...args: string[]): Promise<Result>
-  /** Like `cli`, but another exit code than 0 fails the test. */
+  /** Like `cli`, but a non-zero exit code fails the test. */
   cliOk(...args: string[]): Promise<string>
   json<T>(...args: string[]): Promise<T>
   log(): string
@@ -22,11 +22,11 @@ export interface TestKobe {
   dispose(): Promise<void>
 }
 
-/** The host of the e2e tests: ours, or with `npm run e2e -- --host real` a real kube-apiserver and etcd for each Kobe. */
+/** E2e tests use the embedded host by default. With `npm run e2e -- --host real`, each Kobe gets a real kube-apiserver and etcd. */
 export const ON_REAL_HOST = process.env['KOBE_TEST_HOST'] === 'real'
 
 export interface TestKobeOptions {
-  /** Of a cluster that the test started to be the host. Default: the host of all e2e tests. */
+  /** The kubeconfig of a host cluster that the test started. Defaults to the host that all e2e tests use. */
   readonly hostKubeconfig?: string
   /** The folder of the Kobe to run, such as an installed package. Default: this clone. */
   readonly root?: string

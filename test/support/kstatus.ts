@@ -28,7 +28,7 @@ export function kstatus(object: KStatusObject | undefined): KStatus {
     status?.conditions?.some((condition) => condition.type === type && condition.status === value) === true
   if (is('Reconciling', 'True')) return 'InProgress'
   if (is('Stalled', 'True')) return 'Failed'
-  // Of a kind that has a Ready condition, anything but True is on its way: only Stalled means that it will never be.
+  // If a kind has a Ready condition, any value but True means in progress. Only Stalled means that it will never become ready.
   if (is('Ready', 'False') || is('Ready', 'Unknown')) return 'InProgress'
   return 'Current'
 }

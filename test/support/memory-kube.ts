@@ -37,7 +37,7 @@ export interface MemoryKube extends KubeClient {
   readonly calls: KubeCall[]
   /** Called after a call is recorded and before it is applied; throw from it to fail the call. */
   beforeCall: ((call: KubeCall) => void | Promise<void>) | undefined
-  /** Called at once after each change. Answers the unsubscribe function. */
+  /** Calls the listener synchronously after each change. Returns the unsubscribe function. */
   onChange(listener: (change: StoreChange) => void): () => void
   /** A client over the same objects with a call log of its own: another replica. */
   replica(): MemoryKube
@@ -154,7 +154,7 @@ function clientOf(store: Store): MemoryKube {
   ): Promise<void> => {
     const call = { verb, resource: `${type.group}/${type.plural}`.replace(/^\//, ''), name }
     calls.push(call)
-    // One turn of the event loop: a real call never answers synchronously.
+    // Wait one event loop turn, because a real call never returns synchronously.
     await new Promise((resolve) => setImmediate(resolve))
     await kube.beforeCall?.(call)
   }
@@ -186,7 +186,7 @@ function matches(object: KubeObject, options: ListOptions): boolean {
   return labelled && (options.fieldSelector === undefined || hasField(object, options.fieldSelector))
 }
 
-/** One field with one value, such as `metadata.name=a`. */
+/** Matches a field selector with a single field and value, such as `metadata.name=a`. */
 function hasField(object: KubeObject, selector: string): boolean {
   const [path = '', value] = selector.split('=')
   const found = path

@@ -8,7 +8,7 @@ import { eventually, ROOT, start } from './run.ts'
 import { type ScriptedRequest, startScriptedServer } from './scripted-server.ts'
 
 export const REGION = 'eu-west-1'
-/** For every process that has an AWS client. */
+/** The environment for every process that has an AWS client. */
 const AWS_ENV = {
   AWS_ACCESS_KEY_ID: 'operator-key',
   AWS_SECRET_ACCESS_KEY: 'operator-secret',
@@ -80,7 +80,7 @@ export async function startMoto(cleanup: AsyncDisposableStack) {
     failWith(fault: AwsFault | undefined) {
       injected = fault
     },
-    /** With a launch template of the same name, whose versions 1 and 2 boot ami-1 and ami-2. */
+    /** Creates a group and a launch template of the same name, whose versions 1 and 2 boot ami-1 and ami-2. */
     async createGroup(name: string, overrides: Partial<CreateAutoScalingGroupType> = {}) {
       const version = (ImageId: string) => ({
         LaunchTemplateName: name,

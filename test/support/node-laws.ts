@@ -1,10 +1,8 @@
 /**
- * Judges what happens to the nodes of a cluster over every resourceVersion: each change of a Node, a Pod and the machines is
- * looked at, none is skipped.
- *
- *   never more unavailable nodes of a type than allowed: not Ready, or held out of service by a cordon of ours
- *   never fewer ready pods of a workload than its budget asks for
- *   never more than a minority of the machines with etcd down
+ * Checks these invariants at every resourceVersion, after each change of a Node, a Pod or a machine:
+ * - No more nodes of a type are unavailable (not Ready, or cordoned by Kobe) than allowed.
+ * - No workload has fewer ready pods than its budget requires.
+ * - At most a minority of the machines that run etcd is down.
  */
 import { CONFIG_MAPS } from '../../src/api/builtin/core.ts'
 import { NODES, type Node } from '../../src/api/builtin/node.ts'
@@ -22,7 +20,7 @@ export interface Allowed {
   readonly control: number
   /** Ready pods that each workload must keep, by the label `app`. */
   readonly pods: Readonly<Record<string, number>>
-  /** Nodes that are cordoned by a person, and stay so. */
+  /** Nodes that a person has cordoned and that stay cordoned. */
   readonly ignored?: readonly string[]
 }
 
@@ -32,11 +30,11 @@ export interface NodeLaws extends Seen {
 
 interface Seen {
   readonly violations: string[]
-  /** Most that were seen at a time. */
+  /** The highest number of unavailable nodes seen at one time. */
   readonly most: { workers: number; control: number; etcdDown: number }
   /** Fewest ready pods, by workload. */
   readonly fewest: Map<string, number>
-  /** Nodes in the order in which they went down first. */
+  /** Nodes in the order in which they first went down. */
   readonly order: string[]
   readonly counts: { events: number }
 }
@@ -75,7 +73,7 @@ interface Followed<T extends KubeObject> {
   readonly seen: Seen
 }
 
-/** Judges all objects as they were at each resourceVersion from now on. */
+/** Checks all objects at every resourceVersion from now on. */
 async function follow<T extends KubeObject>(
   { client, type, namespace, signal, seen }: Followed<T>,
   judge: (objects: readonly T[]) => void,
@@ -140,7 +138,7 @@ const isReady = (conditions: readonly { readonly type: string; readonly status: 
 const isHealthy = ({ metadata, status }: TrimmedPod): boolean =>
   metadata.deletionTimestamp === undefined && isReady(status?.conditions)
 
-/** By its machine, which tells at once what its conditions tell after a while. */
+/** Also consult the machine, whose state changes at once, while the Node's conditions lag behind. */
 const isDown = ({ metadata, status }: Node): boolean =>
   metadata.annotations?.[NODE_ANNOTATIONS.power] === 'off' ||
   metadata.annotations?.[NODE_ANNOTATIONS.machine] !== 'running' ||

@@ -1,4 +1,4 @@
-/** Returns of the HTTP API about a managed cluster and a rollout of it, for tests of its clients. */
+/** Scripted HTTP API responses about a managed cluster and its rollout, for tests of API clients. */
 import type { ServerResponse } from 'node:http'
 import type { Answer } from '../../src/client/api.ts'
 import { json } from './cli-bench.ts'
@@ -119,7 +119,7 @@ export function sendEvent(response: ServerResponse, name: string, data: object, 
   response.write(`id: ${id}\nevent: ${name}\ndata: ${JSON.stringify(data)}\n\n`)
 }
 
-/** A stream of these, one after the other; it stays open unless the last one is the end. */
+/** Streams these events in order. The stream stays open unless the last event ends it. */
 export const stream =
   (...events: readonly [string, object][]): ScriptedAnswer =>
   (_, response) => {
@@ -128,7 +128,7 @@ export const stream =
     if (events.at(-1)?.[0] === 'end') response.end()
   }
 
-/** A cluster in mid-rollout, and a rollout that comes to its end as soon as it is followed. */
+/** A cluster in mid-rollout, and a rollout that finishes as soon as a client follows it. */
 export const nodesApi = (): Record<string, ScriptedAnswer> => ({
   'GET /v1/clusters': json(200, { clusters: [CLUSTER] }),
   'GET /v1/clusters/demo': json(200, CLUSTER),

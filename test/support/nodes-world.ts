@@ -32,7 +32,7 @@ import { EMBEDDED_HOST, type HostKind } from './host-under-test.ts'
 import { eventually } from './run.ts'
 
 export const NAMESPACE = 'kobe-system'
-/** Pods of the demo's workloads; its daemons, one on each worker, come on top. */
+/** The number of pods of the demo's workloads, excluding the daemon pod on each worker. */
 const DEMO_PODS = 12
 
 const FAST: Partial<Timings> = {
@@ -42,7 +42,7 @@ const FAST: Partial<Timings> = {
   bootDelayMs: 100,
   nodeReadyDelayMs: 50,
   leaseRenewMs: 1_000,
-  // A process that gets no time for a while is no node that failed.
+  // A process that is starved of CPU for a while must not count as a failed node.
   nodeGraceMs: 120_000,
   orphanGraceMs: 200,
 }
@@ -52,7 +52,7 @@ export interface NodesOperator {
   stop(): Promise<void>
 }
 
-/** The node it runs on, and where its metrics go. */
+/** Options for an operator replica, such as the node it runs on and its metrics registry. */
 export type OperatorFacts = Partial<Pick<ControllerDepsOptions, 'ownNode' | 'registry' | 'providers' | 'clock'>>
 
 export interface NodesWorld extends AsyncDisposable {
@@ -60,7 +60,7 @@ export interface NodesWorld extends AsyncDisposable {
   readonly kubeconfig: string
   /** Errors and warnings of the operator. */
   readonly log: string[]
-  /** Runs a replica of the operator until it is stopped. `through`: its way to the API, so that a test can break it. */
+  /** Runs a replica of the operator until it is stopped. `through` wraps its API client, so that a test can inject faults. */
   startOperator(through?: (client: KubeClient) => KubeClient, options?: OperatorFacts): Promise<NodesOperator>
   script(annotations: Readonly<Record<string, string | null>>): Promise<void>
   want(group: string, settings: NodeSettings): Promise<void>
@@ -72,7 +72,7 @@ export interface NodesWorld extends AsyncDisposable {
   nodes(): Promise<readonly Node[]>
   /** Resolves when the cluster is Running and all of its workloads are ready. */
   settled(): Promise<void>
-  /** Resolves with the operation when it has ended, holds nothing any more, and the groups are counted again. */
+  /** Resolves with the operation once it has ended, has released everything, and the group counts are up to date. */
   ended(name: string, deadlineMs?: number): Promise<NodeOperation>
   until<T>(what: string, check: () => Promise<T | undefined | false>, deadlineMs?: number): Promise<T>
 }
@@ -210,7 +210,7 @@ function warnings(lines: string[]): Log {
   return log
 }
 
-/** The scanner counts a little later than an operation lets go. */
+/** The scanner updates the counts shortly after an operation releases the cluster. */
 async function isCounted(world: NodesWorld): Promise<boolean> {
   const { spec, status } = await world.cluster()
   const nodes = await world.nodes()
@@ -219,7 +219,7 @@ async function isCounted(world: NodesWorld): Promise<boolean> {
   )
   const withNodes = new Set(spec.nodeGroups.filter(({ type }) => type !== 'etcd').map(({ name }) => name))
   const counted = (status?.groups ?? []).filter(({ name }) => withNodes.has(name))
-  // Nodes whose machines were stopped are Ready for some time yet, and serve nobody.
+  // Nodes whose machines were stopped stay Ready for a while, although they serve nothing.
   const serving = status?.state === 'Stopped' ? 0 : ready.length
   return counted.reduce((sum, { ready: one }) => sum + one, 0) === serving
 }

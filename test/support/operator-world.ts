@@ -1,7 +1,7 @@
 /**
- * The controllers of the operator over a real API server, with a backend in memory. A host is shared by the tests of a file;
- * each world has a namespace of its own in it. The test is the user: it writes with a client of its own and waits for
- * states through informers of its own, so nothing it sees comes from the memory of the operator.
+ * Runs the operator's controllers against a real API server, with an in-memory backend. The tests of a file share one host, and each world
+ * has its own namespace in it. The test acts as the user: it writes with its own client and waits through its own informers, so nothing it
+ * sees comes from the operator's memory.
  */
 
 import { Registry } from 'prom-client'
@@ -32,12 +32,12 @@ const BACKEND_TYPE = 'k3s'
 
 export interface WorldHost {
   readonly client: KubeClient
-  /** Of its administrator. */
+  /** The administrator's kubeconfig. */
   readonly kubeconfig: string
   stop(): Promise<void>
 }
 
-/** The embedded control plane, with our kinds. */
+/** Starts the embedded control plane with Kobe's CRDs. */
 export async function startWorldHost(): Promise<WorldHost> {
   const kind = HOST_KINDS.find(({ isReal }) => !isReal)
   if (kind === undefined) throw new Error('there is no embedded host')
@@ -54,14 +54,14 @@ export interface LogLine {
   readonly fields: Record<string, any>
 }
 
-/** One life of the operator process. */
+/** One run of the operator process, from start to stop or crash. */
 export interface OperatorLife {
   readonly client: FaultyClient
   readonly deps: ControllerDeps
   readonly registry: Registry
-  /** Aborts when this life is over. */
+  /** Aborts when this run ends. */
   readonly over: AbortSignal
-  /** Ends it as a crash does: nothing it had begun goes on. */
+  /** Simulates a crash. None of the work in progress continues. */
   crash(): Promise<void>
 }
 
@@ -72,58 +72,58 @@ export interface OperatorWorld extends AsyncDisposable {
   readonly clock: SkippingClock
   readonly backend: FakeBackend
   readonly logs: LogLine[]
-  /** Writes into `logs`. */
+  /** A logger that writes to `logs`. */
   readonly log: Log
   readonly history: PoolHistory
-  /** What the user sees. */
+  /** The user's own informer caches. */
   readonly caches: ControllerCaches
-  /** The present life. */
+  /** Returns the current run of the operator. */
   readonly operator: () => OperatorLife
-  /** A new life, with empty caches and no memory. The one before must be over. */
+  /** Starts the operator again with empty caches and no state. The previous run must have ended. */
   start(fault?: Fault, config?: LifeConfig): Promise<OperatorLife>
   makePool(name: string, spec?: Partial<ClusterPoolInput['spec']>): Promise<ClusterPool>
   patchPool(name: string, spec: object): Promise<ClusterPool>
   makeLease(pool: string, spec?: Partial<ClusterLeaseInput['spec']>): Promise<ClusterLease>
-  /** As the HTTP API does it. */
+  /** Releases a lease the way the HTTP API does. */
   release(lease: string): Promise<void>
-  /** Resolves with the first value that is not undefined or false; asked again at every change that the user sees. */
+  /** Resolves with the first result of `ask` that is not undefined or false. Calls it again on every change in the user's caches. */
   until<T>(what: string, ask: () => T | undefined | false): Promise<T>
   pool(name: string): ClusterPool | undefined
   lease(name: string): ClusterLease | undefined
   instance(name: string): ClusterInstance | undefined
   members(pool: string): ClusterInstance[]
-  /** Members in that phase. */
+  /** Returns the pool's members in this phase. */
   inPhase(pool: string, phase: string): ClusterInstance[]
-  /** Resolves when so many are Ready and nothing else of the pool exists. */
+  /** Resolves when the pool has exactly `size` members and all of them are Ready. */
   untilWarm(pool: string, size: number): Promise<ClusterInstance[]>
-  /** Resolves with the next line of that text. */
+  /** Resolves with the next log line that has this message. */
   untilLogged(message: string): Promise<LogLine>
   untilBound(lease: string): Promise<ClusterLease>
-  /** Lets everything run that runs without time moving on. */
+  /** Lets all work run that does not need time to advance. */
   quiet(): Promise<void>
 }
 
-/** How a life is configured. */
+/** The configuration of one operator run. */
 export interface LifeConfig {
-  /** The operator's connection. Default: that of the user. */
+  /** The operator's client. Defaults to the user's client. */
   readonly account?: KubeClient
-  /** A backend that dies with this life. It replaces another of the same type. */
+  /** Opens a backend that dies with this run of the operator. It replaces any other backend of the same type. */
   readonly openBackend?: (client: KubeClient) => Backend
   /** `KOBE_SYNC_IMAGE`. */
   readonly syncImage?: string
   readonly diagnostics?: DiagnosticsStore
-  /** For backends that this operator cannot run. */
+  /** Renderers for backends that this operator cannot run. */
   readonly renderers?: readonly BackendRenderer[]
 }
 
 export interface WorldOptions {
-  /** Further backends, beside the one in memory of type `BACKEND_TYPE`. */
+  /** Backends in addition to the in-memory one of type `BACKEND_TYPE`. */
   readonly backends?: readonly Backend[]
   readonly backend?: Partial<FakeBackendOptions>
   readonly fault?: Fault
   /** Time stands still unless it is skipped. */
   readonly stepped?: boolean
-  /** Runs no operator yet. */
+  /** If true, no operator is started yet. */
   readonly idle?: boolean
   /** How long `until` waits. Milliseconds, default 20 000. */
   readonly patienceMs?: number
@@ -342,7 +342,7 @@ function recordingLog(lines: LogLine[], tell: () => void, always: object = {}): 
   }
 }
 
-/** Of the Secrets of the namespace, those whose owner is the object of that name. */
+/** Returns the Secrets in the namespace that are owned by the object with this name. */
 export const secretsOf = ({ caches }: OperatorWorld, owner: string) =>
   caches.secrets.list().filter(({ metadata }) => metadata.ownerReferences?.some(({ name }) => name === owner))
 

@@ -1,4 +1,4 @@
-/** A kubeconfig of the user's own, in the forms in which people keep one. */
+/** A user's existing kubeconfig, in the various forms that people keep one in. */
 import { parse } from 'yaml'
 
 const BY_KUBECTL = `apiVersion: v1

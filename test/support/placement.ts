@@ -48,7 +48,7 @@ export interface PodInput extends TrimmedPodSpec {
   readonly claim?: string
 }
 
-/** Running and Ready on `node`; unschedulable without one. */
+/** Builds a pod that is Running and Ready on `node`, or unschedulable if no node is given. */
 export function placementPod(name: string, node: string | undefined, input: PodInput = {}): TrimmedPod {
   const { cpu = '100m', owner = name, ownerKind = 'ReplicaSet', namespace = 'default', ...rest } = input
   const { labels, annotations = {}, claim, ...spec } = rest
@@ -73,7 +73,7 @@ export const requiring = (key: string, ...values: string[]) => ({
   nodeSelectorTerms: [{ matchExpressions: [{ key, operator: 'In', values }] }],
 })
 
-/** Bound to `claim` of the namespace `default`. */
+/** Builds a volume that is bound to `claim` in the namespace `default`. */
 export const boundVolume = (name: string, claim: string, spec: PersistentVolume['spec']): PersistentVolume => ({
   metadata: { name, uid: `uid-${name}` },
   spec: { claimRef: { namespace: 'default', name: claim, uid: `uid-${claim}` }, ...spec },

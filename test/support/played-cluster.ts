@@ -1,4 +1,4 @@
-/** The API of a kubeadm cluster as a provider sees it. Nothing runs: the test plays the kubelets. */
+/** The API of a kubeadm cluster as a provider sees it. Nothing runs, and the test stands in for the kubelets. */
 
 import type { Node } from '../../src/api/builtin/node.ts'
 import type { ContainerState } from '../../src/api/builtin/pod.ts'
@@ -13,7 +13,7 @@ export function createPlayedCluster() {
   const kube = createMemoryKube()
   const nodes = new Map<string, Node>()
   const pods = new Map<string, ClusterPod>()
-  /** Paths that answer. */
+  /** The paths that respond. */
   const serving = new Set<string>()
   const api: ClusterApi = {
     nodes: { list: () => [...nodes.values()] },

@@ -1,6 +1,6 @@
 /**
- * A host for k3s members that needs no nodes: the embedded API server, passing for a real one. The test plays the kubelet
- * and the members' API servers.
+ * A host for k3s members that needs no nodes: the embedded API server, posing as a real one. The test stands in for the kubelet and the
+ * members' API servers.
  */
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -34,7 +34,7 @@ export interface PlayedMember {
 export interface PlayedHost {
   readonly kubeconfig: string
   readonly client: KubeClient
-  /** Waits for the member's objects, and creates its pods on `node1`. Its API server does not answer yet. */
+  /** Waits for the member's objects, and creates its pods on `node1`. Its API server does not respond yet. */
   schedule(member: string): Promise<PlayedMember>
   stop(): Promise<void>
 }
@@ -122,7 +122,7 @@ async function playMember(client: KubeClient, member: string, guest: Server): Pr
   }
 }
 
-/** Port 0 would give one outside the range of node ports. */
+/** Listening on port 0 would pick a port outside the NodePort range. */
 async function freeNodePort(listen: (port: number | undefined) => Promise<void>): Promise<number> {
   const port = randomInt(30_000, 32_768)
   try {

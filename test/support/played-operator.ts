@@ -1,6 +1,6 @@
 /**
- * Plays the operator for tests of HTTP over objects in memory: operations go through the real planner, on a cluster of two workers
- * that nobody runs. An out-of-date worker never changes, so a rollout goes on until it is cancelled; without one it succeeds.
+ * Stands in for the operator in HTTP tests over in-memory objects. Operations go through the real planner, on a cluster of two static
+ * workers. An out-of-date worker never changes, so a rollout continues until it is cancelled. If no worker is out of date, it succeeds.
  */
 import type { ManagedCluster } from '../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../src/api/v1alpha1/node-operation.ts'
@@ -40,7 +40,7 @@ const observed = (cluster: ManagedCluster, operation: NodeOperation): NodesObser
   capabilities: { restart: true, replace: false, changes: new Set(['offering', 'rootDiskSizeGB', 'affinityGroups']) },
 })
 
-/** Works from now on, until it is stopped. */
+/** Starts reconciling, and returns a function that stops it. */
 export function playOperator(kube: MemoryKube): () => Promise<void> {
   const client = kube.replica()
   let passes: Promise<void> = Promise.resolve()
@@ -63,7 +63,7 @@ async function passOverAll(client: KubeClient): Promise<void> {
     try {
       await pass(client, operation)
     } catch (error) {
-      // Somebody else was first: that change brings the next pass.
+      // Another writer won the race. Its change triggers the next reconcile.
       if (!isKubeError(error, 'Conflict', 'NotFound')) throw error
     }
   }

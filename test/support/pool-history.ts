@@ -1,4 +1,4 @@
-/** Every state of every instance, in the order of the server, and the invariants that must hold at each of them. */
+/** Records every state of every instance in the server's order, and checks the invariants at each state. */
 import type { ClusterInstance } from '../../src/api/v1alpha1/cluster-instance.ts'
 import { ConditionType, findCondition } from '../../src/api/v1alpha1/conditions.ts'
 import { Finalizer } from '../../src/api/v1alpha1/labels.ts'
@@ -6,11 +6,11 @@ import type { Change } from '../../src/kube/cache/informer.ts'
 
 export interface PoolHistory {
   record(change: Change<ClusterInstance>): void
-  /** What broke an invariant; empty when all held. */
+  /** The invariant violations so far. */
   readonly violations: readonly string[]
-  /** Names of all instances that ever were, with their UIDs. */
+  /** The UIDs of all instances seen so far, by name. */
   readonly everSeen: ReadonlyMap<string, string>
-  /** From now on a drift recycle must leave so many of the pool Ready. */
+  /** Requires that from now on a drift recycle leaves at least `ready` members of the pool Ready. */
   floor(pool: string, ready: number): void
   /** Fewest Ready members of the pool at any moment since `floor` was called. */
   lowestReady(pool: string): number

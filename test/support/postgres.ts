@@ -1,4 +1,4 @@
-/** A PostgreSQL server of a test's own, from Debian's package `postgresql`. */
+/** A private PostgreSQL server for one test, from Debian's package `postgresql`. */
 import { execFileSync, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { chownSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ const NOBODY = 65_534
 export interface TestPostgres {
   /** `host:port` */
   readonly address: string
-  /** As the superuser. */
+  /** A superuser connection. */
   readonly sql: postgres.Sql
   stop(): Promise<void>
 }

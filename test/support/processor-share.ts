@@ -1,6 +1,6 @@
 /**
- * How much of the processors was left to us while something was measured. A bound in seconds means a machine that does nothing
- * else; on one that does, the time that we waited for others is not ours to answer for.
+ * Measures the share of CPU that was available to a test. Time limits assume an otherwise idle machine, so time spent waiting for other
+ * processes must not count against them.
  */
 import { existsSync, readFileSync } from 'node:fs'
 import { cpus } from 'node:os'
@@ -13,8 +13,8 @@ interface Spent {
 }
 
 /**
- * Begins to measure. The answer tells which share of all processors nobody else used, 0 to 1: on a quiet machine 1, so that a
- * time that is multiplied by it is the time itself.
+ * Starts measuring. The returned function reports the share of all CPUs that other processes left unused, from 0 to 1. On a quiet machine
+ * it is 1, so multiplying a duration by it changes nothing.
  */
 export async function measureShare(ours: () => Promise<number>): Promise<() => Promise<number>> {
   const before = await spent(ours)
@@ -41,10 +41,10 @@ async function spent(ours: () => Promise<number>): Promise<Spent> {
 }
 
 const STAT = '/proc/stat'
-/** Of the kernel's counters, on every architecture that Node runs on. */
+/** The tick length of the kernel's counters, on every architecture that Node runs on. */
 const MS_PER_TICK = 10
 
-/** What a hypervisor gave to other machines while we wanted to run, of all processors. `os.cpus()` leaves it out. Linux only. */
+/** Returns the steal time of all CPUs (time that the hypervisor gave to other machines), which `os.cpus()` omits. Linux only. */
 function stolenMs(): number {
   if (!existsSync(STAT)) return 0
   const [, , , , , , , , steal] = readFileSync(STAT, 'utf8').split(/\s+/, 9)

@@ -16,25 +16,25 @@ import {
 } from '../../scripts/cluster/clusters.ts'
 import { ok, type RunOptions } from './run.ts'
 
-/** Why suites on a real cluster are to be skipped; undefined when they can run. */
+/** The reason to skip suites that need a real cluster, or undefined if they can run. */
 export const whyNoRealCluster = whyNoClusterNow()
 
 export interface RealClusterOptions {
-  /** Default: 1. They are named node1, node2, ... */
+  /** The number of nodes, 1 by default. They are named node1, node2, and so on. */
   readonly nodes?: number
   /** Archives of images, as `docker save` writes them. Pods can use these and busybox:1.35; there is no registry. */
   readonly images?: readonly string[]
 }
 
 export interface RealCluster {
-  /** Cluster admin, for programs on this machine; pods and nodes can be reached from it by their addresses, too. */
+  /** A cluster-admin kubeconfig for programs on this machine, which can also reach pods and nodes by their addresses. */
   readonly kubeconfigPath: string
   kubectl(args: readonly string[], options?: RunOptions): Promise<string>
-  /** Ends all that runs on the node at once, like a power cut. */
+  /** Kills everything on the node at once, like a power cut. */
   stopNode(node: string): Promise<void>
-  /** Boots the node again, with a new boot ID; also a further one. */
+  /** Boots the node again with a new boot ID. It can also start an additional node. */
   startNode(node: string): Promise<void>
-  /** Ends all of it. What talks to its pods or nodes is to be stopped before. */
+  /** Shuts down the cluster. First stop anything that connects to its pods or nodes. */
   dispose(): Promise<void>
 }
 
@@ -61,13 +61,13 @@ export async function startRealCluster({ nodes = 1, images = [] }: RealClusterOp
   }
 }
 
-/** Of every program on every machine. */
+/** Returns the last log lines of every program on every machine. */
 function lastLines(dir: string): string {
   const files = existsSync(dir) ? globSync([join(dir, '*', 'log'), join(dir, '*', 'var', 'log', '*.log')]) : []
   const ends = files.map((file) => [file, readFileSync(file, 'utf8').trim().split('\n').slice(-3).join('\n')] as const)
   return ends.map(([file, end]) => `== ${relative(dir, file)}\n${end}`).join('\n')
 }
 
-/** The address at which pods reach this machine: it runs their API server. */
+/** The address at which pods reach this machine, which runs their API server. */
 export const machineAddress = (cluster: RealCluster): Promise<string> =>
   cluster.kubectl(['get', 'endpointslice/kubernetes', '-o=jsonpath={.endpoints[0].addresses[0]}'])

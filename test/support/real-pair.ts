@@ -1,6 +1,6 @@
 /**
- * Starts a real etcd and kube-apiserver for a test: the judge of what a Kubernetes API server does. Needs the programs of
- * `npm run assets` or KUBEBUILDER_ASSETS; its tests say `needs('kubernetes')`.
+ * Starts a real etcd and kube-apiserver, as the reference for how a Kubernetes API server behaves. Needs the programs of `npm run assets`
+ * or KUBEBUILDER_ASSETS. Tests that use it declare `needs('kubernetes')`.
  */
 import { createHash, generateKeyPairSync, randomBytes } from 'node:crypto'
 import { createReadStream } from 'node:fs'
@@ -18,13 +18,13 @@ import { eventually, type Running, start } from './run.ts'
 const ASSETS = assetsDir()
 const RECORDED = recordedKubernetesDir()
 
-/** False: the option `recorded` cannot be used. */
+/** Whether the option `recorded` can be used. */
 export const hasRecordedPair = RECORDED !== undefined
 
 export interface RealPairOptions {
   /** Also starts a kube-controller-manager with these `--controllers`, such as `*`; resolves when it leads. */
   readonly controllers?: string
-  /** The version whose answers are recorded, which `npm run assets -- source` builds. Default: the one that is at hand. */
+  /** Uses the version whose responses are recorded, which `npm run assets -- source` builds, instead of the installed one. */
   readonly recorded?: boolean
   /** More flags of the kube-apiserver; they override the usual ones. */
   readonly flags?: readonly string[]
@@ -69,7 +69,7 @@ export async function startRealPair(options: RealPairOptions = {}): Promise<Real
   }
 }
 
-/** SHA-256 of the kube-apiserver whose answers are recorded. */
+/** Returns the SHA-256 of the kube-apiserver whose responses are recorded. */
 export async function recordedDigest(recorded = true): Promise<string> {
   const hash = createHash('sha256')
   await pipeline(createReadStream(join(programsFor({ recorded }), 'kube-apiserver')), hash)
@@ -165,7 +165,7 @@ async function startControllerManager(input: ControllerManagerInput): Promise<vo
   await answers('kube-controller-manager', manager, async () => (await statusOf(lease, token, caPem)) === 200)
 }
 
-/** Polls until `check` has a value; fails at once, with what the program printed, when the program has ended. */
+/** Polls until `check` returns a value. If the program exits, it fails at once with the program's output. */
 async function answers<T>(name: string, program: Running, check: () => Promise<T>): Promise<T> {
   const died = program.exited.then((code) => {
     throw new Error(`${name} ended with exit code ${code}:\n${program.output().slice(-4000)}`)
@@ -187,7 +187,7 @@ async function end(program: Running): Promise<void> {
   await program.exited
 }
 
-/** Two ports that were free a moment ago: both programs want theirs named. */
+/** Returns two ports that were free a moment ago. Both programs need an explicit port. */
 export async function freePorts(): Promise<[number, number]> {
   const servers = [createServer(), createServer()]
   const [first, second] = await Promise.all(

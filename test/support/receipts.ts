@@ -3,7 +3,7 @@ import type { TeardownReceipt } from '../../src/api/v1alpha1/lease-binding.ts'
 import type { Fault } from './faulty-client.ts'
 import type { LifeConfig, OperatorWorld } from './operator-world.ts'
 
-/** Everything but what differs between any two members. */
+/** Returns the receipt without the fields that differ between members. */
 export function receiptShape({ outcome, retryCount, abandoned, checks, instance }: TeardownReceipt) {
   const shapes = checks.map(({ subject, kind, result, how }) => [
     subject,
@@ -21,7 +21,7 @@ export interface DisturbedCleanup {
   readonly deaths: number
 }
 
-/** Leases from pool `a` and releases. `faultOf` gives the fault of each operator from then on; none runs before or after. */
+/** Leases from pool `a` and releases. `faultOf` returns the fault of each operator from then on. No operator runs before or after. */
 export async function cleanUpWithFaults(
   world: OperatorWorld,
   config: LifeConfig,

@@ -3,7 +3,7 @@
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import type { Provider } from '../../src/providers/provider.ts'
 
-/** By `list <plural>`, `evictions` and `provider reads`. */
+/** Counts by key: `list <plural>`, `evictions` and `provider reads`. */
 export type RequestCounts = Map<string, number>
 
 const count = (counts: RequestCounts, what: string) => counts.set(what, (counts.get(what) ?? 0) + 1)

@@ -1,4 +1,4 @@
-/** What a client asks of an API server, in the words of RBAC, and what rules allow in the same words. */
+/** Expresses both the requests of a client and the rules of a role as RBAC permissions, so that they can be compared. */
 import type { KubeObject, ResourceType } from '../../src/api/resource.ts'
 import type { KubeClient } from '../../src/kube/client/client.ts'
 import { isKubeError } from '../../src/kube/errors.ts'
@@ -7,15 +7,15 @@ export interface AskedFor {
   readonly verb: string
   /** `group/resource`, `group/resource/subresource`, without the group for core kinds; or a path. */
   readonly what: string
-  /** Absent: all of the cluster. */
+  /** The namespace, or undefined for cluster scope. */
   readonly namespace: string | undefined
 }
 
 export interface RequestRecorder {
   readonly client: KubeClient
-  /** By text, so that each is there once. */
+  /** The permissions that were used, keyed by their text to remove duplicates. */
   readonly asked: ReadonlyMap<string, AskedFor>
-  /** What the server did not allow, in its words. */
+  /** The server's messages for the requests that it denied. */
   readonly refused: readonly string[]
 }
 
@@ -96,7 +96,7 @@ interface Role {
   }[]
 }
 
-/** One for each verb on each resource; without patterns. */
+/** Returns one permission for each verb on each resource. Wildcards are not expanded. */
 export function rightsOf({ metadata: { namespace }, rules }: Role): AskedFor[] {
   return rules.flatMap(({ apiGroups = [], resources = [], nonResourceURLs = [], verbs }) => {
     const kinds = apiGroups.flatMap((group) => resources.map((name) => (group === '' ? name : `${group}/${name}`)))

@@ -19,7 +19,7 @@ export interface RunOptions {
   readonly timeoutMs?: number
 }
 
-/** Runs to the end; any exit code is an answer. */
+/** Runs a program to completion. A non-zero exit code is returned, not thrown. */
 export function run(program: string, args: readonly string[], options: RunOptions = {}): Promise<Result> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, {
@@ -42,7 +42,7 @@ export function run(program: string, args: readonly string[], options: RunOption
   })
 }
 
-/** Runs to the end and answers stdout; another exit code than 0 fails the test with what was printed. */
+/** Runs a program to completion and returns stdout. A non-zero exit code fails the test with the program's output. */
 export async function ok(program: string, args: readonly string[], options: RunOptions = {}): Promise<string> {
   const result = await run(program, args, options)
   if (result.code === 0) return result.stdout
@@ -53,7 +53,7 @@ export function kubectl(kubeconfig: string, args: readonly string[], options: Ru
   return ok(KUBECTL, ['--kubeconfig', kubeconfig, ...args], options)
 }
 
-/** Polls until `check` answers a value; fails with the last error or `what` after the deadline. */
+/** Polls until `check` returns a value. After the deadline, it fails with the last error or `what`. */
 export async function eventually<T>(
   what: string,
   deadlineMs: number,

@@ -14,15 +14,15 @@ const DRIVER = 'disk.example.com'
 const ZONE = 'topology.kubernetes.io/zone'
 
 interface Draft {
-  /** Also the name of its namespace. */
+  /** The ID of the case, which is also the name of its namespace. */
   readonly id: string
   /** Topology keys that only the nodes of this case have. */
   readonly host: string
   readonly rack: string
-  /** The leaving node is not among them. */
+  /** The nodes of the case, excluding the one that the pod leaves. */
   readonly nodes: Any[]
   readonly spec: Any
-  /** In the order in which they can be created. */
+  /** The objects in an order in which they can be created. */
   readonly objects: Any[]
   pick<T>(...choices: T[]): T
 }
@@ -118,7 +118,7 @@ export const RULES = {
   cordon({ nodes, spec, pick }) {
     for (const node of nodes) node.spec.unschedulable = pick(true, true, false)
     spec.tolerations.push(...pick([], [], [{ key: 'node.kubernetes.io/unschedulable', operator: 'Exists' }]))
-    // It may come back to the leaving node, which Kobe does not count as a place.
+    // The pod could return to the node it leaves, which Kobe does not count as a destination.
     spec.nodeSelector.stays = 'true'
   },
   taints({ nodes, spec, pick }) {
@@ -248,7 +248,7 @@ export const RULES = {
 
 export type Rule = keyof typeof RULES
 
-/** They change nothing that another rule sets. */
+/** These rules change nothing that another rule sets. */
 const SECOND_RULES: readonly Rule[] = ['taints', 'nodeSelector', 'nodeAffinity', 'existingAntiAffinity', 'volumeZone']
 
 export const SHARED_OBJECTS: readonly Any[] = [

@@ -1,4 +1,4 @@
-/** A small real HTTP(S) server whose answers a test writes by hand, down to the bytes and the cuts. */
+/** A small real HTTP(S) server whose responses a test scripts, down to single bytes and dropped connections. */
 import { once } from 'node:events'
 import http, { type IncomingMessage, type ServerResponse } from 'node:http'
 import https from 'node:https'
@@ -12,11 +12,11 @@ export interface ScriptedRequest {
   readonly body: string
   /** How many requests came before. */
   readonly index: number
-  /** Ends the connection without a word. */
+  /** Closes the connection abruptly. */
   cut(): void
 }
 
-/** What it returns does not matter; a promise is awaited. */
+/** A request handler. Its return value is ignored, except that a promise is awaited. */
 export type ScriptedAnswer = (request: ScriptedRequest, response: ServerResponse) => unknown
 
 export interface ScriptedServer extends AsyncDisposable {
@@ -25,7 +25,7 @@ export interface ScriptedServer extends AsyncDisposable {
   /** Connections accepted so far. */
   readonly connections: () => number
   readonly openConnections: () => number
-  /** Replaces the answers. */
+  /** Replaces the request handler. */
   answer(next: ScriptedAnswer): void
   /** Cuts every open connection. */
   cutAll(): void
@@ -106,7 +106,7 @@ export function sendJson(response: ServerResponse, status: number, body: unknown
   response.writeHead(status, { 'content-type': 'application/json', ...headers }).end(JSON.stringify(body))
 }
 
-/** A `Status` answer as API servers write it. */
+/** Sends a `Status` response in the format that API servers use. */
 export function sendStatus(response: ServerResponse, code: number, reason: string, more: object = {}): void {
   sendJson(response, code, {
     kind: 'Status',

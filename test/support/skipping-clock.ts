@@ -1,7 +1,7 @@
 /**
- * Time that a test can skip; timers that become due by that fire at once.
- * Flowing: real time, and what was skipped. Stepped: time stands still between skips, however slow the machine is; only
- * waits of less than a second (those of a writer that lost a race) end by themselves.
+ * A clock that a test can skip forward, which fires the timers that become due. In flowing mode, it shows real time plus the skipped time.
+ * In stepped mode, time stands still between skips, however slow the machine is. Only waits of less than a second, such as a writer's retry
+ * after a conflict, then end by themselves.
  */
 import { afterTimer, type Clock, systemClock } from '../../src/kube/clock.ts'
 
@@ -42,7 +42,7 @@ export class SkippingClock implements Clock {
     return () => this.#drop(timer)
   }
 
-  /** Moves time on; what became due fires in order, before this returns. */
+  /** Advances time. Due timers fire in order before this returns. */
   skip(ms: number): void {
     this.#skipped += ms
     const due = [...this.#timers].filter((timer) => timer.due <= this.monotonic()).sort((a, b) => a.due - b.due)

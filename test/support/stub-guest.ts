@@ -10,9 +10,9 @@ import type { Duplex } from 'node:stream'
 import { createPki, renderKubeconfig } from '../../src/control-plane/index.ts'
 
 export interface StubGuest {
-  /** Of its administrator. */
+  /** The administrator's kubeconfig. */
   readonly kubeconfig: string
-  /** Authorization headers and names of client certificates it was shown. */
+  /** The Authorization headers and client certificate names that the server received. */
   readonly callers: readonly string[]
   close(): Promise<void>
 }

@@ -6,7 +6,7 @@ import { KubeError } from '../../src/kube/errors.ts'
 import { startRotationWorld } from './rotation-world.ts'
 import { SkippingClock } from './skipping-clock.ts'
 
-/** A node in progress needs real time, so virtual time only creeps then. */
+/** A node in progress needs real time, so virtual time advances slowly while one is. */
 const STEP_MS = { working: 200, baking: 19 * 60_000, open: 37 * 60_000, closed: 197 * 60_000 }
 
 export async function startVirtualWorld(from: string, workers: number) {
@@ -51,7 +51,7 @@ export async function startVirtualWorld(from: string, workers: number) {
 
   const operator = await world.startOperator(observed, { clock })
 
-  /** Resolves when the operator made no request during two of ours: a jump would time out whatever is in flight. */
+  /** Resolves when the operator has sent no request during two of the test's. A time jump would time out any request in flight. */
   async function quiet(): Promise<ManagedCluster> {
     for (;;) {
       const before = activity.inFlight === 0 ? activity.requests : undefined

@@ -17,7 +17,7 @@ interface Thing {
 const SCOPE = { name: 'things', namespace: 'n', from: 0n }
 const isOn = (object: unknown): boolean => (object as Thing).metadata.labels.on === 'yes'
 
-/** A legal history out of arbitrary wishes: each creates, changes or deletes one of four objects. */
+/** Builds a valid history from arbitrary requests, each of which creates, changes or deletes one of four objects. */
 function historyOf(wishes: readonly { name: number; remove: boolean; on: boolean }[]): Write[] {
   const uids = new Map<string, string>()
   let revision = 10
@@ -51,7 +51,7 @@ const changed = ({ type, object }: SeenEvent, metadata: Partial<Thing['metadata'
   object: { metadata: { ...(object as Thing).metadata, ...metadata } },
 })
 
-/** Ways to spoil an honest stream at a place. Each must be noticed whatever the stream was. */
+/** Ways to corrupt a correct stream at a position. Each must be detected, whatever the stream was. */
 const TAMPERINGS: Readonly<Record<string, (events: readonly SeenEvent[], at: number) => SeenEvent[]>> = {
   'an event left out': (events, at) => events.toSpliced(at, 1),
   'an event told twice': (events, at) => events.toSpliced(at, 0, events[at]!),
@@ -77,7 +77,7 @@ describe('the law against a history', () => {
     )
   })
 
-  it('accepts a watch by selector, whose objects come and go as they turn', () => {
+  it('accepts a watch with a selector that objects enter and leave', () => {
     fc.assert(
       fc.property(histories, (history) => {
         const scope = { ...SCOPE, selects: isOn }
@@ -93,7 +93,7 @@ describe('the law against a history', () => {
     fc.assert(
       fc.property(cases, ([history, place]) => {
         const honest = expectedEvents(history, SCOPE)
-        // One event follows at least, so that a gap can be seen.
+        // At least one event follows, so that a gap is detectable.
         const spoilt = tamper(honest, place % (honest.length - 2))
         expect(judgeAgainstHistory(spoilt, history, SCOPE)).not.toEqual([])
       }),
@@ -101,7 +101,7 @@ describe('the law against a history', () => {
     )
   })
 
-  it('rejects a selector that tells an object that does not match, and one that keeps its leaving to itself', () => {
+  it('rejects a watch that delivers a non-matching object, or does not report one leaving the selector', () => {
     const history = historyOf([
       { name: 0, remove: false, on: true },
       { name: 0, remove: false, on: false },
@@ -129,7 +129,7 @@ describe('the law on one stream', () => {
   })
   const state = { name: 'things' }
 
-  it('takes the first state in any order, and what follows in order', () => {
+  it('accepts the initial events in any order, and later events only in order', () => {
     const events = [
       { type: 'ADDED', object: thing('a', 9) },
       { type: 'ADDED', object: thing('b', 5) },

@@ -1,7 +1,7 @@
 /**
- * What every watch must obey, whoever opened it: ordered, unique, reliable, resumable, bookmarks honest, selectors told
- * as they turn, nothing of another namespace. `judgeStream` looks at one stream alone; `judgeAgainstHistory` also knows
- * what was written. `WatchLaw` follows the watches of a whole suite.
+ * Checks the guarantees of every watch: events are ordered, unique, reliable and resumable, bookmarks are accurate, objects that enter or
+ * leave a selector are reported, and nothing leaks from another namespace. `judgeStream` checks a stream by itself, `judgeAgainstHistory`
+ * also compares it with the writes, and `WatchLaw` tracks the watches of a whole suite.
  */
 
 import { isDeepStrictEqual } from 'node:util'
@@ -15,13 +15,13 @@ export interface SeenEvent {
 }
 
 export interface WatchScope {
-  /** For the messages. */
+  /** The name of the watch in violation messages. */
   readonly name: string
-  /** Absent: all namespaces, or a kind without. */
+  /** Unset for a watch of all namespaces or of a cluster-scoped kind. */
   readonly namespace?: string
-  /** The revision it goes on from; absent: it begins with the present state. */
+  /** The revision that the watch resumes from. If unset, the watch starts with the current state. */
   readonly from?: bigint
-  /** The label or field selector as a test; only judged against a history. */
+  /** The label or field selector as a predicate. It is only checked against a history. */
   readonly selects?: (object: unknown) => boolean
 }
 
@@ -41,7 +41,7 @@ interface Meta {
 
 const INITIAL_EVENTS_END = 'k8s.io/initial-events-end'
 
-/** Undefined: the object tells no revision (a Table without objects, a Status). */
+/** Returns undefined if the object has no revision, such as a Table without objects or a Status. */
 function metaOf(object: unknown): Meta | undefined {
   const { metadata, kind, rows } = (object ?? {}) as { metadata?: unknown; kind?: string; rows?: unknown }
   if (kind === 'Table') return Array.isArray(rows) && rows.length === 1 ? metaOf(rows[0]?.object) : undefined
@@ -58,7 +58,7 @@ function metaOf(object: unknown): Meta | undefined {
   return { key: `${namespace}/${name}`, namespace, uid, revision: BigInt(resourceVersion), endsInitial }
 }
 
-/** Sentences on what is broken; empty: nothing. */
+/** Returns one sentence for each violation in the stream. */
 export function judgeStream(events: readonly SeenEvent[], scope: WatchScope): string[] {
   const judge = new Judge(scope)
   for (const [index, event] of events.entries()) judge.see(event, index + 1)
@@ -70,7 +70,7 @@ class Judge {
   readonly #scope: WatchScope
   /** Objects that are in the selection now, with their UIDs. */
   readonly #present = new Map<string, string>()
-  /** Objects of which something was said. */
+  /** Objects that have appeared in any event. */
   readonly #known = new Set<string>()
   #last: bigint
   #initial: boolean
@@ -105,7 +105,7 @@ class Judge {
     const { key, namespace, revision } = meta
     if (this.#scope.namespace !== undefined && namespace !== this.#scope.namespace)
       say(`is about namespace ${namespace}`)
-    // The state that a watch begins with comes in any order, each object once.
+    // The initial events of a watch come in any order, one for each object.
     if (this.#initial && (type !== 'ADDED' || this.#known.has(key))) this.#initial = false
     if (!this.#initial && revision <= this.#last) {
       say(`its revision ${revision} is not above ${this.#last}, which was told already`)
@@ -130,7 +130,7 @@ class Judge {
   }
 }
 
-/** What a watch from `scope.from` (default: from the beginning) must tell of the writes. */
+/** Returns the events that a watch from `scope.from` (by default, from the beginning) must deliver for these writes. */
 export function expectedEvents(history: readonly Write[], scope: WatchScope): SeenEvent[] {
   const selected = new Map<string, unknown>()
   const told: SeenEvent[] = []
@@ -146,7 +146,7 @@ export function expectedEvents(history: readonly Write[], scope: WatchScope): Se
   return told
 }
 
-/** An object that begins to match appears; one that stops is gone as it last matched, under the new revision. */
+/** An object that starts to match is ADDED. One that stops is DELETED, in its last matching state but with the new revision. */
 function transition(
   { type, object }: Write,
   before: unknown,
@@ -165,8 +165,8 @@ function withRevisionOf(before: unknown, now: unknown): unknown {
 }
 
 /**
- * A watch with `scope.from` against the writes: up to the last revision that it told, it must have told all of them, and
- * nothing else. Includes `judgeStream`.
+ * Compares a watch from `scope.from` with the writes. Up to its last revision, it must have delivered all of them and nothing else. Also
+ * runs `judgeStream`.
  */
 export function judgeAgainstHistory(
   events: readonly SeenEvent[],
@@ -192,7 +192,7 @@ export function judgeAgainstHistory(
   return broken
 }
 
-/** Opens a watch from before each write, and from the last, and judges each: a client may come back with any revision. */
+/** Opens and checks a watch from before each write, and from the last one, because a client may resume from any revision. */
 export async function judgeResumable(
   history: readonly Write[],
   scope: WatchScope,
@@ -226,12 +226,12 @@ export class WatchLaw {
     const events: SeenEvent[] = []
     this.#streams.push({ scope, events })
     return (event) => {
-      // What a test does to the object later must not count.
+      // Clone the object, so that later changes by the test do not affect the check.
       events.push({ type: event.type, object: structuredClone(event.object) })
     }
   }
 
-  /** The same client, with its watches followed. */
+  /** Wraps a client so that its watches are checked. */
   wrap<T extends KubeClient>(client: T): T {
     const watch = <O extends KubeObject>(type: ResourceType<O>, options: WatchOptions): AsyncIterable<WatchEvent<O>> =>
       tee(client.watch(type, options), this.follow(scopeOfOptions(type.plural, options)))
@@ -244,12 +244,12 @@ export class WatchLaw {
     })
   }
 
-  /** All sentences on what is broken so far. */
+  /** Returns all violations so far. */
   broken(): string[] {
     return this.#streams.flatMap(({ scope, events }) => judgeStream(events, scope))
   }
 
-  /** For the end of a suite. */
+  /** Throws if there was any violation. Call it at the end of a suite. */
   enforce(): void {
     const broken = this.broken()
     if (broken.length > 0) throw new Error(`watches broke the law:\n${broken.join('\n')}`)
@@ -271,7 +271,7 @@ function scopeOfOptions(name: string, { namespace, resourceVersion, sendInitialE
   }
 }
 
-/** Of the URL of a watch. */
+/** Derives the scope from the URL of a watch. */
 export function scopeOfPath(path: string): WatchScope {
   const { pathname, searchParams } = new URL(path, 'https://server')
   const namespace = /\/namespaces\/([^/]+)\/[^/]+/.exec(pathname)?.[1]

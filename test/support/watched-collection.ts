@@ -24,16 +24,16 @@ export interface WatchedCollection extends AsyncDisposable {
   readonly version: () => number
   put(name: string, value: string): void
   remove(name: string): void
-  /** Removes, and no watch will ever tell. */
+  /** Removes an object without ever sending a watch event for it. */
   removeUnseen(name: string): void
-  /** Forgets all history: a watch from an older version is told 410. */
+  /** Discards all history, so a watch from an older version gets 410. */
   compact(): void
   bookmark(): void
   /** Sends the last event once more to every watch. */
   repeatLast(): void
   /** Writes half of a line to every watch, then cuts all. */
   cutMidLine(): void
-  /** Tells every watch `ERROR` with this code. */
+  /** Sends an `ERROR` event with this code to every watch. */
   fail(code: number, reason: string): void
   /** Watches and lists asked for so far. */
   watches(): number

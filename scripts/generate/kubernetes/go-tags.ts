@@ -1,4 +1,7 @@
-/** Struct tags of the Go types: JSON name, inlining, and what tells whether a zero value is a value. Keyed by struct and protobuf field number. */
+/**
+ * Reads the struct tags of the Go types: the JSON name, inlining, and whether a zero value is significant. They are keyed by struct and
+ * protobuf field number.
+ */
 import { readFileSync } from 'node:fs'
 
 export interface GoField {

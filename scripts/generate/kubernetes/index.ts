@@ -14,7 +14,7 @@ import { byPackage, type JsonObject, readDefinitions, statusOnly } from './schem
 import { findSources, KUBERNETES_VERSION, type Sources } from './sources.ts'
 
 const OUTPUT = path.resolve(import.meta.dirname, '../../../src/control-plane/generated')
-/** Beside them there are files that others write. */
+/** The folders that this generator owns. Other tools write files beside them. */
 const OWN_FOLDERS = ['schemas', 'protobuf']
 
 main(process.argv.includes('--check'))
@@ -54,7 +54,10 @@ function generate({ kubernetes, types }: Sources): Map<string, string> {
   return files
 }
 
-/** `group/version/Kind` -> the definition (and message) of that name. The kinds of no group of their own, such as DeleteOptions, once. */
+/**
+ * Maps `group/version/Kind` to the definition (and message) of that name. Kinds without a group of their own, such as DeleteOptions, appear
+ * once.
+ */
 function kindsOf(
   definitions: ReadonlyMap<string, JsonObject>,
   served: readonly GroupVersionRow[],
@@ -74,7 +77,7 @@ function kindsOf(
   return kinds
 }
 
-/** Fields that need not be sent and yet are always shown, with their zero: `readyReplicas: 0`. */
+/** Returns the fields that are optional in requests but always present in responses, such as `readyReplicas: 0`. */
 function optionalButWritten(
   definitions: ReadonlyMap<string, JsonObject>,
   messages: ReadonlyMap<string, MessageRow>,

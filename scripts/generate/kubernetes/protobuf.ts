@@ -8,7 +8,10 @@ const REPEATED = 1
 const INLINE = 2
 const KEEPS_ZERO = 4
 const MAP = 8
-/** Go's JSON writes it also when it is zero or empty. Of no interest to the reader of protobuf: objects and schemas are completed with it. */
+/**
+ * Go writes the field to JSON even when it is zero or empty. The protobuf reader ignores this flag, which is used to complete objects and
+ * schemas.
+ */
 const ALWAYS_WRITTEN = 16
 
 /** [JSON name, type, flags]: type is a scalar's protobuf name, or a message's name as OpenAPI writes it; of a map, the type of its values. */
@@ -102,8 +105,8 @@ function toFieldRow(
 }
 
 /**
- * Every scalar that is no pointer is on the wire, zero or not. A pointer's zero is a value; so is a number or boolean
- * that Go's JSON always writes. An empty string that is no pointer means absent, required or not.
+ * Every non-pointer scalar is on the wire, even when zero. Zero is significant for a pointer, and for a number or boolean that Go always
+ * writes to JSON. An empty non-pointer string means absent, whether or not it is required.
  */
 function keepsZero({ type, flags }: { type: string; flags: number }, go: GoField | undefined): boolean {
   if (!SCALARS.has(type) || flags !== 0 || go === undefined) return false

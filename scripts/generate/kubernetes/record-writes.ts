@@ -35,7 +35,7 @@ try {
   await pair.stop()
 }
 
-/** The outcome of each write; nothing a cluster would make by itself is in it. */
+/** Returns the outcome of each write, without anything that a cluster generates by itself. */
 async function record(pair: RealPair, { create, patches = [] }: WriteCase): Promise<unknown[]> {
   const collection = collectionPath(create)
   const item = `${collection}/${create.metadata.name}`

@@ -11,7 +11,7 @@ export interface Sources {
   readonly types: readonly string[]
 }
 
-/** Answers undefined when there is no Go client on this machine: the tables are committed, so only regenerating needs it. */
+/** Returns undefined if Go is not installed. The tables are committed, so Go is only needed to regenerate them. */
 export function findSources(): Sources | undefined {
   if (!hasGo()) return undefined
   const staging = ['api', 'apimachinery', 'apiextensions-apiserver', 'kube-aggregator']

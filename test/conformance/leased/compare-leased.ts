@@ -49,7 +49,7 @@ async function play(kubeconfig: string, { dir, env }: TestKobe): Promise<Record<
       return code === 0 ? stdout.trim() : `exit ${code}: ${stderr.trim().split('\n').at(-1)}`
     },
   }
-  // A user without the administrator's client certificate, which would win over `--token`.
+  // Use a user without the administrator's client certificate, which would take precedence over `--token`.
   await kubectl.run('config', 'set-credentials', 'nobody')
   const answers: Record<string, string> = {}
   for (const [name, step] of Object.entries(STEPS)) answers[name] = await step(kubectl)

@@ -1,9 +1,9 @@
-/** What only a whole cluster behind a kubeconfig can answer: its address, its tokens, its workloads. In order. */
+/** Ordered steps that need a whole cluster behind a kubeconfig. They cover its address, its tokens and its workloads. */
 import { join } from 'node:path'
 import { eventually, type Running } from '../../support/run.ts'
 
 export interface Kubectl {
-  /** Standard output; after a failure the exit code and the last line of standard error. */
+  /** Returns standard output, or after a failure the exit code and the last line of standard error. */
   run(...args: string[]): Promise<string>
   start(...args: string[]): Running
 }
@@ -59,7 +59,7 @@ export const STEPS: Readonly<Record<string, Step>> = {
       '--raw',
       '/version',
     )
-    // In the brackets Kobe says what to do.
+    // Drop the advice that Kobe adds in parentheses.
     return answer.replace(/ \(.*/, '')
   },
   'A12 apply': ({ run }) => run('apply', '-f', join(import.meta.dirname, 'workloads.yaml')),

@@ -1,4 +1,4 @@
-/** Every single mistake of a few sorts that can be made in a manifest. Nobody picks the fields. */
+/** Generates every single-field mistake of a few kinds in a manifest, so the fields are not chosen selectively. */
 import { isRecord } from '../../../src/base/is-record.ts'
 
 export interface Mutation {

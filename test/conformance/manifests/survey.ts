@@ -1,6 +1,6 @@
 /**
- * Sends the manifests of this folder, and every mutation of them, as dry runs. Compared are the status and the fields that a
- * refusal names; the wording is left to the scenarios, since it changes between releases of Kubernetes.
+ * Sends the manifests of this folder, and every mutation of them, as dry runs. It compares the status and the fields that a rejection
+ * names. Messages are left to the scenarios, because they change between Kubernetes releases.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -11,7 +11,7 @@ import { mutationsOf } from './mutations.ts'
 
 const RECORDING = join(import.meta.dirname, '..', 'recorded', 'manifests.json')
 
-/** The answers by `Kind/name mutation`. `every`: only each nth mutation is sent. */
+/** Returns the responses by `Kind/name mutation`. With `every` set to n, only every nth mutation is sent. */
 async function survey(endpoint: Endpoint, every = 1): Promise<Map<string, Answer>> {
   const transport = new Transport(endpoint)
   const answers = new Map<string, Answer>()
@@ -70,7 +70,7 @@ export interface SurveyResult {
   readonly total: number
   readonly sameStatus: number
   readonly sameFields: number
-  /** Mutations with another status that are not known. */
+  /** Mutations whose status differs and that are not among the known differences. */
   readonly surprises: readonly string[]
 }
 

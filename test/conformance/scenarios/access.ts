@@ -1,4 +1,4 @@
-/** Who may do what: RBAC decisions by impersonation, reviews, tokens. */
+/** Authorization: RBAC decisions through impersonation, reviews and tokens. */
 import { del, get, mergePatch, post, type Scenario } from '../scenario.ts'
 import { CONFIGMAPS, configMap } from './objects.ts'
 

@@ -1,4 +1,4 @@
-/** What the server does to and demands of its own kinds. */
+/** How the server handles and validates built-in kinds. */
 import { get, mergePatch, post, put, type Scenario, strategicPatch } from '../scenario.ts'
 import { CONFIGMAPS, DEPLOYMENTS, deployment, PODS, pod, SERVICES } from './objects.ts'
 

@@ -1,4 +1,4 @@
-/** What a server says of itself. */
+/** Discovery: how a server describes itself. */
 import { del, get, post, type Scenario, send } from '../scenario.ts'
 import { CONFIGMAPS } from './objects.ts'
 

@@ -1,4 +1,4 @@
-/** What kubectl, leader election and controllers do all day, one request after the other. */
+/** The everyday request sequences of kubectl, leader election and controllers. */
 import {
   applyPatch,
   del,

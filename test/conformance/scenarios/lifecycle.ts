@@ -1,4 +1,4 @@
-/** How objects end: finalizers, graceful deletion, owners, namespaces, budgets. */
+/** Deletion: finalizers, graceful deletion, owners, namespaces and budgets. */
 import { del, get, jsonPatch, mergePatch, post, put, type Scenario } from '../scenario.ts'
 import { CONFIGMAPS, configMap, DEPLOYMENTS, deployment, PODS, pod } from './objects.ts'
 

@@ -1,4 +1,4 @@
-/** Lists: pages, versions, selectors; and the other forms of an answer. */
+/** Lists (pages, versions and selectors) and the other response formats. */
 import { del, get, METADATA, METADATA_LIST, post, type Scenario, send, TABLE } from '../scenario.ts'
 import { CONFIGMAPS, configMap, DEPLOYMENTS, deployment, PODS, pod, SERVICES } from './objects.ts'
 

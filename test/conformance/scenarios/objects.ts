@@ -45,7 +45,7 @@ interface CrdInput {
   readonly names?: Json
 }
 
-/** Groups are a scenario's own: two scenarios never share a kind. */
+/** Each scenario uses its own API groups, so two scenarios never share a kind. */
 export const crd = ({ group, plural, kind, versions, names = {} }: CrdInput): Json => ({
   apiVersion: 'apiextensions.k8s.io/v1',
   kind: 'CustomResourceDefinition',

@@ -1,4 +1,4 @@
-/** What a watch tells, and in which order. */
+/** The events that a watch delivers, and their order. */
 import { close, del, get, METADATA, mergePatch, open, post, type Scenario, TABLE, watch } from '../scenario.ts'
 import { CONFIGMAPS, configMap, PODS, pod } from './objects.ts'
 

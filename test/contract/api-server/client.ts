@@ -38,7 +38,7 @@ export function clientContract({ start }: HostKind): void {
     await expect(client.get(CONFIG_MAPS, ref('life'))).rejects.toMatchObject({ code: 'NotFound' })
   })
 
-  it('tells failures apart by their code', async () => {
+  it('distinguishes failures by their code', async () => {
     const first = await make('twice')
     await expect(make('twice')).rejects.toMatchObject({ code: 'AlreadyExists', details: { status: 409 } })
     await client.patch(CONFIG_MAPS, ref('twice'), { type: 'merge', body: { data: { a: '1' } } })
@@ -84,7 +84,7 @@ export function clientContract({ start }: HostKind): void {
     expect(one.items.map(({ kind, metadata }) => [kind, metadata.name])).toEqual([['ConfigMap', 'page-3']])
   })
 
-  it('answers raw paths', async () => {
+  it('sends requests to raw paths', async () => {
     expect(await client.raw('GET', '/version')).toMatchObject({ gitVersion: expect.stringMatching(/^v1\./) })
     expect(await client.raw('GET', '/readyz')).toBe('ok')
   })

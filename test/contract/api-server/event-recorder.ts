@@ -39,7 +39,7 @@ export function eventRecorderContract({ start }: HostKind): void {
     if (directory) rmSync(directory, { recursive: true })
   })
 
-  it('are found by the UID of their object, repetitions counted on one', async () => {
+  it('are found by the UID of their object, and repeats are counted on one Event', async () => {
     const { items } = await client.list(EVENTS, { fieldSelector: `involvedObject.uid=${about.metadata.uid}` })
     expect(items).toMatchObject([{ reason: 'MemberFailed', count: 3, involvedObject: { kind: 'ConfigMap' } }])
   })

@@ -10,7 +10,7 @@ const WRITES = 2_000
 const WRITERS = 8
 const SEED = 7
 
-/** What listeners are told must be a possible history: judged event by event. */
+/** Checks, event by event, that the informer's notifications form a possible history. */
 function judge(informer: Informer<ConfigMap>): { problems: string[]; state: Map<string, string> } {
   const problems: string[] = []
   const state = new Map<string, string>()
@@ -81,7 +81,7 @@ export function informerContract({ isReal, start }: HostKind): void {
     await Promise.all([all.start(stopping.signal), red.start(stopping.signal)])
 
     const writers = host.client()
-    // Each 100 writes something happens to the network; the pauses let a stalled watch be found out by its silence.
+    // Disrupt the network every 100 writes. The pauses give the informer time to detect a stalled watch by its silence.
     const troubles = [proxy.cutAll, proxy.cutAll, proxy.stallAll, undefined, undefined, proxy.cutAll]
     let written = 0
     const afterWrite = (): void => {
@@ -133,7 +133,7 @@ export function informerContract({ isReal, start }: HostKind): void {
     return { proxy, log, stop, create, sees }
   }
 
-  it('sees a server that was away, without a list when history reaches back far enough', async () => {
+  it('catches up after a server outage without relisting if the history reaches back far enough', async () => {
     const { proxy, log, stop, create, sees } = await following()
     await create('before')
     await sees('before')
@@ -145,7 +145,7 @@ export function informerContract({ isReal, start }: HostKind): void {
     await stop()
   })
 
-  it('finds out a connection that has gone silent', async () => {
+  it('detects a connection that has gone silent', async () => {
     const { proxy, log, stop, create, sees } = await following({ idleTimeoutMs: 500 })
     await create('loud')
     await sees('loud')

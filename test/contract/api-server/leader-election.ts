@@ -8,7 +8,7 @@ import type { HostKind, HostUnderTest } from '../../support/host-under-test.ts'
 
 /** Short enough to wait for an expiry. */
 const SHORT = { leaseDurationMs: 4_000, renewDeadlineMs: 3_000, retryPeriodMs: 200 }
-/** So long that a change within the deadline of a test is not an expiry. */
+/** Long enough that a change within a test's deadline cannot be an expiry. */
 const LONG = { leaseDurationMs: 60_000, renewDeadlineMs: 50_000, retryPeriodMs: 200 }
 
 export function leaderElectionContract({ start }: HostKind): void {
@@ -54,7 +54,7 @@ export function leaderElectionContract({ start }: HostKind): void {
   const leader = (deadlineMs: number, expected: RegExp) =>
     expect.poll(() => [...leaders].join('+'), { timeout: deadlineMs, interval: 10 }).toMatch(expected)
 
-  it('another leads when the leader can no longer renew, and never two', async () => {
+  it('another replica takes over when the leader cannot renew, and two never lead at once', async () => {
     leaders = new Set()
     together = []
     const { client, proxy } = await host.cuttableClient()
@@ -68,7 +68,7 @@ export function leaderElectionContract({ start }: HostKind): void {
     expect(lease.spec).toMatchObject({ leaseDurationSeconds: 4, leaseTransitions: 1 })
   })
 
-  it('a Lease that is given back is taken at once, long before it expires', async () => {
+  it('a released Lease is acquired at once, long before it expires', async () => {
     leaders = new Set()
     together = []
     const first = candidate('handover', 'a', host.client(), LONG)

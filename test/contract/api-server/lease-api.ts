@@ -1,4 +1,4 @@
-/** Quota, idempotency, fences and tokens against real API servers: what the store in memory only imitates. */
+/** Tests quota, idempotency, fences and tokens against real API servers, which the in-memory store only imitates. */
 import type { FastifyInstance } from 'fastify'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { parse } from 'yaml'
@@ -56,7 +56,7 @@ export function leaseApiContract({ start }: HostKind): void {
     expect(items.filter(({ spec }) => spec.requester.identity === 'quota')).toHaveLength(3)
   })
 
-  it('parallel repetitions with one key over two replicas give one lease', async () => {
+  it('parallel retries with one key over two replicas create one lease', async () => {
     const token = await policy('repeat', 5)
     const answers = await Promise.all(
       Array.from({ length: 20 }, (_, index) => post(index, { idempotencyKey: 'k', metadata: { a: 1 } }, token)),
@@ -66,7 +66,7 @@ export function leaseApiContract({ start }: HostKind): void {
     expect((await post(0, { idempotencyKey: 'k' }, token)).statusCode).toBe(422)
   })
 
-  it('a lease goes through its life: asked for, waited for, bound, extended, kept alive, released', async () => {
+  it('a lease is requested, awaited, bound, extended, kept alive and released', async () => {
     const token = await policy('life', 5)
     const auth = { authorization: `Bearer ${token}` }
     const created = await world.call(

@@ -56,7 +56,7 @@ export function memberSetupContract({ start }: HostKind): void {
       addons: manifests.map((manifest, index) => ({ name: `addon-${index + 1}`, manifest })),
     })
 
-  test('an addon with a definition and objects of it is installed, twice and after a restart without a trace', async () => {
+  test('an addon with a CRD and its objects is installed, and reapplying it changes nothing, even after a restart', async () => {
     const addon = [namespace('web'), WIDGET_DEFINITION, widget('one', 3), configMap('one', 'v', 'web')].join('---\n')
     const asked = request(addon)
     expect(await checkUntilSettled(setup, asked)).toMatchObject({ passed: true })
@@ -72,7 +72,7 @@ export function memberSetupContract({ start }: HostKind): void {
     expect((await client.get(CONFIG_MAPS, { name: 'one', namespace: 'web' })).data).toEqual({ key: 'v' })
   })
 
-  test('a changed addon changes what is there and keeps the fields of others', async () => {
+  test('a changed addon updates existing objects and keeps the fields of other managers', async () => {
     const asked = request(configMap('shared', 'old'))
     await checkUntilSettled(setup, asked)
     const ref = { name: 'shared', namespace: 'default' }
@@ -159,7 +159,7 @@ export function memberSetupContract({ start }: HostKind): void {
       await expect(client.get(PODS, ref)).rejects.toSatisfy((error) => isKubeError(error, 'NotFound'))
     })
 
-    test('InClusterToken and DNSHealthy answer in words where nothing runs', async () => {
+    test('InClusterToken and DNSHealthy return a message on a cluster where nothing runs', async () => {
       const asked = { ...request(), readinessGates: [{ type: 'DNSHealthy' }] as const }
       expect((await setup.check(asked)).message).toBe('gate DNSHealthy: Endpoints kube-system/kube-dns does not exist')
       const token = { ...request(), readinessGates: [{ type: 'InClusterToken', serviceAccount: 'none' }] as const }

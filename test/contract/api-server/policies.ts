@@ -1,4 +1,4 @@
-/** AccessPolicies on real API servers: ServiceAccount tokens, and changes that count within a second. */
+/** Tests AccessPolicies on real API servers: ServiceAccount tokens, and changes that take effect within a second. */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -45,14 +45,14 @@ export function policiesContract({ start, isReal }: HostKind): void {
   }
   const change = (name: string, spec: object) =>
     world.kube.patch(ACCESS_POLICIES, { name, namespace: NAMESPACE }, { type: 'merge', body: { spec } })
-  /** How long it takes until it is so. */
+  /** Returns the milliseconds until the condition holds. */
   const msUntil = async (done: () => Promise<boolean>): Promise<number> => {
     const before = performance.now()
     await expect.poll(done, { timeout: 20_000, interval: 5 }).toBe(true)
     return Math.round(performance.now() - before)
   }
 
-  it('the token of a ServiceAccount counts while it is made for us, and while the account is there', async () => {
+  it('accepts a ServiceAccount token only if it is issued for Kobe and the account exists', async () => {
     await k('create', 'serviceaccount', 'runner')
     await k('create', 'serviceaccount', 'stranger')
     await world.kube.create(
@@ -77,15 +77,15 @@ export function policiesContract({ start, isReal }: HostKind): void {
     expect(body.auth.methods).toContainEqual({ type: 'serviceAccount', description: 'runners' })
     expect(body).not.toHaveProperty('notes')
     await k('delete', 'serviceaccount', 'runner')
-    // A real one believes what it said for ten seconds itself.
+    // A real API server caches its own authentication result for ten seconds.
     if (isReal) return
-    // Another replica has asked nobody yet.
+    // A new replica has no cached token review yet.
     const other = await world.replica()
     const answer = await other.inject({ url: '/v1/leases', headers: { authorization: `Bearer ${token}` } })
     expect(answer.statusCode).toBe(401)
   }, 60_000)
 
-  it('a policy, a rule and a token that change count within a second, without a restart', async () => {
+  it('applies a changed policy, rule or token within a second, without a restart', async () => {
     const took: Record<string, number> = {}
     await world.policy('changing', 'token-before', { pools: ['web-*'] })
     took['new policy'] = await msUntil(async () => (await status('token-before')).code === 200)

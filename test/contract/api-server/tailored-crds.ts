@@ -41,7 +41,7 @@ export function tailoredCrdsContract({ start, isReal }: HostKind): void {
     })
     afterAll(() => host.stop())
 
-    it('tells a real host from the embedded one', async () => {
+    it('distinguishes a real host from the embedded one', async () => {
       expect(await readHostFeatures(client)).toEqual({ real: isReal, optionalOldSelf: true })
     })
 

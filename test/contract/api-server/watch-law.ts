@@ -1,4 +1,4 @@
-/** Watches under several writers obey the law: whatever they select and from wherever they start, they equal the writes. */
+/** With several concurrent writers, every watch must match the writes, whatever it selects and wherever it starts. */
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { KubeClient, WatchEvent, WatchOptions } from '../../../src/kube/client/client.ts'
@@ -35,7 +35,7 @@ async function collect(events: AsyncIterable<WatchEvent<KubeObject>>): Promise<S
   return seen
 }
 
-/** One of the writers: makes, turns and removes objects that others write too. Conflicts are part of it. */
+/** Creates, changes and deletes objects that other writers also write. Conflicts are expected. */
 async function write(client: KubeClient, namespace: string, writer: number): Promise<void> {
   for (let turn = 0; turn < WRITES; turn++) {
     const name = `object-${(writer + turn) % 3}`
@@ -65,7 +65,7 @@ export function watchLawContract(kind: HostKind): void {
     await host.stop()
   })
 
-  it('tells each watch all writes that concern it, once and in order', async () => {
+  it('delivers every matching write to each watch, once and in order', async () => {
     const namespace = 'law'
     await makeNamespace(client, namespace)
     await makeNamespace(client, 'law-other')
@@ -75,7 +75,7 @@ export function watchLawContract(kind: HostKind): void {
     const all = open(from)
     const selected = open({ ...from, labelSelector: 'on=yes' })
     const initial = open({ namespace, sendInitialEvents: true, allowBookmarks: true }).catch((error: unknown) => {
-      // On an etcd without progress requests, a real server has no streaming lists. A plain watch begins with the state too.
+      // On an etcd without progress requests, a real server has no streaming lists. A plain watch also starts with the current state.
       if (!String(error).includes('RequestWatchProgress is disabled')) throw error
       return open({ namespace })
     })
@@ -106,7 +106,7 @@ export function watchLawContract(kind: HostKind): void {
   })
 }
 
-/** The state that a stream leaves, by name. */
+/** Returns the final state of each object in a stream, by name. */
 function lastStates(events: readonly SeenEvent[]): Map<string, unknown> {
   const states = new Map<string, unknown>()
   for (const { type, object } of events) {
@@ -116,7 +116,7 @@ function lastStates(events: readonly SeenEvent[]): Map<string, unknown> {
   return new Map([...states].sort(([left], [right]) => left.localeCompare(right)))
 }
 
-/** It ends every watch and is in none of the histories that they are held against. */
+/** Drops bookmarks and the sentinel, which ends every watch but is not in the histories that watches are compared with. */
 function withoutSentinel(watch: (revision: bigint) => Promise<SeenEvent[]>) {
   return async (revision: bigint) =>
     (await watch(revision)).filter(({ type, object }) => type !== 'BOOKMARK' && nameOf(object) !== SENTINEL)

@@ -1,20 +1,20 @@
-/** Tells a scenario once, with the operator dying (or losing an answer) at one of its writes; a fresh one goes on. */
+/** Runs a scenario once, with the operator crashing (or losing a response) at one of its writes. A new operator then continues. */
 import type { Fault } from '../../support/faulty-client.ts'
 import { createOperatorWorld, type OperatorWorld, type WorldHost } from '../../support/operator-world.ts'
 import { endState } from './end-state.ts'
 import type { CrashScenario } from './scenarios.ts'
 
 export interface Told {
-  /** Writes of the first life. */
+  /** The number of writes by the first operator. */
   readonly writes: number
-  /** Whether the fault came about: a run may need fewer writes than the one before. */
+  /** Whether the fault was triggered. A run may need fewer writes than the previous one. */
   readonly hit: boolean
   readonly end: string
 }
 
 const PATIENCE_MS = 60_000
 
-/** @throws Error when the end is not `end` (when that is given), or an invariant was violated on the way. */
+/** @throws Error if `end` is given and the final state differs from it, or if an invariant was violated. */
 async function tellOnce(
   host: WorldHost,
   scenario: CrashScenario,
@@ -44,7 +44,7 @@ async function tellOnce(
   }
 }
 
-/** A Secret may still be on its way, and what is collected goes a moment later. */
+/** A Secret may not have been created yet, and garbage collection takes a moment. */
 async function restingEnd(world: OperatorWorld): Promise<string> {
   await world.quiet()
   return endState(world)
@@ -75,7 +75,7 @@ export interface EveryWrite {
 
 const AT_ONCE = 4
 
-/** One run for each write, each with the fault at that write. */
+/** Runs the scenario once for each write, with the fault at that write. */
 export async function tellWithEveryFault(
   host: WorldHost,
   scenario: CrashScenario,

@@ -1,4 +1,4 @@
-/** Tells one scenario, once for each of its writes, over an API server of its own. */
+/** Runs one scenario once for each of its writes, against its own API server. */
 import { parentPort, workerData } from 'node:worker_threads'
 import type { Fault } from '../../support/faulty-client.ts'
 import { startWorldHost } from '../../support/operator-world.ts'

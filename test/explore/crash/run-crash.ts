@@ -1,4 +1,4 @@
-/** `npm run explore -- crash`: the operator dies after every single write of every scenario; the end must be the same (I13). */
+/** `npm run explore -- crash` crashes the operator after each write of each scenario. The final state must be the same (I13). */
 import type { Fault } from '../../support/faulty-client.ts'
 import { inParallel, workerAnswer } from '../run-worlds.ts'
 import type { EveryWrite } from './crash-run.ts'

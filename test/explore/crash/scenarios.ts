@@ -1,12 +1,12 @@
 /**
- * Stories of a pool over a real API server, for the question what a crash in the middle of them changes. Each waits for states,
- * never for a moment, so it can be told while the operator dies and comes back.
+ * Pool scenarios against a real API server, to test the effect of a crash in the middle of them. Each waits for states and never for a
+ * fixed time, so it can run while the operator crashes and restarts.
  */
 import { CLUSTER_INSTANCES, CLUSTER_LEASES, CLUSTER_POOLS, type OperatorWorld } from '../../support/operator-world.ts'
 
 export interface CrashScenario {
   readonly name: string
-  /** Ends where the world has come to rest. */
+  /** Runs the scenario until the world has settled. */
   readonly tell: (world: OperatorWorld) => Promise<void>
 }
 
@@ -16,7 +16,7 @@ const BAD = 'v1.99.0'
 
 const scaling = { minReady: 0, maxClusters: 1, scaleUpThreshold: 0, scaleDownAfter: '5m', queueTimeout: '1000h' }
 
-/** The pool and its status are at rest with so many Ready members of that version. */
+/** Waits until the pool and its status have settled with this many Ready members of this version. */
 const untilSettled = (world: OperatorWorld, ready: number, { leased = 0, version = OLD } = {}) =>
   world.until(`a has ${ready} Ready members of ${version}, ${leased} leased ones, and says so`, () => {
     const found = world.inPhase('a', 'Ready')
@@ -38,7 +38,7 @@ async function warm(world: OperatorWorld, size: number, spec: object = {}): Prom
   await untilSettled(world, size)
 }
 
-/** Its number depends on where the operator died: one that was never made is not given again. */
+/** The member's number depends on where the operator crashed, because the number of a member that was never created is not reused. */
 const aReadyMember = (world: OperatorWorld): string => world.inPhase('a', 'Ready')[0]?.metadata.name ?? ''
 
 async function bind(world: OperatorWorld): Promise<{ lease: string; member: string }> {
@@ -52,7 +52,7 @@ async function release(world: OperatorWorld, { lease, member }: { lease: string;
   await world.until('lease and member are gone', () => !world.lease(lease) && !world.instance(member))
 }
 
-/** Lets time pass, a little at a time, until it is the case: a probe or a wait may have been lost in a crash. */
+/** Advances time in small steps until the condition holds, because a crash may have lost a probe or a timer. */
 async function passTimeUntil(world: OperatorWorld, ms: number, holds: () => boolean): Promise<void> {
   while (!holds()) {
     world.clock.skip(ms)
@@ -65,7 +65,7 @@ const roll = (world: OperatorWorld, version: string) => world.patchPool('a', { c
 const isOfVersion = (world: OperatorWorld, version: string) => () =>
   world.inPhase('a', 'Ready').some(({ status }) => status?.createdWith?.cluster?.version === version)
 
-/** Clusters of that version never come up. */
+/** Makes clusters of this version never come up. */
 function breakVersion(world: OperatorWorld, broken: string): void {
   const ensure = world.backend.ensure.bind(world.backend)
   world.backend.ensure = (target) =>
@@ -166,7 +166,7 @@ export const CRASH_SCENARIOS: readonly CrashScenario[] = [
       await untilSettled(world, 1, { leased: 1 })
       await passTimeUntil(world, 1_900_000, () => world.lease(lease)?.status?.phase !== 'Bound')
       await world.until('its member is gone', () => !world.instance(member))
-      // It can still be read for a while.
+      // The lease stays readable for a while.
       await passTimeUntil(world, 301_000, () => world.lease(lease) === undefined)
       await untilSettled(world, 1)
     },

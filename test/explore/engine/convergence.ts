@@ -1,7 +1,7 @@
 /**
- * "If the wish stops changing, reality reaches it and stays" (ESR), on the explored graph without faults: every component that
- * cannot be left matches the wish throughout, and no cycle lies outside. A cycle outside is a livelock even when it can be left,
- * as nothing forces the world to leave it.
+ * Checks convergence (ESR): if the desired state stops changing, the actual state reaches it and stays there. In the explored graph without
+ * faults, every component that cannot be left must match the desired state throughout, and no cycle may lie outside of them. Such a cycle
+ * is a livelock even if it can be left, because nothing forces the world to leave it.
  */
 import { componentsOf } from './components.ts'
 import { report, type Search } from './explore.ts'

@@ -1,7 +1,6 @@
 /**
- * Breadth-first search over every state of a model, so the first trace to a violation is a shortest one. A state is kept only
- * while it waits to be expanded; of the others the hash, the parent and the number of the step remain, from which a trace is
- * played again.
+ * Searches every state of a model breadth-first, so the first trace to a violation is a shortest one. A state is kept only until it is
+ * expanded. After that, only its hash, parent and step number remain, which is enough to replay a trace.
  */
 import { checkConvergence } from './convergence.ts'
 import type { AnyModel, Exploration, Violation } from './model.ts'
@@ -9,9 +8,9 @@ import { Numbers, StateTable } from './state-table.ts'
 import { traceTo } from './trace.ts'
 
 export interface Bounds {
-  /** Stops when so many distinct states were seen. Default: no limit. */
+  /** Stops after this many distinct states. Unlimited by default. */
   readonly maxStates?: number
-  /** Stops after so many violations of different rules. Default 1. */
+  /** Stops after violations of this many different rules. Defaults to 1. */
   readonly maxViolations?: number
   readonly onProgress?: (states: number, waiting: number) => void
 }
@@ -23,9 +22,9 @@ export interface Search<State> {
   readonly stepOf: Numbers
   /** Pairs (from, to) of undisturbed steps that change something. */
   readonly fairEdges: Numbers
-  /** Of each state: 0 matches the wish, 1 excused, 2 does not. */
+  /** For each state: 0 if it matches the desired state, 1 if it is excused, and 2 if it does not match. */
   readonly matches: Numbers
-  /** Ends by wish, with the state that showed it first. */
+  /** The final state for each desired state, with the index of the first state that showed it. */
   readonly endings: Map<string, { readonly end: string; readonly state: number }>
   readonly found: Found[]
   readonly seenRules: Set<string>
@@ -33,7 +32,7 @@ export interface Search<State> {
   resting: number
 }
 
-/** A violation before its trace is played: it shows in the state with this index, or in one more step from there. */
+/** A violation whose trace has not been replayed yet. It occurs in the state with this index, or one step after it. */
 interface Found extends Omit<Violation, 'trace'> {
   readonly index: number
   readonly step: number | undefined
@@ -94,7 +93,7 @@ async function searchAll<State>(search: Search<State>, bounds: Bounds): Promise<
       await expand(search, state, firstOfLayer + offset, next)
       if (search.found.length >= maxViolations || table.size >= maxStates) return { depth, complete: false }
       if (offset % PROGRESS_EVERY === 0) onProgress?.(table.size, layer.length - offset + next.length)
-      // Expanded: only its number is needed from here on.
+      // The state has been expanded, so only its index is needed from now on.
       delete layer[offset]
     }
     layer = next
@@ -132,7 +131,7 @@ interface Origin {
 function admit<State>(search: Search<State>, state: State, origin: Origin, waiting?: State[]): number {
   const { model, table, parents, stepOf, matches } = search
   const { index, isNew } = table.add(model.encode(state))
-  // What went wrong in the step itself shows only in the state that this very step made.
+  // A violation in the step itself is visible only in the state that this particular step produced.
   const wrong = model.violations(state)
   if (isNew) {
     parents.push(origin.parent)
@@ -145,7 +144,7 @@ function admit<State>(search: Search<State>, state: State, origin: Origin, waiti
   return index
 }
 
-/** A crash, a lost answer or a race leads to the same end as an undisturbed run (I13). */
+/** A crash, a lost response or a race must lead to the same final state as an undisturbed run (I13). */
 function checkEnding<State>(search: Search<State>, state: State, index: number): void {
   if (search.matches.at(index) !== 0) return
   const { wish, end } = search.model.ending(state)

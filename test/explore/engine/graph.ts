@@ -1,4 +1,4 @@
-/** The undisturbed steps between explored states: those that remain when faults stop and nobody changes the wish any more. */
+/** The undisturbed steps between explored states, which remain when faults stop and the desired state no longer changes. */
 import type { Numbers } from './state-table.ts'
 
 export interface Graph {
@@ -8,7 +8,7 @@ export interface Graph {
   readonly targets: Int32Array
 }
 
-/** From a list of pairs (from, to), in any order. */
+/** Builds the graph from (from, to) pairs in any order. */
 export function graphOf(states: number, pairs: Numbers): Graph {
   const first = new Int32Array(states + 1)
   for (let at = 0; at < pairs.length; at += 2) first[pairs.at(at) + 1] = (first[pairs.at(at) + 1] ?? 0) + 1

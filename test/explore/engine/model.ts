@@ -1,15 +1,15 @@
 /**
- * What the explorer needs to know of a world. A state is an immutable value; `encode` maps it to a text in which names, UIDs,
- * versions and absolute times do not appear, so that states that differ in nothing that matters are one. What is left out of
- * the text can only merge states, never invent one: every violation comes with a trace that really happens.
+ * The interface between the explorer and a world. A state is an immutable value. `encode` maps it to a text without names, UIDs, versions
+ * or absolute times, so that equivalent states are merged. Leaving something out of the text can only merge states and never invent one, so
+ * every violation comes with a real trace.
  */
 
 export interface Step<State> {
-  /** For a person: what happens, in words. */
+  /** A human-readable description of the step. */
   readonly label: string
   /**
-   * True for what goes on when nobody disturbs: passes of controllers, progress of clusters, time. False for faults and for what
-   * users do; these stop when it is asked whether the world comes to rest.
+   * True for steps that happen without disturbance: reconciles, cluster progress and time. False for faults and user actions, which are
+   * left out when checking that the world settles.
    */
   readonly fair: boolean
   readonly next: State
@@ -19,13 +19,13 @@ interface Judged<State> {
   readonly name: string
   readonly initial: () => State | Promise<State>
   readonly encode: (state: State) => string
-  /** What is wrong with the state, or was wrong in the step that led to it: `I1: sentence`. */
+  /** Returns the violations in the state, or in the step that led to it, each as `I1: sentence`. */
   readonly violations: (state: State) => readonly string[]
-  /** `yes`: reality matches the wish. `excused`: the wish itself cannot be met. Otherwise what is missing. */
+  /** Returns `yes` if the desired state is reached, `excused` if it cannot be reached, and otherwise what is missing. */
   readonly match: (state: State) => 'yes' | 'excused' | { readonly missing: string }
-  /** Checked where only no-op steps are left; what is wrong with resting here. */
+  /** Called for states with only no-op steps left. Returns why the world must not settle in this state. */
   readonly atRest: (state: State) => readonly string[] | Promise<readonly string[]>
-  /** The wish, and what the world looks like at rest: equal wishes must give equal ends (I13). */
+  /** Returns the desired state (`wish`) and the settled state (`end`). Equal desired states must settle equally (I13). */
   readonly ending: (state: State) => { readonly wish: string; readonly end: string }
 }
 
@@ -34,7 +34,7 @@ export interface Model<State> extends Judged<State> {
   readonly steps: (state: State) => Iterable<Step<State>>
 }
 
-/** A model whose steps run code that waits for answers. They depend on the state alone all the same. */
+/** A model whose steps run asynchronous code. The steps still depend only on the state. */
 export interface WaitingModel<State> extends Judged<State> {
   readonly steps: (state: State) => Promise<Iterable<Step<State>>>
 }
@@ -53,10 +53,10 @@ export interface Exploration {
   readonly states: number
   readonly transitions: number
   readonly depth: number
-  /** False: stopped at the bound before every state was seen. */
+  /** False if the search stopped at its bound before it had seen every state. */
   readonly complete: boolean
   readonly violations: readonly Violation[]
-  /** False when the question was not asked, as the graph is not complete or already in error. */
+  /** True if convergence holds. It is also false if it was not checked, because the graph is incomplete or already has a violation. */
   readonly esr: boolean
   readonly restingStates: number
   readonly milliseconds: number

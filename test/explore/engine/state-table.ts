@@ -12,7 +12,10 @@ export class StateTable {
     return this.#count
   }
 
-  /** The number of the state, and whether it is new. Two texts with one hash are taken for one: 1 in 10^7 for a million states. */
+  /**
+   * Returns the index of the state and whether it is new. Texts with the same hash count as one state, which has a chance of 1 in 10^7 for
+   * a million states.
+   */
   add(text: string): { readonly index: number; readonly isNew: boolean } {
     const [low, high] = hash64(text)
     const slot = this.#find(low, high)

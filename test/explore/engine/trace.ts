@@ -1,8 +1,8 @@
-/** Plays the way to a state again, from the numbers of its steps, and says it in words. */
+/** Replays the path to a state from its step numbers, and describes it in words. */
 import type { Search } from './explore.ts'
 import type { Step } from './model.ts'
 
-/** `last`: number of one more step, taken from the state with this index. */
+/** `last` is the number of one more step to take from the state with this index. */
 export async function traceTo<State>(search: Search<State>, index: number, last?: number): Promise<string[]> {
   const labels: string[] = []
   const more = last === undefined || last < 0 ? [] : [last]
@@ -10,7 +10,7 @@ export async function traceTo<State>(search: Search<State>, index: number, last?
   return labels
 }
 
-/** The state at the end of the way. */
+/** Returns the state at the end of the path. */
 export const stateAt = <State>(search: Search<State>, index: number): Promise<State> =>
   play(search, numbersTo(search, index), () => undefined)
 

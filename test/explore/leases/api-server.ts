@@ -1,4 +1,4 @@
-/** Writes as an API server takes them: fences, names, versions, finalizers, owned objects. No schemas. */
+/** Applies writes as an API server does, with fences, names, versions, finalizers and owned objects, but without schemas. */
 
 import type { DraftObject, KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
@@ -11,13 +11,13 @@ import { keyOf, ofKind, type World } from './world.ts'
 
 export interface Written {
   readonly world: World
-  /** As it is after the write; of a deletion, before it. */
+  /** The object after the write, or before it for a deletion. */
   readonly object: KubeObject
 }
 
 type Refusal = 'NotFound' | 'Conflict' | 'AlreadyExists'
 
-/** Made once: where they come from interests nobody here. */
+/** These errors are created once, because their stack traces do not matter here. */
 export const REFUSALS: Readonly<Record<Refusal, KubeError>> = {
   NotFound: new KubeError('NotFound', 'not found'),
   Conflict: new KubeError('Conflict', 'changed since it was read'),
@@ -78,7 +78,7 @@ interface Update {
 function update({ world, type, options }: Update, before: Whole, asked: Whole): Written {
   const { uid, resourceVersion } = asked.metadata
   const own = before.metadata
-  // A write without a version is let through, as a real server does.
+  // A write without a version is accepted, as on a real server.
   const same = (uid ?? own.uid) === own.uid && (resourceVersion ?? own.resourceVersion) === own.resourceVersion
   if (!same) throw REFUSALS.Conflict
   const after =
@@ -88,7 +88,7 @@ function update({ world, type, options }: Update, before: Whole, asked: Whole): 
   return renewed(world, keyOf(type.plural, before.metadata.name ?? ''), before, after)
 }
 
-/** Whatever the change, the object gets a new version; it goes when it is deleted and nothing holds it. */
+/** Every change gives the object a new version. A deleted object is removed once nothing holds it. */
 function renewed(world: World, key: string, before: KubeObject, after: KubeObject): Written {
   const serial = world.serial + 1
   const { deletionTimestamp, finalizers = [] } = after.metadata
@@ -121,7 +121,7 @@ function gone(world: World, key: string, before: KubeObject): Written {
   return { object: before, world: judgeWrite({ ...world, objects }, key, before, undefined) }
 }
 
-/** RFC 7396, sharing what stays. */
+/** Applies a JSON merge patch (RFC 7396), sharing the unchanged parts. */
 export function merge(target: unknown, change: unknown): unknown {
   if (typeof change !== 'object' || change === null || Array.isArray(change)) return change
   const result: Record<string, unknown> = typeof target === 'object' && target !== null ? { ...target } : {}

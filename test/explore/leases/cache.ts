@@ -27,7 +27,7 @@ export function cacheOf<T extends KubeObject>(seen: Objects, type: ResourceType<
     byIndex: (index: string, value: string) =>
       objects.filter((object) => added.get(index)?.(object).includes(value) ?? INDEXES[index]?.(object) === value),
     addIndex: (index: string, valuesOf: (object: T) => readonly string[]) => added.set(index, valuesOf),
-    // The writes of the process are laid over `seen` between passes.
+    // The process's own writes are overlaid on `seen` between reconciles.
     record: () => undefined,
     recordDeletion: () => undefined,
     isGone: () => false,

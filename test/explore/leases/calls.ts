@@ -1,6 +1,6 @@
 /**
- * Requests of people, answered by the real admission and the real writes of the HTTP API. Every ask is answered by a replica
- * that has just started and whose cache is empty: what it knows it has read.
+ * User requests, handled by the real admission and write code of the HTTP API. Each request goes to a replica that has just started with an
+ * empty cache, so the replica knows only what it reads.
  */
 
 import type { AccessPolicy } from '../../../src/api/v1alpha1/access-policy.ts'
@@ -38,7 +38,7 @@ function requestOf(world: World, ask: Ask): LeaseRequest {
   }
 }
 
-/** As long as a real one is, and different for every key and person. */
+/** Has the length of a real hash, and differs for every key and person. */
 const keyHash = ({ by, key = '' }: Ask): string => `${key}${by}`.padEnd(32, '0')
 
 export async function runAsk(start: World, number: number, { about, from, fault }: Begin): Promise<Ran> {
@@ -62,7 +62,7 @@ export async function runAsk(start: World, number: number, { about, from, fault 
   return { world: session.world(), writes, suspended }
 }
 
-/** A record is replaced as it was read, or created when there was none; so is a lease. */
+/** A record or a lease is replaced at the version that was read, or created if there was none. */
 function fenceOf({ objects }: World, { known }: Session, name: string) {
   const record = known.find(({ plural, object }) => plural === 'configmaps' && object.metadata.name === name)
   const plural = objects.has(keyOf('configmaps', name)) || record !== undefined ? 'configmaps' : 'clusterleases'
@@ -90,7 +90,7 @@ function depsOf(world: World, { client }: Session, serial: number) {
   return { client, clock, log: silentLog, namespace: NAMESPACE, random: { hex, uuid: hex }, store }
 }
 
-/** I10: while the lease of a key lives, everybody who asks with that key is told of that very lease. */
+/** I10: while the lease of a key exists, every request with that key returns the same lease. */
 function told(world: World, ask: Ask, lease: ClusterLease | undefined): World {
   if (lease === undefined || ask.key === undefined) return world
   const key = keyHash(ask)
@@ -101,7 +101,7 @@ function told(world: World, ask: Ask, lease: ClusterLease | undefined): World {
   return blame({ ...world, answered }, same, `I10: one key of ${ask.by} was answered with two leases`)
 }
 
-/** With kubectl: no admission, and no place in it. */
+/** Creates a lease with kubectl, which bypasses admission and is not recorded by it. */
 function direct(world: World, { by, idles, priority = 50 }: Ask): World {
   const name = `lease-${String(world.serial).padStart(12, '0')}`
   const lease = {
@@ -119,7 +119,7 @@ function direct(world: World, { by, idles, priority = 50 }: Ask): World {
   return create(world, CLUSTER_LEASES, lease).world
 }
 
-/** Release, extension, heartbeat or use of a lease; what is refused changes nothing. */
+/** Runs a release, extension, heartbeat or use of a lease. A refused one changes nothing. */
 export async function runWrite(start: World, lease: ClusterLease, verb: keyof LeaseWrites): Promise<World> {
   const session = openSession(start)
   const deps = depsOf(start, session, start.serial)

@@ -1,17 +1,17 @@
-/** A small world of one pool's leases: who asks for what, what may happen, and how often. */
+/** Configures a small world of one pool's leases: the requests, the possible disturbances, and how often they may occur. */
 import type { PrunedField } from '../pools/pruning.ts'
 export type Person = 'ann' | 'bob'
 
-/** What one person asks for, once. */
+/** One lease request by one person. */
 export interface Ask {
   readonly by: Person
-  /** Idempotency key: asks with the same one are the same request, sent again. */
+  /** The idempotency key. Requests with the same key are retries of one request. */
   readonly key?: string
-  /** Written with kubectl, past the HTTP API. */
+  /** The lease is created with kubectl, bypassing the HTTP API. */
   readonly direct?: boolean
   /** The lease starts with a recorded intent for the first member, as a verified cleanup or an earlier release leaves it. */
   readonly hasIntent?: boolean
-  /** Given back without use or heartbeat within two ticks. */
+  /** The lease ends after two ticks without use or heartbeat. */
   readonly idles?: boolean
   readonly priority?: number
 }
@@ -24,14 +24,14 @@ export interface Budget {
   readonly releases: number
   readonly extensions: number
   readonly heartbeats: number
-  /** Of leased clusters, through the proxy. */
+  /** Uses of leased clusters through the proxy. */
   readonly uses: number
   readonly deletes: number
   /** Statuses of members that are changed by hand. */
   readonly hands: number
   /** CRDs that are replaced by older ones. */
   readonly downgrades: number
-  /** Ticks while something is still under way. */
+  /** Ticks that may pass while work is still in progress. */
   readonly slow: number
 }
 
@@ -41,7 +41,7 @@ export interface WorldConfig {
   readonly name: string
   /** Members the pool keeps. */
   readonly members: number
-  /** Operators that act at the same time: two when a former leader has not noticed. Default 1. */
+  /** The number of operators that act at once, 1 by default. It is 2 when a former leader has not noticed that it lost the lead. */
   readonly operators?: 1 | 2
   /** Sent in this order, at any time. */
   readonly asks: readonly Ask[]
@@ -52,13 +52,13 @@ export interface WorldConfig {
   readonly budget: Partial<Budget>
   /** An older CRD lacks one of these status fields. */
   readonly pruned?: readonly PrunedField[]
-  /** Leases end by themselves after two ticks. Default: they last. */
+  /** Leases expire after two ticks. By default they never expire. */
   readonly expires?: boolean
-  /** Whoever still waits after two ticks is let go. */
+  /** A lease that is still waiting after two ticks times out. */
   readonly queueTimeout?: boolean
   /** Kinds whose watch may lag. Default: leases and instances. */
   readonly lagging?: readonly LagKind[]
-  /** What may stand still, die or lose answers between its writes. Default: both. */
+  /** The processes that may pause, crash or lose responses between their writes. Defaults to both. */
   readonly faulty?: readonly ('operator' | 'replica')[]
   /** `hands` sets bound leases back to Pending instead of changing members. */
   readonly resetsLeases?: boolean

@@ -1,4 +1,4 @@
-/** What people do, and what breaks: each as often as the budget of the world allows. */
+/** User actions and faults, each as often as the world's budget allows. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -86,7 +86,7 @@ async function writes(world: World, verb: keyof LeaseWrites, what: keyof Budget)
   return found
 }
 
-/** A request through the proxy, which lets nobody in to a lease that has ended. */
+/** A request through the proxy, which rejects requests for a lease that has ended. */
 async function uses(world: World): Promise<Step<World>[]> {
   if (world.budget.uses === 0) return []
   const found: Step<World>[] = []
@@ -162,7 +162,7 @@ function resets(world: World, lease: ClusterLease): Step<World>[] {
   })
 }
 
-/** Where nothing stands still and nothing lags, a restart forgets nothing. */
+/** A restart loses nothing unless a reconcile is paused or a watch lags, so other restarts are skipped. */
 function restarts(world: World): Step<World>[] {
   if (world.budget.crashes === 0) return []
   return world.operators.flatMap((operator, at) => {

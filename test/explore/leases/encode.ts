@@ -1,4 +1,4 @@
-/** A world as a text, in which objects are numbered by age, and neither names nor versions nor absolute times appear. */
+/** Encodes a world as text. Objects are numbered by age, and names, versions and absolute times are left out. */
 
 import type { ConfigMap } from '../../../src/api/builtin/core.ts'
 import type { KubeObject } from '../../../src/api/resource.ts'
@@ -76,7 +76,7 @@ function encodeLease(world: World, ranks: Ranks, lease: ClusterLease): string {
   const { metadata, status, spec } = lease
   const bound = status?.binding?.instance.uid
   const member = membersOf(world).find((other) => other.metadata.uid === bound)
-  // Of leases of the same age the name decides.
+  // Leases of the same age are ordered by name.
   const smaller = leasesOf(world).filter((other) => (other.metadata.name ?? '') < (metadata.name ?? '')).length
   return [
     encodeLeaseStatus(status, world.now),
@@ -122,7 +122,7 @@ interface Entry {
   readonly at: number
 }
 
-/** Which lease an entry is for, whether that lease says so too, and whether the entry still counts. */
+/** Encodes which lease each entry is for, whether that lease agrees, and whether the entry still counts. */
 function encodeEntries(world: World, ranks: Ranks, text = '[]'): string {
   const entries = JSON.parse(text) as Entry[]
   return entries
@@ -145,7 +145,7 @@ function encodeOperator(world: World, ranks: Ranks, { lag, gone, pass }: Operato
   ].join('~')
 }
 
-/** Of each object in a lagging cache: the same as it really is, or how it looks there. */
+/** Encodes each object in a lagging cache, either as up to date or in its stale form. */
 function encodeLag(world: World, ranks: Ranks, seen: Objects, kind: string): string {
   return ofKind(seen, kind)
     .map((object) => {

@@ -1,6 +1,6 @@
 /**
- * What must hold in every state and of every write (I1 to I3, I6, I8, I11), from the contract and on the bare objects: no code
- * is shared with what is judged. I7 is asked where the world rests (`match.ts`), I10 of every answer (`calls.ts`).
+ * The invariants of every state and write (I1 to I3, I6, I8, I11). They are written from the contract, on the raw objects, and share no
+ * code with the code under test. I7 is checked in settled states (`match.ts`), and I10 on every response (`calls.ts`).
  */
 import type { KubeObject } from '../../../src/api/resource.ts'
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
@@ -23,7 +23,7 @@ const carries = (instance: ClusterInstance, { status }: ClusterLease): boolean =
   instance.status?.binding?.bindingId === status?.binding?.bindingId
 
 export function stateViolations(world: World): string[] {
-  // What was changed by hand is put right in a moment; `match` asks whether it was.
+  // Manual changes take a moment to be repaired. `match` checks that they are.
   const whole = (world.config.budget.hands ?? world.config.budget.downgrades) === undefined ? oneBucket(world) : []
   return [...oneToOne(world), ...whole, ...withinCaps(world)]
 }
@@ -50,7 +50,7 @@ function oneToOne(world: World): string[] {
   return wrong
 }
 
-/** Leased with a lease and a binding, Recycling, or Ready with neither. */
+/** A member must be Leased with a lease and a binding, Recycling, or Ready with neither. */
 function oneBucket(world: World): string[] {
   return membersOf(world).flatMap(({ metadata, status }) => {
     const used = [status?.leaseRef, status?.binding].filter(Boolean).length
@@ -68,7 +68,7 @@ function withinCaps(world: World): string[] {
     const cap = capOf(world, person)
     if (admitted > cap) wrong.push(`I11: ${person} has ${admitted} accepted leases, at most ${cap} are allowed`)
     const bound = theirs.filter(isBound).length
-    // Of leases made with kubectl one operator binds no more; two at once see each other too late.
+    // A single operator also enforces the cap on leases created with kubectl. Two operators see each other's bindings too late.
     if (alone && bound > cap) wrong.push(`I11: ${person} holds ${bound} members, at most ${cap} are allowed`)
   }
   return wrong
@@ -77,7 +77,7 @@ function withinCaps(world: World): string[] {
 const isActive = ({ metadata, status }: ClusterLease): boolean =>
   ['Pending', 'Bound'].includes(status?.phase ?? 'Pending') && metadata.deletionTimestamp === undefined
 
-/** Rules about single writes: a used member is never Ready again, one in use is neither recycled nor deleted. */
+/** Checks a single write: a used member is never Ready again, and a member in use is neither recycled nor deleted. */
 export function judgeWrite(
   world: World,
   key: string,
@@ -110,7 +110,7 @@ export function judgeWrite(
   return after === undefined ? { ...next, used: next.used.filter((other) => other !== uid) } : next
 }
 
-/** Where the status of a lease may be reset, only the member knows whose it is. */
+/** In worlds where a lease's status may be reset, only the member records which lease it belongs to. */
 function uses({ config }: World, lease: ClusterLease, { metadata, status }: ClusterInstance): boolean {
   if (config.resetsLeases) return isActive(lease) && status?.leaseRef?.uid === lease.metadata.uid
   return isBound(lease) && (lease.status?.binding?.instance.name ?? lease.status?.clusterName) === metadata.name
@@ -134,7 +134,7 @@ function judgeLoss(world: World, before: ClusterLease | undefined, after: Cluste
   return blame(world, !(vanished && there), `I6: ${after.metadata.name} ends without its member, which is there`)
 }
 
-/** Where leases idle they do so for ten minutes. */
+/** In worlds with idle leases, the idle timeout is ten minutes. */
 function judgeIdle(world: World, after: ClusterLease | undefined): World {
   const { uid = '', name } = after?.metadata ?? {}
   const idle = after?.status?.conditions?.some(({ type, reason }) => type === 'Bound' && reason === 'IdleTimeout')
@@ -146,14 +146,14 @@ function judgeIdle(world: World, after: ClusterLease | undefined): World {
   )
 }
 
-/** A lease that is past its end is over, even if nobody has said so yet. */
+/** A lease that is past its expiry has ended, even if its status does not say so yet. */
 function judgeRevival(world: World, before: ClusterLease | undefined, after: ClusterLease | undefined): World {
   const ended = momentOf(before?.status?.expiresAt) ?? Number.POSITIVE_INFINITY
   const longer = (momentOf(after?.status?.expiresAt) ?? 0) > ended
   return blame(world, !(longer && ended <= world.now), `Extension: ${after?.metadata.name} is extended after its end`)
 }
 
-/** At most `maxExtensions` times, and never past `boundAt` + `maxTtl`, which is 30 minutes where leases expire. */
+/** A lease is extended at most `maxExtensions` times, and never past `boundAt` + `maxTtl` (30 minutes in worlds where leases expire). */
 function judgeExtension(world: World, lease: ClusterLease | undefined): World {
   const { extensionsCount = 0, expiresAt, boundAt } = lease?.status ?? {}
   const few = extensionsCount <= (world.config.maxExtensions ?? 1)
@@ -163,7 +163,7 @@ function judgeExtension(world: World, lease: ClusterLease | undefined): World {
   return blame(next, short, `Extension: ${lease?.metadata.name} lives longer than it may`)
 }
 
-/** Where all is quiet, no ended lease has its token and none is past its end (I8). */
+/** In a settled state, no ended lease has its token and no lease is past its expiry (I8). */
 export function judgeQuiet(world: World, later: World): World {
   let next = later
   for (const { metadata, status } of leasesOf(world)) {

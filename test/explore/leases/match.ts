@@ -1,4 +1,4 @@
-/** Whether reality matches the wish: every lease has a member or a reason, and nothing is left of those that ended. */
+/** Checks that the desired state is reached: every lease has a member or a reason, and ended leases leave nothing behind. */
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { Person } from './config.ts'
 import { capOf, isBound, isFree } from './invariants.ts'
@@ -10,7 +10,7 @@ export function match(world: World): 'yes' | 'excused' | { readonly missing: str
   return contradict(world) ? 'excused' : { missing }
 }
 
-/** Two operators of which one sees the past tell a waiting lease different reasons in turn, as long as the lag lasts. */
+/** While one of two operators has a stale cache, they keep writing different reasons to a waiting lease. */
 const contradict = ({ operators }: World): boolean =>
   operators.length === 2 && operators.some(({ lag }) => lag !== undefined)
 
@@ -29,7 +29,7 @@ function leasesWrong(world: World): string | undefined {
     : 'I8: a token is left without a bound lease'
 }
 
-/** Not those of waiting leases: one that lost its member in mid-binding keeps its token, which opens nothing until it is Bound. */
+/** Excludes waiting leases. One that lost its member in mid-binding keeps its token, which grants nothing until the lease is Bound. */
 function countTokens(world: World): number {
   const dormant = leasesOf(world).filter(
     ({ metadata, status }) => status?.phase === 'Pending' && hasToken(world.objects, metadata.uid),
@@ -72,7 +72,7 @@ function membersWrong(world: World): string | undefined {
   return members.length === world.config.members ? undefined : 'a member is missing'
 }
 
-/** How a world rests, by who has what. */
+/** Summarizes a settled world by who holds what. */
 export function ending(world: World): { wish: string; end: string } {
   const leases = leasesOf(world).map(({ spec, status }) => `${spec.requester.identity} ${status?.phase}`)
   const free = membersOf(world).filter(isFree).length

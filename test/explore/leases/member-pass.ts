@@ -1,4 +1,4 @@
-/** A pass of the instance controller, as far as leases are concerned: its plan, and one fenced write of the status. */
+/** The part of an instance reconcile that concerns leases: its plan, and one fenced write of the status. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -16,7 +16,7 @@ import { reported } from '../pools/pruning.ts'
 import { patch } from './api-server.ts'
 import { keyOf, type Objects, type Operator, ofKind, viewOf, type World, withOperator } from './world.ts'
 
-/** Most steps change one object: a pass over any other that did nothing does nothing again. */
+/** Most steps change one object, so a no-op reconcile of any other object is a no-op again and can be skipped. */
 const settled = new WeakMap<ClusterInstance, { readonly lease: LeaseOfInstance; readonly now: number }>()
 
 function isSettled(instance: ClusterInstance, lease: LeaseOfInstance, now: number): boolean {
@@ -50,7 +50,7 @@ export function runMemberPass(world: World, at: number, name: string): World {
   }
 }
 
-/** As the controller finds it: what would end the use of a member is read from the API server. */
+/** Finds the lease as the controller does. Before a member is taken out of use, the lease is read from the API server. */
 function leaseOf(world: World, seen: Objects, instance: ClusterInstance): LeaseOfInstance {
   const holder = holderOf(instance, ofKind(seen, 'clusterleases') as ClusterLease[])
   if (holder !== undefined) return { state: 'found', lease: holder }

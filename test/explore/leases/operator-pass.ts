@@ -1,6 +1,6 @@
 /**
- * One pass of the real lease controller: what it observes, plans and writes is the code of `src/controllers/lease`, over caches
- * made from the world. Left out are the work queue and the loop that runs a pass again: each pass is a step of its own.
+ * Runs one reconcile of the real lease controller (`src/controllers/lease`) over caches built from the world. The work queue and the retry
+ * loop are left out, because each reconcile is a separate step.
  */
 
 import { SECRETS } from '../../../src/api/builtin/core.ts'
@@ -43,21 +43,21 @@ import {
 
 export interface Ran {
   readonly world: World
-  /** Of this run; each is a place where it may be cut. */
+  /** The writes of this run. The run can be interrupted at each of them. */
   readonly writes: readonly Request[]
-  /** What was left when it stood still. */
+  /** The remaining work, if the reconcile was paused. */
   readonly suspended?: Suspended
   readonly requeueAfterMs?: number | undefined
 }
 
 export interface Begin {
   readonly about: string
-  /** Goes on from here instead of beginning. */
+  /** A paused reconcile to resume, instead of starting a new one. */
   readonly from?: Suspended | undefined
   readonly fault?: Fault
 }
 
-/** What a pass came to whose caches were fresh: it depends on the objects and the time alone, whatever else the world holds. */
+/** Memoizes reconciles with fresh caches, whose result depends only on the objects and the time. */
 const passed = new WeakMap<Objects, Map<string, Ran>>()
 
 export async function runLeasePass(start: World, at: number, begin: Begin): Promise<Ran> {
@@ -85,7 +85,7 @@ async function run(start: World, at: number, { about, from, fault }: Begin): Pro
   const session = openSession(start, from?.answers, fault)
   const deps = depsOf(start, session, seen, `${serial}-${at}-${about}`)
   const binder = new Binder(deps)
-  // A choice that another pass of the same process is writing at this moment counts already.
+  // A choice that another reconcile of the same process is currently writing already counts.
   const choosing = from === undefined ? choosingNow(operator, seen) : undefined
   if (choosing !== undefined)
     binder.whileWriting(choosing.lease, choosing.member, () => new Promise(noRequest)).catch(givesUp)
@@ -123,7 +123,7 @@ interface Settled {
   readonly requeueAfterMs: number | undefined
 }
 
-/** A pass over a bound lease looks at that lease, its member and its token only: one that did nothing does nothing again. */
+/** A reconcile of a bound lease reads only that lease, its member and its token. With the same inputs, a no-op stays a no-op. */
 const settled = new WeakMap<ClusterLease, Settled>()
 
 function settledBefore(world: World, seen: Objects, name: string): Settled | undefined {
@@ -158,7 +158,7 @@ function whenPruned(error: unknown): 'pruned' {
 
 const noRequest = (): undefined => undefined
 
-/** A pass ends early when the API server says no; anything else is a defect of the code or of this harness. */
+/** A reconcile ends early if the API server refuses a request. Any other error is a defect in the code or in this harness. */
 function givesUp(error: unknown): undefined {
   if (!isKubeError(error)) throw error
 }
@@ -168,7 +168,7 @@ interface Thought {
   readonly plan: Plan<LeaseAction, LeaseStatus>
 }
 
-/** What is left of a pass, and the versions it still relies on. */
+/** Returns the remaining work of a reconcile, and the versions that it still relies on. */
 function restOf(
   { observed, plan }: Thought,
   { answers, known }: Session,
@@ -190,7 +190,7 @@ function restOf(
   }
 }
 
-/** What the process knows after the pass. In a cache that does not lag there is nothing to remember. */
+/** Returns the operator's memory after the reconcile. A cache that does not lag has nothing to remember. */
 function remembered(
   { known }: Session,
   operator: Operator,
@@ -206,7 +206,7 @@ function remembered(
   return own.length === 0 ? next : { ...next, lag: { ...lag, seen: own.reduce(overlaid, lag.seen) } }
 }
 
-/** Own writes are laid over what is cached of the same object. That a token was made or deleted is remembered as such. */
+/** Overlays the operator's own write on the cached object. The creation or deletion of a token is remembered too. */
 function overlaid(seen: Objects, { plural, object, gone }: Session['known'][number]): Objects {
   const key = keyOf(plural, object.metadata.name ?? '')
   const cached = seen.get(key)
@@ -242,9 +242,9 @@ function depsOf(world: World, { client }: Session, seen: Objects, id: string): C
       policies: cacheOf(seen, ACCESS_POLICIES),
       secrets: cacheOf(seen, SECRETS),
     },
-    // Every member answers its probes.
+    // Every member passes its probes.
     probes: new Map(members.map(({ metadata }) => [metadata.uid ?? '', { healthy: true, at: now }])),
-    // One clock for all, and nobody begins to listen: what a lease says of its last use is true.
+    // All processes share one clock and none starts listening late, so a lease's recorded last use is accurate.
     activity: { heardAt: noRequest, interrupted: noRequest, resumed: noRequest },
     crdGuard: { problem: () => crdProblemOf(world.pruning) },
     backends: new Map(),

@@ -1,8 +1,8 @@
 /**
- * Real code that talks to the API server of a world, cut at its writes. It runs from its beginning each time: answers that it
- * has had are given again, so what stood still goes on without anything of the running program being kept.
- *   stop  stands still before a write, or is dead after it: the call is never answered
- *   lose  the write is applied and its answer is lost
+ * Runs real code against a world's API server and interrupts it at its writes. The code always runs from the start, and earlier responses
+ * are replayed, so a paused run can resume without keeping any program state. There are two kinds of interruption:
+ * - stop: the code pauses before a write or dies after it, and the call never returns.
+ * - lose: the write is applied and its response is lost.
  */
 import type { KubeObject, ResourceType } from '../../../src/api/resource.ts'
 import type { KubeClient } from '../../../src/kube/client/client.ts'
@@ -20,7 +20,7 @@ export interface Request {
 export type Answer = { readonly value: unknown } | { readonly error: unknown }
 
 export interface Fault {
-  /** `before`: stands still before the write; `after`: dies after it; `lose`: its answer is lost. */
+  /** `before` pauses before the write, `after` dies after it, and `lose` loses its response. */
   readonly kind: 'before' | 'after' | 'lose'
   /** Number of the write, from 0. */
   readonly write: number
@@ -28,15 +28,15 @@ export interface Fault {
 
 export interface Session {
   readonly client: KubeClient
-  /** Of now. */
+  /** Returns the current world. */
   world(): World
-  /** Every answer so far, those that were given again included. */
+  /** Every response so far, including replayed ones. */
   readonly answers: Answer[]
   /** Writes of this run, in order. */
   readonly writes: Request[]
-  /** Objects that were answered, as the caller now knows them. */
+  /** The objects returned in responses, as the caller now knows them. */
   readonly known: { readonly plural: string; readonly object: KubeObject; readonly gone: boolean }[]
-  /** Resolves when it stands still or is dead, with the request before which it does. */
+  /** Resolves with the request at which the code pauses or dies. */
   readonly stopped: Promise<Request>
 }
 
@@ -90,7 +90,7 @@ export function openSession(start: World, before: readonly Answer[] = [], fault?
   return Object.assign(session, { client: clientOver(call, write, () => world) })
 }
 
-/** What is answered to nobody is known to nobody. */
+/** Returns a function that forgets the objects recorded since this call, for a response that never reaches the caller. */
 function openNotes({ known }: Session): () => void {
   const length = known.length
   return () => {

@@ -40,7 +40,7 @@ export async function steps(world: World): Promise<Step<World>[]> {
   return later === undefined ? found : [...found, later]
 }
 
-/** When each pass that does nothing wants to be run again, by lease. */
+/** The requeue delay of each no-op reconcile, by lease. */
 type Requeues = ReadonlyMap<string, number | undefined>
 
 async function operatorsAct(world: World): Promise<{ steps: Step<World>[]; requeues: Requeues }> {
@@ -48,7 +48,7 @@ async function operatorsAct(world: World): Promise<{ steps: Step<World>[]; reque
   const requeues = new Map<string, number | undefined>()
   const seen = new Set<unknown>()
   for (const [at, operator] of world.operators.entries()) {
-    // Two that know the same do the same.
+    // Operators with the same state behave the same, so explore only one of them.
     const same = operator.lag === undefined && operator.pass === undefined
     if (same && seen.has('same')) continue
     if (same) seen.add('same')
@@ -85,7 +85,7 @@ async function passesOf(
   return found
 }
 
-/** A write that landed has changed something (I12). */
+/** A write that was applied must have changed something (I12). */
 function fairStep(label: string, world: World, { world: after, writes }: Ran): Step<World> {
   const idle = after.objects !== world.objects && encode(after) === encode(world)
   const next = blame(after, !idle, `I12: ${label} writes (${writes.map(say)}) and nothing has changed`)
@@ -105,12 +105,12 @@ interface Cut {
   readonly at: number
   readonly label: string
   readonly writes: readonly Request[]
-  /** It stands still before the first of them already. */
+  /** The reconcile was already paused before the first of these writes. */
   readonly resumed?: boolean
   run(begin: Partial<Begin>): Promise<Ran>
 }
 
-/** The operator stands still before, dies after, or loses the answer of any write. */
+/** The operator pauses before any write, dies after it, or loses its response. */
 async function operatorCuts({ world, at, label, writes, run, resumed }: Cut): Promise<Step<World>[]> {
   const { budget, config } = world
   if (config.faulty?.includes('operator') === false) return []
@@ -174,7 +174,7 @@ function caughtUp(world: World): Step<World>[] {
   })
 }
 
-/** What is torn down goes, and the pool keeps its size. */
+/** Members that are being torn down disappear, and the pool keeps its size. */
 function membersMove(world: World): Step<World>[] {
   const members = membersOf(world)
   const found: Step<World>[] = []
@@ -187,7 +187,7 @@ function membersMove(world: World): Step<World>[] {
   return found
 }
 
-/** Its teardown waits until the lease has heard that it goes. */
+/** A member's teardown waits until its lease is no longer Bound to it. */
 const isBoundTo = (world: World, uid: string | undefined): boolean =>
   leasesOf(world).some(({ status }) => status?.phase === 'Bound' && status.binding?.instance.uid === uid)
 
@@ -205,7 +205,7 @@ export function newMember(world: World): World {
   return create(world, CLUSTER_INSTANCES, { ...rest, metadata }).world
 }
 
-/** One tick. A lag never lasts as long; whatever is under way is quicker, unless the world is slow for once. */
+/** Advances one tick. A lag never lasts that long. Work in progress finishes sooner too, unless the step uses the `slow` budget. */
 async function timePasses(world: World, busy: boolean, requeues: Requeues): Promise<Step<World> | undefined> {
   const { operators, calls, budget } = world
   if (calls.length > 0 || operators.some(({ lag, pass }) => lag !== undefined || pass !== undefined)) return undefined
@@ -215,7 +215,7 @@ async function timePasses(world: World, busy: boolean, requeues: Requeues): Prom
   return { label: 'time passes', fair: true, next: await judgeSleep(judgeQuiet(world, later), later, requeues) }
 }
 
-/** Whoever acts when time has passed has asked to be woken. */
+/** A reconcile that writes after time has passed must have requested a requeue. */
 async function judgeSleep(judged: World, later: World, requeues: Requeues): Promise<World> {
   let next = judged
   for (const { metadata } of leasesOf(later)) {

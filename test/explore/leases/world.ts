@@ -1,7 +1,6 @@
 /**
- * The world that is explored: the objects of one pool's leases as an API server holds them, what each operator has in its
- * caches, and the requests that are being answered. A value: every change makes a new one that shares what did not change.
- * Time is logical, as in the worlds of pools.
+ * The explored world: one pool's leases as an API server stores them, each operator's caches, and the requests in flight. It is immutable,
+ * so every change creates a new world that shares the unchanged parts. Time is logical, as in the pool worlds.
  */
 
 import type { KubeObject } from '../../../src/api/resource.ts'
@@ -16,16 +15,16 @@ export const NAMESPACE = 'kobe-system'
 /** By `plural/name`, in the order of creation. */
 export type Objects = ReadonlyMap<string, KubeObject>
 
-/** Something that stands still before one of its writes. It goes on from the answers it has had so far. */
+/** A reconcile or request that is paused before one of its writes. It resumes from the responses it has received so far. */
 export interface Suspended {
-  /** Name of the lease of a pass, or number of the ask. */
+  /** The lease name for a reconcile, or the number of the request. */
   readonly about: string
-  /** The caches when it began. */
+  /** The caches when it started. */
   readonly seen: Objects
   readonly serial: number
   readonly answers: readonly Answer[]
   readonly next: Request
-  /** What is left to do, told apart as far as it matters: in terms of kinds and phases. */
+  /** The remaining work, described only by kinds and phases. */
   readonly rest: string
   /** Versions that later writes are fenced with. */
   readonly fences: readonly { readonly key: string; readonly version: string | undefined }[]
@@ -42,13 +41,13 @@ export interface Operator {
 export interface World {
   readonly config: WorldConfig
   readonly now: number
-  /** Last number given: resource versions, UIDs, names and binding IDs. */
+  /** The last number used for a resource version, UID, name or binding ID. */
   readonly serial: number
   readonly objects: Objects
   readonly operators: readonly Operator[]
-  /** Requests that a replica has begun to answer. */
+  /** Requests that a replica has started to handle. */
   readonly calls: readonly Suspended[]
-  /** How many of the asks were sent. */
+  /** How many of the configured requests have been sent. */
   readonly sent: number
   readonly budget: Budget
   readonly pruning?: Pruning | undefined
@@ -56,9 +55,9 @@ export interface World {
   readonly used: readonly string[]
   /** UIDs of used members that somebody set to Recycling. */
   readonly recycledByHand: readonly string[]
-  /** UID of a lease -> when its cluster was last used (RFC 3339), whatever was stored of it. */
+  /** When each lease's cluster was really last used (RFC 3339), regardless of what was stored. Keyed by lease UID. */
   readonly lastUse: ReadonlyMap<string, string>
-  /** Idempotency key -> UID of the lease that was answered. */
+  /** The UID of the lease that was returned for each idempotency key. */
   readonly answered: ReadonlyMap<string, string>
   readonly violations: readonly string[]
 }
@@ -97,7 +96,7 @@ export const hasToken = (objects: Objects, uid: string | undefined): boolean =>
     ({ metadata }) => metadata.ownerReferences?.some((owner) => owner.uid === uid) ?? false,
   )
 
-/** What an operator's caches show: one kind may lag, the others are as they are. */
+/** Returns what an operator's caches show. One kind may lag, and the others are up to date. */
 export function viewOf(world: World, { lag }: Operator): Objects {
   if (lag === undefined) return world.objects
   const seen = new Map([...world.objects].filter(([key]) => !key.startsWith(`${lag.kind}/`)))

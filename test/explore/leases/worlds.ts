@@ -1,4 +1,4 @@
-/** The worlds that `explore leases` goes through, and the few that make a quick test. */
+/** The worlds that `explore leases` explores, and a small subset for a quick test. */
 import type { WorldConfig } from './config.ts'
 
 const ann = { by: 'ann' } as const
@@ -7,7 +7,7 @@ const annByKubectl = { by: 'ann', direct: true } as const
 const urgent = { by: 'bob', direct: true, priority: 90 } as const
 const annAgain = { by: 'ann', key: 'k1' } as const
 
-/** Worlds of some hundreds of states: each shows one thing. */
+/** Worlds of a few hundred states, each of which covers one behaviour. */
 export const SMALL_LEASE_WORLDS: readonly WorldConfig[] = [
   { name: 'lease-one', members: 1, asks: [ann], budget: { releases: 1, pauses: 1 } },
   { name: 'lease-crash', members: 1, asks: [ann], budget: { crashes: 1, lostAnswers: 1 } },

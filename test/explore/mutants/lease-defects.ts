@@ -1,4 +1,4 @@
-/** Defects to plant in the life of a lease: planners, the order of a binding, admission, extension. */
+/** Defects to plant in the lease lifecycle: planners, the order of a binding, admission and extension. */
 import type { PlantedDefect } from './planted-defect.ts'
 
 const CORE = 'src/core/lease'

@@ -1,11 +1,11 @@
 /**
- * The seam: a hook of the module loader changes the source of one file between disk and runtime. Nothing in src knows of it.
- * Must run before the file is loaded for the first time in this thread.
+ * Plants a defect with a module loader hook that changes one file's source as it loads, so `src` needs no support for it. It must run
+ * before this thread first loads the file.
  */
 import { registerHooks } from 'node:module'
 import type { PlantedDefect } from './planted-defect.ts'
 
-/** Answers a function that throws when the defect was not planted: its file was never loaded. */
+/** Returns a function that throws if the defect was not planted because its file was never loaded. */
 export function plant({ name, file, find, replace }: PlantedDefect): () => void {
   const url = new URL(`../../../${file}`, import.meta.url).href
   let planted = false
@@ -17,7 +17,7 @@ export function plant({ name, file, find, replace }: PlantedDefect): () => void 
       const found = source.split(find).length - 1
       if (found !== 1) throw new Error(`defect "${name}": its text occurs ${found} times in ${file}, not once`)
       planted = true
-      // A function, as `$` means something in a replacement text.
+      // Pass a function, because `$` has a special meaning in a replacement string.
       return { ...loaded, source: source.replace(find, () => replace) }
     },
   })

@@ -9,6 +9,6 @@ export interface PlantedDefect {
   /** Must occur in the file exactly once. */
   readonly find: string
   readonly replace: string
-  /** Worlds in which it is looked for, in this order. */
+  /** The worlds in which to search for the defect, in order. */
   readonly worlds: readonly string[]
 }

@@ -1,4 +1,4 @@
-/** Plants one defect after the other, each in a worker of its own, and says whether and how soon it is caught. */
+/** Plants each defect in its own worker, and reports whether and how soon it is caught. */
 import type { Violation } from '../engine/model.ts'
 import { exploreIn, inParallel } from '../run-worlds.ts'
 import type { PlantedDefect } from './planted-defect.ts'

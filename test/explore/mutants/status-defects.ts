@@ -1,4 +1,4 @@
-/** Defects to plant in what is made of a status that somebody changed by hand, or that an older CRD pruned. */
+/** Defects to plant in the handling of a status that was changed by hand or pruned by an older CRD. */
 import type { PlantedDefect } from './planted-defect.ts'
 
 export const STATUS_DEFECTS: readonly PlantedDefect[] = [

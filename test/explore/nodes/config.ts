@@ -1,4 +1,4 @@
-/** A small managed cluster, what may happen in it, and how often. */
+/** Configures a small managed cluster, the possible disturbances, and how often they may occur. */
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperationSpec } from '../../../src/api/v1alpha1/node-operation.ts'
 import type { ClusterState } from '../../../src/api/v1alpha1/node-phases.ts'
@@ -10,19 +10,19 @@ export type NodeKindName = 'cluster' | 'operations' | 'nodes'
 export interface NodeBudget {
   /** The operator dies before or after a write. */
   readonly crashes: number
-  /** A write is applied, and its answer is lost. */
+  /** A write is applied, and its response is lost. */
   readonly lostAnswers: number
-  /** A pass stands still between two writes while another operator goes on. */
+  /** A reconcile pauses between two writes while another operator continues. */
   readonly pauses: number
   /** A watch lags. */
   readonly lags: number
-  /** A start finds no room. */
+  /** A machine start fails for lack of capacity. */
   readonly noRoom: number
-  /** A machine boots and never answers. */
+  /** A machine boots and never responds. */
   readonly deaths: number
   /** A node is NotReady for a while. */
   readonly flaps: number
-  /** etcd of one machine does not answer for a while. */
+  /** The etcd member of one machine does not respond for a while. */
   readonly sickness: number
   /** Somebody stops, or starts, a machine. */
   readonly machinesByHand: number
@@ -34,19 +34,19 @@ export interface NodeBudget {
   readonly strips: number
   readonly freezes: number
   readonly edits: number
-  /** Before anything begins, etcd of so many machines is slow, down, no member any more, or a stranger. */
+  /** The number of machines whose etcd is initially slow, down, no longer a member, or a different member. */
   readonly spoils: number
   /** Further operations. */
   readonly operations: number
-  /** Time passes while something is still under way. */
+  /** Time passes while work is still in progress. */
   readonly slow: number
   /** The provider refuses one request. */
   readonly refusals: number
   /** One request times out: without effect, or with a late one. */
   readonly timeouts: number
-  /** The provider answers nothing for a while. */
+  /** The provider does not respond for a while. */
   readonly outages: number
-  /** The provider never answers again. */
+  /** The provider stops responding permanently. */
   readonly blackouts: number
   /** For a while the provider reports an old state of a machine, or omits it. */
   readonly staleReports: number
@@ -80,7 +80,7 @@ export interface NodesConfig {
   /** Nodes whose pods may not be evicted at first; `blockedForEver`: never. */
   readonly blocked?: readonly string[]
   readonly blockedForEver?: readonly string[]
-  /** Each runs on its home at first. With this, even if it is empty, `pods.ts` applies. */
+  /** Each app starts on its home node. Setting this field, even to an empty list, enables `pods.ts`. */
   readonly apps?: readonly App[]
   /** The pod of an app crashes on every node but its home. */
   readonly crashElsewhere?: true
@@ -91,8 +91,8 @@ export interface NodesConfig {
   /** If the run fails, this is the reason, and every machine runs at the end. */
   readonly failsWith?: string
   readonly budget?: Partial<NodeBudget>
-  /** Whatever may happen here, the run has to succeed. */
+  /** The run must succeed, whatever disturbances occur. */
   readonly succeeds?: true
-  /** What may be done by hand: only to these. Default: all. */
+  /** Restricts manual changes to these members. Defaults to all. */
   readonly only?: readonly string[]
 }

@@ -1,4 +1,4 @@
-/** What people do, and what breaks: each as often as the budget of the world allows. */
+/** User actions and faults, each as often as the world's budget allows. */
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'

@@ -1,4 +1,4 @@
-/** The text of a world in which versions, UIDs and absolute times do not appear. */
+/** Encodes a world as text, without versions, UIDs or absolute times. */
 
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster } from '../../../src/api/v1alpha1/managed-cluster.ts'
@@ -8,7 +8,7 @@ import { memberNamed } from '../../simulate/nodes/world.ts'
 import { stillRight, writesOf } from './pass.ts'
 import { TICK_MS, type World } from './world.ts'
 
-/** Beyond so many ticks nothing depends on how many. */
+/** Ages above this many ticks are all equivalent. */
 const OLD = 2
 
 const age = ({ now }: World, moment: string | undefined): string =>
@@ -16,7 +16,7 @@ const age = ({ now }: World, moment: string | undefined): string =>
 
 const known = new WeakMap<World, string>()
 
-/** A state is asked for several times: by the step that leads to it, by the search, and when it is expanded. */
+/** A state is encoded several times: by the step that leads to it, by the search, and when it is expanded. */
 export function encode(world: World): string {
   const before = known.get(world)
   if (before !== undefined) return before
@@ -147,7 +147,7 @@ function ofNode({ node }: SimMember): string {
   return `/${ready ? 'R' : 'N'}${boot}${cordon?.[0] ?? ''}${owned ? '!' : ''}m${mark ?? ''}p${pods}${blocked ? 'b' : ''}${node.restartId ?? ''}${guards}`
 }
 
-/** What a lagging cache shows, and whether it is what is there. */
+/** Encodes what a lagging cache shows, and whether that is up to date. */
 function ofLag(world: World): string {
   const { lag } = world.memory
   if (lag === undefined) return ''
@@ -164,7 +164,7 @@ function ofLag(world: World): string {
   return `nodes${shown.join(',')}`
 }
 
-/** Which of its writes would still be made. */
+/** Encodes the remaining writes of a paused reconcile, and which of them would still be made. */
 function ofSuspended(world: World): string {
   const pass = world.memory.suspended
   if (pass === undefined) return ''

@@ -1,4 +1,4 @@
-/** What the wish is: every operation comes to its end and leaves nothing behind that it could have taken away. */
+/** Defines the desired state: every operation ends and leaves nothing behind that it could have removed. */
 import { hasEnded } from '../../../src/core/nodes/run/operation-status.ts'
 import { answers, serves } from '../../simulate/nodes/world.ts'
 import { describe, passesOf, run, writesOf } from './pass.ts'
@@ -11,9 +11,9 @@ export function match(world: World): Match {
   const open = operations.find((operation) => !hasEnded(operation))
   if (open !== undefined) {
     const frozen = cluster.spec.policy.freeze !== undefined || freezes.length > 0
-    // Nobody serves the API: what is cordoned there cannot be given back before it is reached again.
+    // If no control node serves the API, cordoned nodes cannot be released until it is reachable again.
     const reached = world.members.some((member) => member.type === 'control' && answers(member))
-    // A destroy needs nobody's API.
+    // A Destroy does not need the cluster's API.
     if (frozen || (!reached && open.spec.type !== 'Destroy')) return 'excused'
     return { missing: `${open.metadata.name} is ${open.status?.phase ?? 'new'}` }
   }
@@ -23,19 +23,19 @@ export function match(world: World): Match {
   if (held !== undefined) return { missing: `${held.metadata.name} has ended and keeps its finalizer` }
   const state = cluster.status?.state ?? 'Created'
   if (state === 'Destroying') return destroyed(world)
-  // The run has ended and let go; without its provider, the state of the cluster cannot follow.
+  // The run has ended and released the cluster, but the cluster's state cannot be updated without its provider.
   if (world.fault?.isPermanent) return 'excused'
   const well =
     world.members.every(serves) &&
     world.members.every(({ machine }) => machine.sick !== true && machine.member !== 'zombie')
-  // A member that was removed is missing from what etcd lists: by its health alone it cannot be told.
+  // etcd does not list a removed member, so its health alone does not reveal the removal.
   const unsure = world.members.some(({ machine }) => machine.member === 'removed')
   if (!unsure && well !== (state === 'Running'))
     return { missing: `the cluster is ${state} and ${well ? '' : 'not '}well` }
   return 'yes'
 }
 
-/** What is being destroyed goes no further by itself; what was destroyed has no machine left, and its cluster goes. */
+/** A partial destroy does not continue by itself. After a successful one, no machine is left and the cluster is deleted. */
 function destroyed({ cluster, operations, members }: World): Match {
   const isGoing = cluster.metadata.deletionTimestamp !== undefined
   if (isGoing) return members.length === 0 ? 'yes' : { missing: `the cluster goes, and has ${members.length} machines` }
@@ -43,7 +43,7 @@ function destroyed({ cluster, operations, members }: World): Match {
   return done ? { missing: 'the destroy succeeded, and the cluster is still there' } : 'yes'
 }
 
-/** Where only no-op steps are left. */
+/** Checks a state in which only no-op steps are left. */
 export function atRest(world: World): string[] {
   return [...quiet(world), ...achieved(world), ...restored(world), ...failedCleanly(world), ...restarted(world)]
 }
@@ -70,7 +70,7 @@ function restarted({ config, cluster, members }: World): string[] {
     .map(({ name }) => `restart: the run succeeded, and ${name} was not restarted`)
 }
 
-/** Counts and messages may be written once more; then nothing is. */
+/** Counts and messages may be written once more. After that, nothing may be written. */
 function quiet(world: World): string[] {
   if (match(world) !== 'yes') return []
   const settled = passesOf(world).reduce((state, pass) => run(state, pass).world, world)
@@ -81,7 +81,7 @@ function quiet(world: World): string[] {
   )
 }
 
-/** A rollout that succeeded has done what it was for; what it left out is named. */
+/** A rollout that succeeded has reached its goal, and reports whatever it skipped. */
 function achieved(world: World): string[] {
   const last = world.cluster.status?.lastOperation
   if (world.config.succeeds && last !== undefined && last.phase !== 'Succeeded')
@@ -118,7 +118,7 @@ function powered(world: World, type: 'Start' | 'Stop'): string[] {
     .map(({ name, machine }) => `P4: the ${type} succeeded, and ${name} is ${machine.state}`)
 }
 
-/** Where there is no room for the new settings, every machine runs with the former ones at the end. */
+/** If there is no capacity for the new settings, every machine ends up running with its previous ones. */
 function restored({ rules, members, budget, config }: World): string[] {
   const byHand = budget.machinesByHand !== config.budget?.machinesByHand && config.budget?.machinesByHand !== undefined
   if (rules.noRoomFor === undefined || byHand) return []
@@ -127,7 +127,7 @@ function restored({ rules, members, budget, config }: World): string[] {
     .map(({ name, machine }) => `no room: ${name} is ${machine.state}, and ran with its former settings`)
 }
 
-/** Equal wishes end equally: what the nodes are, whatever happened on the way. */
+/** Equal desired states must end with the same nodes, whatever happened on the way. */
 export function ending(world: World): { wish: string; end: string } {
   const last = world.cluster.status?.lastOperation
   const cordons = world.members.map(({ node }) => (node?.cordon === 'foreign' ? 'f' : '')).join()

@@ -1,4 +1,4 @@
-/** Passes of the planners over the world: begun from what the caches show, carried out write by write, each write guarded. */
+/** Runs the planners over the world. Each reconcile starts from the caches and is executed one guarded write at a time. */
 
 import { planManagedCluster } from '../../../src/core/nodes/cluster/plan-managed-cluster.ts'
 import type { NodeAction } from '../../../src/core/nodes/run/action.ts'
@@ -39,7 +39,7 @@ function beginScan(world: World, seen = seenBy(world)): NodesPass {
 
 const fresh = (world: World): { freshIn?: World } => (world.memory.lag === undefined ? { freshIn: world } : {})
 
-/** Every pass that could begin now; the one that stands still is not begun again. */
+/** Returns every reconcile that could start now. A paused one is not started a second time. */
 export function passesOf(world: World): NodesPass[] {
   const { suspended } = world.memory
   const seen = seenBy(world)
@@ -53,7 +53,7 @@ export const writesOf = ({ actions, status }: NodesPass): number => actions.leng
 
 const FREE: ReadonlySet<NodeAction['kind']> = new Set(['AddFinalizer', 'RemoveFinalizer'])
 
-/** Whether a plan made afresh, from what is true now, asks for the same. */
+/** Reports whether a fresh plan, made from the current state, has the same action. */
 export function stillRight(world: World, pass: NodesPass, action: NodeAction): boolean {
   if (FREE.has(action.kind) || pass.freshIn === world) return true
   // As in the executor: not every action waits for a new list of the nodes.
@@ -64,13 +64,13 @@ export function stillRight(world: World, pass: NodesPass, action: NodeAction): b
   return fresh?.actions.some((candidate) => sameStatus(candidate, action)) ?? false
 }
 
-/** Writes up to the one with this number; `paused` when there is more to do. */
+/** Executes the writes before number `until`. `paused` is set if more remain. */
 export function run(world: World, pass: NodesPass, until = writesOf(pass)): { world: World; paused?: NodesPass } {
   let state = world
   for (let at = pass.next; at < pass.actions.length; at += 1) {
     if (at >= until) return { world: state, paused: stoppedAt(pass, at) }
     const action = pass.actions[at]
-    // Another write came between: the pass is planned again from the start.
+    // Another write intervened, so the reconcile is planned again from the start.
     if (action === undefined || !stillRight(state, pass, action)) return { world: state }
     const done = carryOut(state, { operation: pass.operation ?? 'the scanner', uid: pass.uid }, action)
     state = withOwnWrite(state, afterAction(state, done, action), action)

@@ -53,7 +53,7 @@ export function afterAction(before: World, after: World, action: NodeAction): Wo
   return changeMember(after, name, (one) => (one.node ? { ...one, node: { ...one.node, guards } } : one))
 }
 
-/** It may wait for its own node, unless that stays under somebody else's cordon. */
+/** A pod may wait for its own node, unless someone else keeps that node cordoned. */
 function hasPlace(world: World, app: App): boolean {
   if (world.config.operation?.overrides?.allowNoRoom) return true
   const cordoned = memberNamed(world, app.node ?? '')?.node?.cordon === 'foreign'

@@ -1,4 +1,4 @@
-/** How a world begins. */
+/** Builds the initial state of a world. */
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { NodeGroup, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'

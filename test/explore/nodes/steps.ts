@@ -52,7 +52,7 @@ const spend = (world: World, what: keyof World['budget']): World => ({
 
 const NOTHING: NodesMemory = {}
 
-/** The operator dies, stands still, or loses an answer between any two writes. */
+/** The operator dies, pauses, or loses a response between any two writes. */
 function* interrupted(world: World, passes: readonly NodesPass[]): Generator<Step<World>> {
   const { budget, memory } = world
   const hasMemory = memory.lag !== undefined || memory.suspended !== undefined || world.attempted.size > 0
@@ -63,7 +63,7 @@ function* interrupted(world: World, passes: readonly NodesPass[]): Generator<Ste
     for (let at = 0; at < writes; at += 1) {
       const what = `${describe(pass)}, write ${at + 1} of ${writes}`
       if (budget.crashes > 0) yield crash(world, pass, at + 1, `the operator dies after ${what}`)
-      // A write whose answer is lost ends the pass; without memory it is as good as a crash after it.
+      // A lost response ends the reconcile. Apart from the operator's memory, it is equivalent to a crash after the write.
       if (budget.lostAnswers > 0 && at + 1 < writes)
         yield {
           label: `the answer is lost of ${what}`,
@@ -91,7 +91,7 @@ function* pause(world: World, pass: NodesPass, at: number, label: string): Gener
   yield { label: `the operator stands still ${label}`, fair: false, next: spend({ ...next, memory }, 'pauses') }
 }
 
-/** Time passes when nothing else is left to do; while something is, as often as the budget says. */
+/** Time passes freely when there is nothing else to do, and otherwise only as often as the budget allows. */
 function* timePasses(world: World, busy: boolean): Generator<Step<World>> {
   const later = { ...world, now: world.now + TICK_MS }
   if (!busy) yield { label: 'time passes', fair: true, next: later }

@@ -12,17 +12,17 @@ import type { NodeBudget, NodeKindName, NodesConfig } from './config.ts'
 
 export const TICK_MS = 400_000
 
-/** One pass: what it planned is fixed when it begins, each write is a step of its own. */
+/** One reconcile. Its plan is fixed when it starts, and each write is a separate step. */
 export interface NodesPass {
-  /** Name of the operation; undefined: the scanner. */
+  /** The name of the operation, or undefined for the scanner. */
   readonly operation: string | undefined
   readonly uid: string
   readonly actions: readonly NodeAction[]
-  /** Written last, when it differs. */
+  /** The status, which is written last and only if it changed. */
   readonly status?: { readonly of: NodeOperation; readonly to: NodeOperationStatus }
   /** The write that comes next. */
   readonly next: number
-  /** The world it was planned in, when nothing lagged: its first write needs no second look there. */
+  /** The world it was planned in, if no cache lagged. In that world its first write needs no recheck. */
   readonly freshIn?: World
 }
 

@@ -1,4 +1,4 @@
-/** The worlds that `explore nodes` goes through, and the few that make a quick test. */
+/** The worlds that `explore nodes` explores, and a small subset for a quick test. */
 import { withManagedClusterDefaults } from '../../../src/api/v1alpha1/defaults.ts'
 import type { ManagedClusterSpec } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { Need } from '../../simulate/nodes/apps.ts'
@@ -17,7 +17,7 @@ const { drain, pace } = withManagedClusterDefaults({
 const onTimeout = (what: 'Skip' | 'Force'): Partial<ManagedClusterSpec> => ({ drain: { ...drain, onTimeout: what } })
 const AT_ONCE: Partial<ManagedClusterSpec> = { pace: { ...pace, canary: 'Off' } }
 
-/** Worlds of some hundreds of states: each shows one thing. */
+/** Worlds of a few hundred states, each of which covers one behaviour. */
 const SMALL: readonly NodesConfig[] = [
   { name: 'nodes-roll', succeeds: true, control: 3, workers: 2 },
   { name: 'nodes-crash', succeeds: true, control: 1, workers: 2, budget: { crashes: 1, lostAnswers: 1 } },
@@ -172,7 +172,7 @@ const WITH_PODS: readonly NodesConfig[] = [
   { name: 'nodes-stopped-first', succeeds: true, control: 3, workers: 1, apps: [], stopped: ['w1'], ...CRASH },
 ]
 
-/** Larger: several things at once. */
+/** Larger worlds that combine several behaviours. */
 const LARGE: readonly NodesConfig[] = [
   { name: 'nodes-lagging', workers: 2, budget: { lags: 1, crashes: 1, pauses: 1 } },
   { name: 'nodes-lagging-twice', workers: 2, pods: ['w1'], budget: { lags: 2, lostAnswers: 1 } },

@@ -109,7 +109,7 @@ export class ApiClient {
     })
   }
 
-  /** Of a Secret only its owner is kept. Publishing a kubeconfig is idempotent and races with nothing, so it is not interrupted. */
+  /** Only a Secret's owner is stored. Publishing a kubeconfig is idempotent and races with nothing, so it is not interrupted. */
   #createSecret({ metadata }: KubeObject): Promise<unknown> {
     const session = this.#session
     const { kind, uid = '' } = metadata.ownerReferences?.[0] ?? {}

@@ -1,9 +1,12 @@
-/** What somebody may make of the status of a member with `kubectl edit --subresource=status`, or by restoring a backup. */
+/** Changes that someone can make to a member's status with `kubectl edit --subresource=status`, or by restoring a backup. */
 import type { ClusterInstance, InstanceStatus } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import { ConditionType, setCondition } from '../../../src/api/v1alpha1/conditions.ts'
 
-/** By what it is made to look like. Only members that were ready once: what was never used can be offered again. */
+/**
+ * Yields each change, labelled by the state it imitates. Only members that were once ready are changed, because an unused member can be
+ * offered again.
+ */
 export function* changesByHand(
   { metadata, status }: ClusterInstance,
   leases: readonly ClusterLease[],
@@ -17,7 +20,7 @@ export function* changesByHand(
   const isHeld = leases.some(
     (lease) => lease.status?.phase === 'Bound' && lease.status.binding?.instance.uid === metadata.uid,
   )
-  // Without its lease nothing would tell that it was used.
+  // Without its lease, nothing would show that the member was used.
   if (isHeld) yield ['never used', { ...free, phase: 'Ready', conditions: neverUsed(status, now) }]
   const other = leases.find((lease) => lease.metadata.uid !== status.leaseRef?.uid)?.metadata
   if (status.leaseRef && other?.name !== undefined && other.uid !== undefined)

@@ -1,4 +1,4 @@
-/** Verified cleanups: how they go wrong, what people do about it, and what must hold. */
+/** Verified cleanups: their faults, how users respond to them, and their invariants. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -40,7 +40,7 @@ function* requests(world: World, name: string): Generator<Step<World>> {
   }
 }
 
-/** People act only on what they are shown, so a missing quarantine or receipt keeps the world from coming to rest. */
+/** Users act only on what they can see, so a missing quarantine or receipt keeps the world from settling. */
 export function* peopleFollowUp(world: World): Generator<Step<World>> {
   if (!world.config.verified) return
   for (const { metadata, status } of world.instances) {

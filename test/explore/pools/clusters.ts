@@ -1,4 +1,4 @@
-/** The clusters behind the members: they boot, fail and go in steps of their own, and outlive the operator. */
+/** The clusters behind the members. They boot, fail and terminate in separate steps, and they outlive the operator. */
 import type { DestroyState, MemberTarget, ProbeResult } from '../../../src/backends/backend.ts'
 import type { Inspection } from '../../../src/core/cleanup/inspection.ts'
 import type { MemberEvidence } from '../../../src/core/instance/observed.ts'
@@ -20,7 +20,7 @@ const STATES: Readonly<Record<ClusterState, MemberEvidence['state']>> = {
 
 const WITH_PROOF = { ...CAPABILITIES, supportsVerifiedDestroy: true }
 
-/** What becomes of a new cluster of that version. */
+/** Returns the initial state of a new cluster of this version. */
 function firstState(version: string): ClusterState {
   if (version === 'bad') return 'failed'
   if (version === 'hang') return 'hanging'

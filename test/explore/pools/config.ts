@@ -1,4 +1,4 @@
-/** A small world: the pool, what may happen in it, and how often. */
+/** Configures a small world: the pool, the possible disturbances, and how often they may occur. */
 
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import type { PrunedField } from './pruning.ts'
@@ -17,18 +17,18 @@ export interface WorldConfig {
   readonly edits?: readonly Edit[]
   /** Kinds whose watch may lag. */
   readonly lagging?: readonly KindName[]
-  /** Passes that may stand still between their writes. Default: all. */
+  /** The reconciles that may pause between their writes. Defaults to all. */
   readonly pausing?: readonly ('pool' | 'instance' | 'lease')[]
   /** What may be deleted by hand. */
   readonly deletes?: readonly ('pool' | 'instance' | 'lease')[]
-  /** The last lease that may be asked for refuses outdated members (of one, that one). */
+  /** The last lease that may be requested (or the only one) refuses outdated members. */
   readonly freshOnly?: boolean
   /** The first lease asks for a verified cleanup. */
   readonly verified?: boolean
-  /** What may go wrong with it. */
+  /** The faults that may affect the verified cleanup. */
   readonly cleanupFaults?: readonly CleanupFault[]
-  /** Leases end by themselves after two ticks. Default: they last. */
+  /** Leases expire after two ticks. By default they never expire. */
   readonly leasesExpire?: boolean
-  /** The pool is there, filled and at rest. Default true; false: it was just created. */
+  /** If true (the default), the pool starts full and settled. If false, it has just been created. */
   readonly filled?: boolean
 }

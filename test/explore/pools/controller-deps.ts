@@ -1,4 +1,4 @@
-/** What the controllers are given, as views of the world of a session: whatever they remember is part of that world. */
+/** The controllers' dependencies, as views of a session's world. All the state that they keep is part of that world. */
 
 import type { ResourceType } from '../../../src/api/resource.ts'
 import type { ClusterPool } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -19,7 +19,7 @@ const nothing = (): undefined => undefined
 const EMPTY = { get: nothing }
 const TYPES = { pool: CLUSTER_POOLS, instances: CLUSTER_INSTANCES, leases: CLUSTER_LEASES }
 
-/** An informer and the own writes on top of it. Only a cache that lags has anything to remember. */
+/** An informer with the operator's own writes overlaid. Only a lagging cache has anything to remember. */
 class Cache {
   readonly type: ResourceType
   readonly #session: Session

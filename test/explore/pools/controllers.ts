@@ -30,7 +30,7 @@ export interface PlannedReconcile {
   execute(): Promise<void>
 }
 
-/** Undefined: the object is gone. */
+/** Resolves to undefined if the object is gone. */
 type Planner = (session: Session, deps: ControllerDeps, name: string) => Promise<PlannedReconcile | undefined>
 
 const KIND = 'ClusterInstance'
@@ -42,7 +42,7 @@ const pool: Planner = async (session, deps, name) => {
   if (observed === undefined) return undefined
   const { now } = session.world
   const plan = planPool(observed, now)
-  // The rules of the contract speak of complete records.
+  // The rules of the contract assume complete records, so skip them when a field is pruned.
   const violations = session.world.config.pruned === undefined ? planViolations(observed, plan, now) : []
   for (const message of violations) session.world = blame(session.world, false, message)
   session.judge = (before, after, member) => judgePoolWrite({ before, after, member }, observed.pool, plan.actions)

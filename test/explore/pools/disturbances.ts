@@ -1,4 +1,4 @@
-/** What users do, and what breaks: each as often as the budget of the world allows. */
+/** User actions and faults, each as often as the world's budget allows. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'

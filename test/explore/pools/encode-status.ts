@@ -1,4 +1,4 @@
-/** Statuses as short texts: what a planner can tell apart, without names, versions and absolute times. */
+/** Encodes statuses as short texts with only what a planner can distinguish, without names, versions or absolute times. */
 import { parseTimestamp } from '../../../src/api/timestamp.ts'
 import type { InstanceStatus } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { LeaseStatus } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -7,7 +7,7 @@ import { TICK_MS } from './world.ts'
 
 const moments = new Map<string, number | undefined>()
 
-/** As `parseTimestamp`; few moments occur, and each of them again and again. */
+/** A cached `parseTimestamp`. Only a few timestamps occur, each of them many times. */
 export function momentOf(text: string | null | undefined): number | undefined {
   if (!text) return undefined
   if (!moments.has(text)) moments.set(text, parseTimestamp(text))
@@ -43,7 +43,7 @@ export function encodeInstanceStatus(status: InstanceStatus | undefined, now: nu
   ].join(',')
 }
 
-/** Its phase does not fit the rest: somebody changed it by hand. */
+/** Reports whether the phase is inconsistent with the rest of the status, which means that it was changed by hand. */
 export const isChanged = ({ phase, readySince, conditions }: InstanceStatus): boolean =>
   phase === 'Ready'
     ? conditions?.some(({ type, reason }) => type === 'Ready' && reason !== 'Ready') === true

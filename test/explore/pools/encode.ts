@@ -1,4 +1,4 @@
-/** A world as a text, in which members and leases are numbered by age, and nothing else is named. */
+/** Encodes a world as text. Members and leases are numbered by age, and no other names appear. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
@@ -49,7 +49,7 @@ function encodePool({ now }: World, pool: ClusterPool, instances: readonly Clust
     flag(metadata.generation === status?.observedGeneration),
     Math.sign((status?.highestIndex ?? 0) - highest),
     encodePoolStatus(status, now),
-    // Whose failure was recorded: it is counted once.
+    // Which members have a recorded failure. Each failure is counted once.
     ...instances.map(({ metadata: { uid } }) => flag(records.some((record) => record.uid === uid))),
   ].join(',')
 }
@@ -128,7 +128,7 @@ function encodeMemory(world: World): string {
 const encodeGone = ({ instances, leases }: Objects, gone: readonly string[]): string =>
   [...instances, ...leases].map(({ metadata }) => flag(gone.includes(metadata.uid ?? ''))).join('')
 
-/** Of each object in a lagging cache: the same as it really is, or how it looks there. */
+/** Encodes each object in a lagging cache, either as up to date or in its stale form. */
 function encodeLag(world: World, seen: Objects, kind: keyof Objects): string {
   const before = seen[kind]
   const objects = before === undefined ? [] : 'metadata' in before ? [before] : before
@@ -149,7 +149,7 @@ function encodePass(world: World, { pass: { controller, name, writes }, write }:
   const pausedAt = writes[write]?.before.serial ?? 0
   const left = writes.slice(write).map(({ key, kind, name: target, version }) => {
     if (kind === undefined) return key()
-    // A later version is that of an earlier write of the same reconcile.
+    // A later version comes from an earlier write of the same reconcile.
     const fits =
       Number(version) > pausedAt || named(objectsOf(world, kind), target)?.metadata.resourceVersion === version
     return `${key()}${rankOf(world, kind, target)}${flag(fits)}`

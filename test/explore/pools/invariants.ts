@@ -1,6 +1,6 @@
 /**
- * What must hold in every state (I1 to I9 of the design), and of every plan of a pool (its rules 0 to 7). Written from the
- * contract on the bare objects, so that it shares no code with the planners that it judges.
+ * The invariants of every state (I1 to I9) and of every pool plan (rules 0 to 7). They are written from the contract, on the raw objects,
+ * and share no code with the planners under test.
  */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
@@ -14,7 +14,7 @@ type Recycle = Extract<PoolAction, { kind: 'RecycleInstance' }>
 export const isReady = ({ metadata, status }: ClusterInstance): boolean =>
   status?.phase === 'Ready' && metadata.deletionTimestamp === undefined && !status.leaseRef && !status.binding
 
-/** I1, I9: what can be seen in a state. */
+/** Checks I1 and I9, which can be decided from a single state. */
 export function stateViolations(world: World): string[] {
   return [...oneToOne(world), ...nothingOrphaned(world)]
 }
@@ -28,7 +28,7 @@ function oneToOne({ leases, instances, config }: World): string[] {
     if (uid !== '' && holders.has(uid)) wrong.push(`I1: two leases are bound to one member`)
     holders.add(uid)
     const instance = instances.find((candidate) => candidate.metadata.uid === uid)
-    // What was changed by hand is put right in a moment; `match` asks whether it was.
+    // Manual changes take a moment to be repaired. `match` checks that they are.
     const mutual =
       (config.budget.hands ?? config.budget.downgrades) !== undefined ||
       instance === undefined ||
@@ -38,7 +38,7 @@ function oneToOne({ leases, instances, config }: World): string[] {
   return wrong
 }
 
-/** Whatever exists of a cluster, an object with our finalizer stands for it. */
+/** As long as any part of a cluster exists, an object with Kobe's finalizer must represent it. */
 function nothingOrphaned({ clusters, instances }: World): string[] {
   const guarded = new Set(
     instances
@@ -60,7 +60,7 @@ const ceilingOf = ({ scaling, size }: ClusterPool['spec']): number => scaling?.m
 const warmOf = ({ scaling, size }: ClusterPool['spec']): number => scaling?.minReady ?? size
 const floorOf = (spec: ClusterPool['spec']): number => spec.upgradePolicy?.minReadyDuringUpgrade ?? warmOf(spec)
 
-/** A write of the pool controller to one member. `before` and `after`: the world around it. */
+/** Checks a write of the pool controller to one member. `before` and `after` are the worlds around the write. */
 export function judgePoolWrite(
   { before, after, member }: { readonly before: World; readonly after: World; readonly member: string },
   pool: ClusterPool,
@@ -78,7 +78,7 @@ function createKeepsCeiling(world: World, { spec }: ClusterPool): World {
   return blame(world, members <= ceilingOf(spec), `I4: a create took the members to ${members} of ${ceilingOf(spec)}`)
 }
 
-/** The number of a member is on record when it is made: a crash right after would give it away again. */
+/** A member's number must be recorded by the time it is created. Otherwise a crash would let the number be reused. */
 const numberOnRecord = (world: World, index: number): World =>
   blame(
     world,
@@ -86,7 +86,7 @@ const numberOnRecord = (world: World, index: number): World =>
     `R6: member ${index} was made before its number was recorded`,
   )
 
-/** A failed member goes after its failure is on record: a crash right after would forget it. */
+/** A failed member may be removed only after its failure is recorded. Otherwise a crash would lose the failure. */
 function failureOnRecord(world: World, before: World, { name, uid }: Recycle, { metadata }: ClusterPool): World {
   const member = named(before.instances, name)
   const clean = member?.status?.specHash === undefined || member.status.specHash === world.pool?.status?.currentSpecHash
@@ -115,7 +115,7 @@ function isGoingForDrift({ status }: ClusterInstance, now: number): boolean {
   return status?.phase === 'Recycling' && cause.startsWith('Drifted') && now - since < 2 * TICK_MS
 }
 
-/** One is on its way, or there is a place for it. */
+/** Reports whether a replacement is already being created, or there is room for one. */
 function replacementCanBeHad({ instances, pool }: World, spec: ClusterPool['spec']): boolean {
   if (pool?.spec.cluster.version !== spec.cluster.version) return false
   const clean = spec.cluster.version.padEnd(16, '0').slice(0, 16)

@@ -1,4 +1,4 @@
-/** Whether reality matches the wish, and what resting means. The question of ESR: if the wish stops changing, this is reached. */
+/** Defines when the desired state is reached and when the world has settled. ESR requires reaching it once the spec stops changing. */
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { ClusterPool, PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -7,7 +7,7 @@ import { isReady } from './invariants.ts'
 import { describe, passesOf } from './pass.ts'
 import { hashOf, TICK_MS, type World } from './world.ts'
 
-/** Versions that can never come up: with such a wish nothing can be reached. */
+/** Versions that can never come up, so a spec with one of them cannot be satisfied. */
 const NEVER: ReadonlySet<string> = new Set(['bad', 'hang', 'full'])
 
 export function match(world: World): 'yes' | 'excused' | { readonly missing: string } {
@@ -18,7 +18,7 @@ export function match(world: World): 'yes' | 'excused' | { readonly missing: str
   return pool !== undefined && NEVER.has(pool.spec.cluster.version) ? 'excused' : { missing }
 }
 
-/** The pool is to go: nothing is left but what leases still hold. */
+/** After the pool is deleted, nothing may remain except what leases still hold. */
 function afterDeletion(world: World): string | undefined {
   const { instances, leases, clusters, pool } = world
   if (instances.some((instance) => !isHeldNow(world, instance))) return 'a member is left that nobody holds'
@@ -51,8 +51,8 @@ const isDrifted = (pool: ClusterPool, { status }: ClusterInstance): boolean => s
 const isPaused = (pool: ClusterPool): boolean => pool.spec.upgradePolicy?.maxRecycling === 0
 
 /**
- * Paused; or the knobs never allow a step, and it says so; or leased members hold the places that a replacement would need and
- * the floor keeps what is left: that goes on when a lease ends.
+ * Drift may remain in three cases: the upgrade is paused; the policy never allows a step and the pool reports that; or leased members take
+ * the room for a replacement while the floor protects the rest, in which case the upgrade continues when a lease ends.
  */
 function mayStayDrifted({ instances }: World, pool: ClusterPool): boolean {
   const { scaling, size, upgradePolicy } = pool.spec
@@ -106,7 +106,7 @@ function countWrong({ instances }: World, pool: ClusterPool): string | undefined
   const wanted = Math.max(0, Math.min(scaling?.minReady ?? size, ceilingOf(pool) - leased))
   const surge = ready.some((instance) => isDrifted(pool, instance)) ? (upgradePolicy?.maxSurge ?? 1) : 0
   if (ready.length < wanted) return `${ready.length} of ${wanted} members are Ready`
-  // While paused or held nothing is taken away.
+  // While the upgrade is paused or held, no member is removed.
   const paused = ready.some((instance) => isDrifted(pool, instance))
   return ready.length > wanted + surge && !paused
     ? `${ready.length} members are Ready, ${wanted} are wanted`
@@ -131,14 +131,14 @@ function isForgotten(instances: readonly ClusterInstance[], { failures, consecut
   return (consecutiveFailures ?? 0) > 0 && better
 }
 
-/** A pass over everything again, now and later: nothing is written (I12). */
+/** Reconciles everything again, now and later, and checks that nothing is written (I12). */
 export async function atRest(world: World): Promise<string[]> {
   const now = (await passesOf(world)).filter(({ actions, writes }) => actions.length + writes.length > 0)
   const later = (await passesOf({ ...world, now: world.now + TICK_MS })).filter(({ writes }) => writes.length > 0)
   return [...now, ...later].map((pass) => `I12: nothing has changed, and yet: ${describe(pass)}`)
 }
 
-/** What the world looks like at rest, by what is wanted of it. */
+/** Returns the settled state of the world, together with its desired state. */
 export function ending(world: World): { wish: string; end: string } {
   const { pool, leases, instances } = world
   const spec =
@@ -148,7 +148,7 @@ export function ending(world: World): { wish: string; end: string } {
   const held = leases.map(({ status }) => status?.phase).sort()
   const ready = instances.filter(isReady)
   const stale = pool === undefined ? 0 : ready.filter((instance) => isDrifted(pool, instance)).length
-  // While drift is paused or held, how far it got is history.
+  // While drift is paused or held, the progress of the upgrade depends on history, so it is not compared.
   const end = stale > 0 ? 'held' : `${pool?.status?.phase}: ${ready.length} Ready`
   const paused = pool !== undefined && mayStayDrifted(world, pool)
   return { wish: `${spec} ${held}${paused ? ` held ${stale > 0} ${ready.length}` : ''}`, end }

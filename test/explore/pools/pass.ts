@@ -77,7 +77,7 @@ async function untilFirstWrite(start: World, controller: ControllerName, name: s
   return pass
 }
 
-/** Most steps change one object: a reconcile that did nothing does nothing again while its inputs stay the same. */
+/** Most steps change one object, and a no-op reconcile stays a no-op while its inputs are the same. */
 const idle = new WeakMap<Thing, { inputs: readonly unknown[]; wait: number | undefined; controller: ControllerName }>()
 
 function inputsOf(world: World, controller: ControllerName, uid: string): unknown[] {

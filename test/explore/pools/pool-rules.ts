@@ -1,4 +1,4 @@
-/** The rules of `planPool`, each as a question to one plan. Only what the contract says; how the planner counts is its own. */
+/** The rules of `planPool`, each as a check of one plan. They cover only the contract, not how the planner counts internally. */
 
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'
@@ -65,7 +65,7 @@ function caseOf(observed: PoolObserved, plan: Plan<PoolAction, PoolStatus>, now:
   }
 }
 
-/** A phase that was changed by hand counts for nothing: whom a lease is bound to is leased, a used one is on its way out. */
+/** Ignores a phase that was changed by hand: a member with a bound lease is leased, and a used member is being recycled. */
 function asItIs(instance: ClusterInstance, { leases }: PoolObserved): ClusterInstance {
   const { status, metadata } = instance
   if (status === undefined || status.phase === 'Recycling') return instance
@@ -76,7 +76,7 @@ function asItIs(instance: ClusterInstance, { leases }: PoolObserved): ClusterIns
   return isChanged(status) ? { ...instance, status: { ...status, phase: 'Recycling' } } : instance
 }
 
-/** Phase, with what counts more than it: a lease makes it Leased, a deletion Recycling. */
+/** Returns the effective phase: Leased if the member has a lease, and Recycling if it is being deleted. */
 function phaseOf({ metadata, status }: ClusterInstance): string {
   const phase = status?.phase ?? 'Creating'
   if (phase === 'Recycling' || phase === 'Quarantined') return phase
@@ -241,7 +241,7 @@ const scaleDownFits: Rule = (given) => {
   ]
 }
 
-/** A failure is on record before its member goes, and counts once. */
+/** A failure is recorded before its member is removed, and is counted once. */
 const failuresRecorded: Rule = (given) => {
   const { status, observed, recycles } = given
   const recorded = new Set((status.failures ?? []).map(({ uid }) => uid))

@@ -89,8 +89,8 @@ const restarted = (world: World): World => ({
 })
 
 /**
- * One tick. A lag never lasts as long; what boots or goes is quicker, unless the world is slow for once. Healthy members are
- * probed on the way: that changes nothing else.
+ * Advances one tick. A lag never lasts that long. Boots and teardowns finish sooner too, unless the step uses the `slow` budget. Healthy
+ * members are probed along the way, which changes nothing else.
  */
 async function timePasses(world: World, busy: boolean, passes: readonly Pass[]): Promise<Step<World> | undefined> {
   const { memory, budget } = world
@@ -102,8 +102,8 @@ async function timePasses(world: World, busy: boolean, passes: readonly Pass[]):
 }
 
 /**
- * Where all is quiet, nothing waits that should not: no token of an ended lease (I8), no lease past its end, and whoever acts
- * when time has passed has asked to be woken.
+ * Checks that nothing is overdue in a settled state: no ended lease has a token (I8), no lease is past its expiry, and every reconcile that
+ * acts after time has passed had requested a requeue.
  */
 async function judged(world: World, later: World, passes: readonly Pass[]): Promise<World> {
   let next = later

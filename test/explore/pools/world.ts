@@ -1,9 +1,9 @@
 /**
- * The world that is explored: the objects of one pool as an API server holds them, the clusters behind them, and what the
- * operator has in memory. A value: every change makes a new one that shares what did not change.
+ * The explored world: one pool's objects as an API server stores them, the clusters behind them, and the operator's memory. It is
+ * immutable, so every change creates a new world that shares the unchanged parts.
  *
- * Time is logical. One tick is longer than every delay but `creatingTimeout` and the TTL of a lease, which take two, so ages
- * matter only as 0, 1, 2 or more ticks.
+ * Time is logical. One tick is longer than every delay except `creatingTimeout` and the TTL of a lease, which take two, so ages matter only
+ * as 0, 1, 2 or more ticks.
  */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
@@ -58,14 +58,14 @@ export interface Suspended {
   readonly write: number
 }
 
-/** Lost in a crash. */
+/** The operator's in-memory state, which a crash loses. */
 export interface Memory {
   readonly evidence: ReadonlyMap<string, Evidence>
   readonly probes: ReadonlyMap<string, LastProbe>
   readonly expected: readonly Expectation[]
   /** Members and leases that are gone and that a lagging cache still shows, by UID. */
   readonly gone: readonly string[]
-  /** A pass that stands still between two of its writes. */
+  /** A reconcile that is paused between two of its writes. */
   readonly suspended?: Suspended
   readonly lag?: Lag
 }
@@ -87,14 +87,14 @@ export interface Budget {
   readonly downgrades: number
   /** Retries and releases of quarantined members. */
   readonly requests: number
-  /** Ticks while something is still under way. */
+  /** Ticks that may pass while work is still in progress. */
   readonly slow: number
 }
 
 export interface World extends Objects {
   readonly config: WorldConfig
   readonly now: number
-  /** Last number given: resource versions, UIDs and binding IDs. */
+  /** The last number used for a resource version, UID or binding ID. */
   readonly serial: number
   readonly clusters: ReadonlyMap<string, Cluster>
   /** UIDs of members whose kubeconfig Secret exists. */
@@ -128,7 +128,7 @@ export function fits({ metadata }: Thing, { uid, resourceVersion }: Fence): bool
   return resourceVersion === undefined || resourceVersion === metadata.resourceVersion
 }
 
-/** What an API server does with a changed object: a new version, and gone when it is deleted and nothing holds it. */
+/** Stores a changed object as an API server does: it gets a new version, or is removed if it is deleted and nothing holds it. */
 export function stored<T extends Thing>(object: T, serial: number): T | undefined {
   const { deletionTimestamp, finalizers } = object.metadata
   if (deletionTimestamp !== undefined && (finalizers ?? []).length === 0) return undefined
@@ -147,7 +147,7 @@ export function replaceIn<T extends Thing>(objects: readonly T[], name: string, 
 export const named = <T extends Thing>(objects: readonly T[], name: string): T | undefined =>
   objects.find(({ metadata }) => metadata.name === name)
 
-/** What the operator's caches show, own writes included: one kind may lag, the others are as they are. */
+/** Returns what the operator's caches show, including its own writes. One kind may lag, and the others are up to date. */
 export function viewed(world: World): Objects {
   const { lag } = world.memory
   if (lag === undefined) return world
@@ -166,7 +166,7 @@ export function withEvidence(world: World, uid: string, change: (before: Evidenc
   return remember(world, { evidence })
 }
 
-/** The backend says that a member may have changed: what it said before is worth nothing. */
+/** The backend reports that a member may have changed, which invalidates its earlier results. */
 export function memberChanged(world: World, uid: string): World {
   if (!world.memory.evidence.has(uid)) return world
   return withEvidence(world, uid, ({ member: _member, destroy: _destroy, ...rest }) => rest)

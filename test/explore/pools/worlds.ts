@@ -1,4 +1,4 @@
-/** The worlds that `explore pools` goes through, and the few that make a quick test. */
+/** The worlds that `explore pools` explores, and a small subset for a quick test. */
 import { scaling } from '../../support/objects/builders.ts'
 import { CLEANUP_WORLDS, SMALL_CLEANUP_WORLD } from './cleanup-worlds.ts'
 import type { WorldConfig } from './config.ts'
@@ -9,7 +9,7 @@ const policy = (maxSurge: number, minReadyDuringUpgrade: number, maxRecycling = 
   maxRecycling,
 })
 
-/** Worlds of some hundreds of states: each shows one thing. */
+/** Worlds of a few hundred states, each of which covers one behaviour. */
 export const SMALL_WORLDS: readonly WorldConfig[] = [
   { name: 'small-fill', spec: { size: 1 }, filled: false, budget: { crashes: 1, lostAnswers: 1 } },
   { name: 'small-fill-lag', spec: { size: 2 }, filled: false, budget: { lags: 1 } },

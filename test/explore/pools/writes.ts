@@ -24,7 +24,7 @@ export type Writer = 'operator' | 'other'
 
 export interface Written {
   readonly world: World
-  /** False: the object is gone or not the one that the fence asks for; nothing was written. */
+  /** False if nothing was written, because the object is gone or does not match the fence. */
   readonly landed: boolean
 }
 
@@ -53,7 +53,7 @@ export function createInstance(world: World, rendered: Draft<ClusterInstance>): 
       creationTimestamp: formatTimestamp(world.now),
     },
   }
-  // A created object is not in a lagging cache: own writes are laid over what is cached, and that is not there.
+  // A created object does not appear in a lagging cache, because own writes are only overlaid on objects that are already cached.
   return { landed: true, world: { ...world, serial, instances: [...world.instances, instance] } }
 }
 
@@ -73,7 +73,7 @@ export function updateInstance(
   const serial = world.serial + 1
   const after = stored(change(before), serial)
   const changed = { ...world, serial, instances: replaceIn(world.instances, name, after) }
-  // What somebody makes of a status by hand is no deed of ours; what becomes of it is.
+  // A manual status change is not checked against the invariants, but the operator's reaction to it is.
   const judged = writer === 'other' && after !== undefined ? changed : afterInstanceWrite(changed, before, after)
   return { landed: true, world: judged }
 }
@@ -121,14 +121,14 @@ export function update(world: World, kind: KindName, target: Target, change: (ob
   return updateInstance(world, 'operator', target, (instance) => change(instance) as ClusterInstance)
 }
 
-/** Rules about single writes: a used member is never Ready again, a leased one is never deleted, what is gone leaves nothing. */
+/** Checks a single write: a used member is never Ready again, a leased one is never deleted, and a removed one leaves nothing behind. */
 function afterInstanceWrite(world: World, before: ClusterInstance, after: ClusterInstance | undefined): World {
   const { uid = '', name } = before.metadata
   const phase = after?.status?.phase
   const wasUsed = world.used.includes(uid)
   let next = blame(world, !(phase === 'Ready' && wasUsed), `I2: used member ${name} became Ready again`)
   const again = phase === 'Leased' && wasUsed && before.status?.phase !== 'Leased'
-  // Restoring the record of the lease that had it is no new lease, even if that lease has ended behind a lagging watch.
+  // Restoring the record of the member's previous lease is not a new lease, even if that lease has ended while the watch lagged.
   const isRestored = world.leases.some(
     ({ metadata, status }) =>
       metadata.uid === after?.status?.leaseRef?.uid &&

@@ -47,7 +47,7 @@ const isDead = (host: Host): boolean => isLive(host) && host.node?.ready === fal
 export const schedulerMoves = (world: RotationWorld): (readonly [string, RotationWorld])[] =>
   [...bindings(world.apps ?? [], placesOf(world))].map(([label, apps]) => [label, { ...world, apps }])
 
-/** The person who repairs moves the data, and makes every pod fit. A large pod is no fault. */
+/** The person who repairs the cluster moves the data and makes every pod fit. A large pod is not a fault. */
 export const withoutNeeds = ({ apps }: RotationWorld): readonly App[] | undefined =>
   apps?.map((app) => (app.need === 'large' ? app : { ...app, need: undefined }))
 

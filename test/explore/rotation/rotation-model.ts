@@ -30,7 +30,7 @@ import {
 
 type Move = readonly [label: string, next: RotationWorld]
 
-/** Wording, counters and what follows from the configuration. */
+/** Fields to ignore: wording, counters, and values derived from the configuration. */
 const IGNORED = new Set([
   'message',
   'done',
@@ -184,7 +184,7 @@ function disturb(world: RotationWorld, what: Disturbance, { actions }: NodeOpera
       ],
     ],
     slow: () => [['nodeTimeout passes early', { ...tick(world), troubled: true }]],
-    // A machine that goes before the rotation has labelled its Node cannot be told from one that the provider never had.
+    // A machine that disappears before the rotation has labelled its Node is indistinguishable from one that the provider never had.
     kill: () =>
       world.hosts
         .filter((host) => isLive(host) && host.node?.labels && !holderOf(cluster)?.outcome)

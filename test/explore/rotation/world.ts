@@ -1,4 +1,4 @@
-/** One node group under rotation: what is true of its machines, and what the planner gets to see. */
+/** One node group under rotation: the true state of its machines, and what the planner observes. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import type { ManagedCluster, ManagedClusterInput } from '../../../src/api/v1alpha1/managed-cluster.ts'
@@ -44,7 +44,7 @@ export interface RotationConfig {
   readonly operation?: Partial<NodeOperationInput['spec']>
   readonly spec?: Partial<ManagedClusterInput['spec']>
   readonly ownNode?: string
-  /** Each runs on its home at first. With this, even if it is empty, `pods.ts` applies. */
+  /** Each app starts on its home node. Setting this field, even to an empty list, enables `pods.ts`. */
   readonly apps?: readonly App[]
   /** Nodes that have long been NotReady. */
   readonly dead?: readonly string[]
@@ -63,7 +63,7 @@ export interface Host {
   readonly node?: NodeFacts | undefined
   readonly etcd?: 'learner' | 'voter' | undefined
   readonly drained?: boolean
-  /** It will never join. */
+  /** The machine will never join the cluster. */
   readonly broken?: boolean
 }
 

@@ -1,4 +1,4 @@
-/** Golden logs: compared by tests, written anew by `npm run explore -- pools --update`. */
+/** The golden logs that tests compare against. `npm run explore -- pools --update` regenerates them. */
 import { readFileSync, writeFileSync } from 'node:fs'
 import { type Scenario, tell } from './scenario.ts'
 

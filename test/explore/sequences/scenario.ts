@@ -1,4 +1,4 @@
-/** A story told to the simulated world, and its golden log: one line per change of the counts, with the notes that led to it. */
+/** A scenario for the simulated world, and its golden log: one line per change of the counts, with the notes that led to it. */
 
 import type { PoolSpec } from '../../../src/api/v1alpha1/cluster-pool.ts'
 import { bucketOf } from '../../../src/core/pool/member.ts'
@@ -7,7 +7,7 @@ import { restart, type World } from '../../simulate/world.ts'
 import { addLease, aWorld, upgradeTo } from '../../support/objects/a-world.ts'
 import { POOL_NAME, SECOND, T0 } from '../../support/objects/builders.ts'
 
-/** `3 s` of virtual time between two looks: shorter than any boot. */
+/** The virtual time between two samples, which is shorter than any boot. */
 const LOOK_MS = 3 * SECOND
 
 export type Event =

@@ -76,7 +76,7 @@ export const SCENARIOS: readonly Scenario[] = [
   },
 ]
 
-/** Size 1 to 8, surge 0 to 2, floor 0 to size: every upgrade that the knobs allow. */
+/** Returns every upgrade that the policy allows, for size 1 to 8, surge 0 to 2, and floor 0 to size. */
 export function everyUpgrade(): Scenario[] {
   const all: Scenario[] = []
   for (let size = 1; size <= 8; size += 1) {

@@ -1,4 +1,4 @@
-/** Writes the golden logs anew: `npm run explore -- pools --update`, then read the difference. */
+/** Regenerates the golden logs. Run `npm run explore -- pools --update`, then review the diff. */
 import { writeGolden } from './golden.ts'
 import { SCENARIOS } from './scenarios.ts'
 

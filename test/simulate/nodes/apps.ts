@@ -1,11 +1,11 @@
-/** Pods of a simulated cluster: where they can run in truth, and the objects from which the planners have to work that out. */
+/** The pods of a simulated cluster: where they can really run, and the objects from which the planners must infer that. */
 
 import type { TrimmedPod } from '../../../src/api/builtin/pod.ts'
 import { workloadOf } from '../../../src/core/nodes/limits/workload.ts'
 import type { NodeGuards, NodesObserved } from '../../../src/core/nodes/model.ts'
 import { localVolume, placementNode, placementPod, schedulingFacts } from '../../support/placement.ts'
 
-/** `large`: a node has room for one. `huge`: for none. `unmodelled`: its own scheduler never places it. */
+/** A node fits one `large` pod and no `huge` pod. An `unmodelled` pod has its own scheduler, which never places it. */
 export type Need = 'pinned' | 'volume' | 'large' | 'huge' | 'unmodelled'
 
 /** A controller with one pod. */
@@ -23,15 +23,15 @@ export interface Place {
   readonly name: string
   readonly ready: boolean
   readonly cordoned: boolean
-  /** A start-up taint stays on it. */
+  /** The node keeps a startup taint. */
   readonly tainted?: boolean
-  /** It has no room for a large pod. */
+  /** The node has no room for a large pod. */
   readonly small?: boolean
 }
 
 export const START_UP_TAINT = { key: 'cni.example.com/not-ready', effect: 'NoSchedule' }
 
-/** As far as anybody can tell beforehand. */
+/** Reports whether the pod fits, as far as can be predicted before scheduling. */
 export function seemsToFit({ name, home, need }: App, place: Place, apps: readonly App[]): boolean {
   if (!place.ready || place.cordoned || place.tainted || need === 'huge') return false
   if (need === 'pinned' || need === 'volume') return place.name === home

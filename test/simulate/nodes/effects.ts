@@ -1,4 +1,4 @@
-/** What the actions of the planners do to a simulated cluster, and what must hold when they do it (N1 to N8 of the design). */
+/** Applies the planners' actions to a simulated cluster, and checks the invariants N1 to N8 as they take effect. */
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { Finalizer } from '../../../src/api/v1alpha1/labels.ts'
 import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-cluster.ts'
@@ -10,7 +10,7 @@ import { checkCluster, checkCordon, checkRelease } from './invariants.ts'
 import { requestOfProvider } from './provider.ts'
 import { blame, changeNode, memberNamed, type NodesWorld } from './world.ts'
 
-/** Who acts: the operation's UID. The scanner holds nothing. */
+/** The actor, identified by the operation's UID. The scanner holds no claim. */
 export interface Actor {
   readonly operation: string
   readonly uid: string
@@ -119,7 +119,7 @@ function setCluster<W extends NodesWorld>(world: W, action: Extract<NodeAction, 
   return rememberClaims(writeCluster(checked, action.status), world.cluster.status)
 }
 
-/** Something else still holds the object: it stays, and is going. */
+/** Marks the cluster as being deleted. The object remains while something else still holds it. */
 function deleteCluster<W extends NodesWorld>(world: W, resourceVersion: string): W {
   const { metadata, status } = world.cluster
   if (metadata.resourceVersion !== resourceVersion) return world
@@ -135,7 +135,7 @@ function writeCluster<W extends NodesWorld>(world: W, status: ManagedClusterStat
   return { ...world, serial, cluster: { ...world.cluster, metadata, status } }
 }
 
-/** In truth: how many times a node had booted when it was claimed. */
+/** Records how many times each node had really booted when it was claimed. */
 function rememberClaims<W extends NodesWorld>(world: W, before: ManagedClusterStatus | undefined): W {
   const old = new Set(before?.operation?.batch?.nodes.map(({ name }) => name))
   const claimed = new Set(world.cluster.status?.operation?.batch?.nodes.map(({ name }) => name))
@@ -170,7 +170,7 @@ function release<W extends NodesWorld>(world: W, action: Extract<NodeAction, { k
   }))
 }
 
-/** Evicts what may be evicted; past the deadline with Force, everything. */
+/** Evicts the pods that may be evicted. With Force, it removes all pods once the deadline has passed. */
 function drain<W extends NodesWorld>(world: W, { node, startedAt }: Extract<NodeAction, { kind: 'DrainNode' }>): W {
   const present = memberNamed(world, node)?.node
   if (present === undefined || present.pods === 0) return world

@@ -1,4 +1,4 @@
-/** N1 to N8 of the design, and the order of the steps, checked against what is true when an action takes effect. */
+/** Checks N1 to N8 and the order of the steps against the true state at the moment an action takes effect. */
 import type { ManagedClusterStatus } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import { resolveAmount } from '../../../src/core/nodes/limits/budget.ts'
 import { quorumOf } from '../../../src/core/nodes/limits/quorum.ts'
@@ -15,7 +15,7 @@ import {
   serves,
 } from './world.ts'
 
-/** N1: what does not serve, whatever the cause, stays within the budget. N2: the other etcd members keep the quorum. */
+/** N1: the nodes that are unavailable, for any reason, stay within the budget. N2: the other etcd members keep the quorum. */
 export function checkStop<W extends NodesWorld>(world: W, member: SimMember): W {
   const holder = world.cluster.status?.operation
   if (holder?.type !== 'Rollout') return world
@@ -55,7 +55,7 @@ function checkRestart<W extends NodesWorld>(world: W, { name, machine }: SimMemb
   return blame(once, restart.when !== 'Required' || machine.restartRequired === true, `restart: ${name} requested none`)
 }
 
-/** What is away in truth, of the nodes that the run itself took down; of the others, what anybody can see. */
+/** Nodes that this run took down are judged by their true state, and other nodes by their observable state. */
 const isMissed = (member: SimMember): boolean =>
   member.claimedAt === undefined ? !answers(member) || member.node?.ready === false : !serves(member)
 
@@ -99,7 +99,7 @@ export function checkApply<W extends NodesWorld>(world: W, { name, machine }: Si
   return next
 }
 
-/** What a write of the cluster's status may not do. */
+/** Checks the invariants on a write of the cluster's status. */
 export function checkCluster<W extends NodesWorld>(world: W, status: ManagedClusterStatus): W {
   const before = world.cluster.status
   const [old, next] = [before?.operation, status.operation]
@@ -119,7 +119,7 @@ export function checkCluster<W extends NodesWorld>(world: W, status: ManagedClus
   return checkDone(checked, status)
 }
 
-/** N6: a node counts as done only when it was restarted, in truth, and has what is wanted. */
+/** N6: a node counts as done only if it was really restarted and is in the desired state. */
 function checkDone<W extends NodesWorld>(world: W, status: ManagedClusterStatus): W {
   const old = world.cluster.status?.operation
   if ((status.operation?.done ?? 0) <= (old?.done ?? 0)) return world
@@ -143,11 +143,11 @@ function checkThrough<W extends NodesWorld>(world: W, member: SimMember, wanted:
   return blame(next, wanted === undefined || wanted === has, `C22: ${name} counts as done and has ${has}`)
 }
 
-/** N4: nothing of ours is left where it could be given back, and what is left is named. */
+/** N4: the operation leaves nothing behind that it could have released, and reports whatever it does leave. */
 function checkEnd<W extends NodesWorld>(world: W, status: ManagedClusterStatus): W {
   const error = status.lastError ?? ''
   const held = world.members.filter(({ node }) => node?.cordon === 'ours' || node?.mark !== undefined)
-  // The scanner lets go of the claim of an operation that is gone, and never touches a node.
+  // The scanner releases the claim of an operation that is gone, and never touches a node.
   const gone = error.startsWith('OperationGone')
   return held.reduce((before, member) => {
     const left = `N4: ${member.name} could have been given back, and is left with our cordon or mark`

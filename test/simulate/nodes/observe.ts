@@ -22,7 +22,7 @@ import { answers, etcdAnswers, etcdMembers, type NodesWorld, type SimMember, ser
 export interface Seen {
   readonly cluster: ManagedCluster
   readonly operations: readonly NodeOperation[]
-  /** Of the Nodes; machines are always asked for. */
+  /** The cached view of the Nodes. Machines are always read from the provider. */
   readonly nodes: readonly SimMember[]
 }
 
@@ -78,7 +78,7 @@ const LONG_DEAD = [{ type: 'Ready', status: 'Unknown', lastTransitionTime: '2000
 interface MemberQuery {
   readonly member: SimMember
   readonly shown: SimMember | undefined
-  /** Of the operation that observes. */
+  /** The UID of the observing operation. */
   readonly uid: string
 }
 
@@ -133,7 +133,7 @@ const nodeFacts = (name: string, node: NonNullable<SimMember['node']>): NodeFact
   ...(node.guards && { guards: node.guards }),
 })
 
-/** Pods are read afresh: the drain of a node ends when none is left, or when its time is over. */
+/** Pods are read without a cache. The drain of a node ends when no pod is left or when it times out. */
 function drainFacts(world: NodesWorld, { cluster }: Seen, member: SimMember): DrainFacts | undefined {
   const batch = cluster.status?.operation?.batch
   if (member.node === undefined || batch === undefined) return undefined

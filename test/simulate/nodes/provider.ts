@@ -1,4 +1,4 @@
-/** What requests to the provider do to a simulated cluster, including those that it refuses or does not answer. */
+/** Applies provider requests to a simulated cluster, including requests that are refused or get no response. */
 
 import { assertNever } from '../../../src/base/assert-never.ts'
 import type { MachineAction } from '../../../src/core/nodes/run/action.ts'

@@ -41,16 +41,16 @@ const ask = (spec: Partial<NodeOperationInput['spec']>) => ({
 })
 
 describe('a rollout on a virtual clock', () => {
-  it('goes to its end within the budget, and nothing is violated on the way', () => {
+  it('completes within the budget and violates no invariant', () => {
     const { world, batches, seconds, mostUnavailable } = runNodes(aWorld(20))
     expect(world.violations).toEqual([])
     expect(world.operations[0]?.status?.phase).toBe('Succeeded')
     expect(world.cluster.status).toMatchObject({ state: 'Running', rotation: 'Freeze' })
     expect(world.members.every(({ machine }) => machine.settings.offering === 'v2')).toBe(true)
     expect(mostUnavailable).toBe(3)
-    // How long a batch took is told by the operation, for the estimates of later ones.
+    // The operation reports how long each batch took, to estimate later ones.
     expect(world.operations[0]?.status?.counts).toMatchObject({ done: 23, batches: batches.length })
-    // 3 control nodes one by one, then 7 batches: 90 s each, and a look every 5 s.
+    // 3 control nodes one by one, then 7 batches, at 90 s each with a reconcile every 5 s.
     expect(seconds).toBeGreaterThanOrEqual(10 * 90)
     expect(seconds).toBeLessThan(20 * 90)
   })
@@ -59,7 +59,7 @@ describe('a rollout on a virtual clock', () => {
     expect(runNodes(aWorld(5)).log).toEqual(runNodes(aWorld(5)).log)
   })
 
-  it('tells what was done at which moment', () => {
+  it('logs each action with its time', () => {
     const log = runNodes(aWorld(2)).log.map(({ atSeconds, what }) => `${atSeconds} ${what}`)
     expect(log.slice(0, 8)).toEqual([
       '0 roll: Running -> Updating',
@@ -73,7 +73,7 @@ describe('a rollout on a virtual clock', () => {
     ])
   })
 
-  it('without room it ends as failed, with the former settings running', () => {
+  it('fails without capacity, and leaves the machines running with their previous settings', () => {
     const { world } = runNodes(aWorld(4, { rules: { noRoomFor: 'v2' } }))
     expect(world.violations).toEqual([])
     expect(world.operations[0]?.status?.phase).toBe('Failed')
@@ -94,7 +94,7 @@ describe('a rollout on a virtual clock', () => {
 })
 
 describe('a destroy on a virtual clock', () => {
-  it('takes all machines, workers first, and then the cluster; the operation stays to tell of it', () => {
+  it('removes all machines, workers first, then the cluster, and keeps the operation as a record', () => {
     const { world, log } = runNodes(aWorld(2, ask({ type: 'Destroy' })))
     expect(world.violations).toEqual([])
     expect(log.map(({ what }) => what)).toEqual([

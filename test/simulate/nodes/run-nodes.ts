@@ -1,6 +1,6 @@
 /**
- * Runs the planners over a simulated cluster on a virtual clock, to the end: how a rollout would go, how long it would take, and
- * what it would do at which moment. Nothing waits, so a day of rollouts is over in a moment, and the same world gives the same run.
+ * Runs the planners over a simulated cluster on a virtual clock until it settles, and reports each step of the rollout and its timing.
+ * Nothing really waits, so a day of rollouts takes a moment. The same world always gives the same run.
  */
 
 import { earliest } from '../../../src/base/earliest.ts'
@@ -13,7 +13,7 @@ import { observeCluster, observeOperation } from './observe.ts'
 import { type Progress, type ProgressKind, progress } from './progress.ts'
 import type { NodesWorld } from './world.ts'
 
-/** How long what happens by itself takes. Milliseconds. */
+/** The duration in milliseconds of each kind of background progress. */
 export type NodeTimes = Readonly<Record<ProgressKind, number>>
 
 const DEFAULT_TIMES: NodeTimes = {
@@ -28,12 +28,12 @@ const DEFAULT_TIMES: NodeTimes = {
 
 export interface NodesRun {
   readonly world: NodesWorld
-  /** What was done and what happened, with seconds since the start. */
+  /** The actions and events, each with the seconds since the start. */
   readonly log: readonly { readonly atSeconds: number; readonly what: string }[]
   /** Names of the nodes of each batch, in the order in which they were claimed. */
   readonly batches: readonly (readonly string[])[]
   readonly seconds: number
-  /** Most workers whose machines were down at the same time. */
+  /** The highest number of workers whose machines were down at the same time. */
   readonly mostUnavailable: number
 }
 
@@ -43,15 +43,15 @@ interface Run {
   readonly times: NodeTimes
   readonly log: { atSeconds: number; what: string }[]
   readonly batches: (readonly string[])[]
-  /** When what has begun will be over. */
+  /** The completion time of each step in progress. */
   readonly due: Map<string, number>
   mostUnavailable: number
 }
 
-/** More moments than any run of a few thousand nodes has: beyond it something goes round in circles. */
+/** More than any run of a few thousand nodes needs. Exceeding it means that the simulation is in a loop. */
 const MAX_MOMENTS = 200_000
 
-/** @throws when the cluster does not come to rest. */
+/** @throws if the cluster does not settle. */
 export function runNodes(world: NodesWorld, times: NodeTimes = DEFAULT_TIMES): NodesRun {
   const run: Run = { world, start: world.now, times, log: [], batches: [], due: new Map(), mostUnavailable: 0 }
   for (let moment = 0; moment < MAX_MOMENTS; moment += 1) {
@@ -71,7 +71,7 @@ const say = (run: Run, what: string): void => {
   run.log.push({ atSeconds: (run.world.now - run.start) / 1000, what })
 }
 
-/** Passes of all planners until none of them writes; answers when one of them wants to look again. */
+/** Runs all planners until none of them writes. Returns when one of them next wants to reconcile. */
 function planAndAct(run: Run): number | undefined {
   for (let round = 0; round < MAX_MOMENTS; round += 1) {
     const before = run.world
@@ -120,7 +120,7 @@ function act(run: Run, actor: { operation: string; uid: string }, actions: reado
 
 const keyOf = ({ member, kind }: Progress<NodesWorld>): string => `${member} ${kind}`
 
-/** What goes on is over after its time; what cannot happen any more does not. */
+/** Returns the time of the next event. Steps in progress complete after their duration, and steps that became impossible are dropped. */
 function nextMoment(run: Run, wakeAt: number | undefined): number | undefined {
   const possible = [...progress(run.world)]
   const keys = new Set(possible.map(keyOf))

@@ -1,7 +1,7 @@
 /**
- * A managed cluster as a value: machines, Nodes, the ManagedCluster and its operations. Every change makes a new one that shares
- * what did not change, so a world can be explored, replayed and compared. What is true and what is shown are kept apart: a machine
- * has booted so many times, and its Node shows the boot that its kubelet reported last.
+ * A managed cluster as an immutable value: machines, Nodes, the ManagedCluster and its operations. Every change creates a new value that
+ * shares the unchanged parts, so a world can be explored, replayed and compared. True state and reported state are kept apart: a machine
+ * has a real boot count, while its Node shows the boot that its kubelet last reported.
  */
 import type { ManagedCluster, NodeType } from '../../../src/api/v1alpha1/managed-cluster.ts'
 import type { NodeOperation } from '../../../src/api/v1alpha1/node-operation.ts'
@@ -20,32 +20,32 @@ export interface SimMachine {
   readonly boot: number
   /** Why the last request failed. */
   readonly failure?: MachineFailure | undefined
-  /** A stop that was not answered is still going to take effect. */
+  /** A stop request got no response and will still take effect. */
   readonly lateStop?: boolean
-  /** It requests a restart, and keeps doing so afterwards. */
+  /** The machine requests a restart, and keeps requesting one after it has restarted. */
   readonly restartRequired?: boolean
-  /** It boots, and nothing on it ever answers. */
+  /** The machine boots, but nothing on it ever responds. */
   readonly dead?: true | undefined
-  /** It has long been dead, and a restart cures it. */
+  /** The machine has long been unresponsive, and a restart fixes it. */
   readonly hung?: true | undefined
-  /** Its etcd does not answer, though the machine runs. */
+  /** Its etcd member does not respond, although the machine is running. */
   readonly sick?: true
-  /** `removed`: its etcd is not a member any more. `zombie`: the member of its name belongs to a machine that is gone. */
+  /** `removed` means that its etcd is no longer a member. `zombie` means that the member with its name belongs to a deleted machine. */
   readonly member?: 'removed' | 'zombie'
 }
 
 export interface SimNode {
   readonly uid: string
   readonly version: number
-  /** As the API shows it, which may be old. */
+  /** The readiness that the API shows, which may be stale. */
   readonly ready: boolean
   /** The boot that its kubelet reported last. */
   readonly boot: number
-  /** Who cordoned it, in truth. */
+  /** Who really cordoned the node, regardless of the annotation. */
   readonly cordon?: 'ours' | 'foreign'
-  /** Whether the annotation says that the cordon is ours. */
+  /** Whether the annotation says that Kobe cordoned the node. */
   readonly owned?: true
-  /** Boot in the mark. */
+  /** The boot recorded in the mark. */
   readonly mark?: number
   readonly restartId?: string | undefined
   /** Pods that have to be moved before it may go down. */
@@ -63,15 +63,15 @@ export interface SimMember {
   readonly zone?: string
   readonly machine: SimMachine
   readonly node?: SimNode
-  /** Boots at the moment it was claimed, in truth. */
+  /** The machine's true boot count when it was claimed. */
   readonly claimedAt?: number
 }
 
 /** What the provider does with a machine that is started. */
 export interface SimRules {
-  /** Offering for which there is no room. */
+  /** An offering for which there is no capacity. */
   readonly noRoomFor?: string
-  /** Offering that is refused when it is asked for. */
+  /** An offering that the provider refuses. */
   readonly refused?: string
   /** Requests that always fail, with this code. */
   readonly fails?: Partial<Record<MachineRequestKind, string>>
@@ -79,14 +79,14 @@ export interface SimRules {
   readonly rebootOnly?: true
 }
 
-/** What is wrong with the provider at the moment. */
+/** The provider's current fault. */
 export interface ProviderFault {
   /** The next request is refused, times out without effect, or (a stop) times out and takes effect later. */
   readonly nextRequest?: 'Refused' | 'Transient' | 'late'
-  /** It answers nothing since this time. */
+  /** The time since which the provider has not responded. */
   readonly downSince?: number
   readonly isPermanent?: boolean
-  /** It reports this of one machine, whatever is true; undefined omits the machine. */
+  /** The provider reports this state for one machine, regardless of its true state. An undefined `machine` omits it. */
   readonly reports?: { readonly name: string; readonly machine: SimMachine | undefined }
 }
 
@@ -110,7 +110,7 @@ export interface NodesWorld {
   readonly hasRival?: boolean
   /** Machines on which this process has acted, and for which operation. Lost in a crash. */
   readonly attempted: ReadonlyMap<string, string>
-  /** What went wrong, as `N1: sentence`. */
+  /** The violations so far, each as `N1: sentence`. */
   readonly violations: readonly string[]
 }
 
@@ -151,6 +151,6 @@ export const etcdAnswers = (member: SimMember): boolean =>
 export const etcdMembers = (world: NodesWorld): SimMember[] =>
   world.members.filter((member) => holdsEtcd(world, member) && member.machine.member !== 'removed')
 
-/** In truth: it runs, and its Node, if it has one, is Ready with the present boot. */
+/** Reports whether the machine is really running and its Node, if it has one, is Ready with the current boot. */
 export const serves = (member: SimMember): boolean =>
   answers(member) && (member.node === undefined || (member.node.ready && member.node.boot === member.machine.boot))

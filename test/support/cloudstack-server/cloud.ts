@@ -73,26 +73,26 @@ export const AFFINITY_GROUPS = [
 export class Cloud {
   readonly clusters: TestCluster[] = []
   readonly vms = new Map<string, TestVm>()
-  /** Clear it to lose the jobs. */
+  /** Clear this map to simulate lost jobs. */
   readonly jobs = new Map<string, TestJob>()
   /** `command vm` for each request with a valid signature. */
   readonly requests: string[] = []
-  /** Offerings for which no host has room. */
+  /** Offerings for which no host has capacity. */
   readonly full = new Set<string>()
-  /** By command: its next job fails. A string is the plain text result of older releases. */
+  /** The failure of the next job, by command. A string stands for the plain-text result of older releases. */
   readonly failNext = new Map<string, ApiFailure | string>()
   /** Commands whose next request takes effect, but gets no response. */
   readonly dropNext = new Set<string>()
   throttled = false
   pageSize = 500
-  /** As from 4.23: only the cluster API changes the affinity groups of CloudManaged nodes. */
+  /** If true, only the cluster API can change the affinity groups of CloudManaged nodes, as in CloudStack 4.23 and later. */
   guardsAffinity = false
-  /** The hypervisor. */
+  /** Stands in for the hypervisor when a VM is powered on or off. */
   power: (vm: TestVm, on: boolean) => Promise<void> = () => Promise.resolve()
   #gate: Promise<void> | undefined
   readonly #queues = new Map<string, Promise<void>>()
 
-  /** Its account has the same name. */
+  /** Adds a cluster whose account has the same name. */
   addCluster(name: string, clustertype: TestCluster['clustertype']): TestCluster {
     const cluster = { id: randomUUID(), name, clustertype, state: 'Running', vms: [] }
     this.clusters.push(cluster)
@@ -161,7 +161,7 @@ export class Cloud {
     return job && { jobid: job.jobid, jobstatus: 0 }
   }
 
-  /** CloudStack's state scanner. Nothing but a start of the cluster leaves Stopped. */
+  /** Simulates CloudStack's state scanner. A cluster leaves Stopped only when it is started. */
   #scan(): void {
     for (const cluster of this.clusters) {
       if (cluster.clustertype !== 'CloudManaged' || !['Running', 'Alert'].includes(cluster.state)) continue

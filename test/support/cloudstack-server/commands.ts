@@ -1,4 +1,4 @@
-/** The commands of the test CloudStack, with the refusals of the real one. */
+/** The commands of the test CloudStack. They reject requests as the real CloudStack does. */
 import { AFFINITY_GROUPS, ApiFailure, type Cloud, OFFERINGS, type TestCluster, type TestVm } from './cloud.ts'
 
 type Params = Readonly<Record<string, string>>

@@ -9,7 +9,7 @@ const encodeByte = (byte: number): string =>
     ? String.fromCharCode(byte)
     : `%${byte.toString(16).padStart(2, '0')}`
 
-/** As with `enforce.post.requests.and.timestamps`. */
+/** Checks the signature as CloudStack does with `enforce.post.requests.and.timestamps` enabled. */
 export function isAuthentic(received: URLSearchParams, params: Readonly<Record<string, string>>): boolean {
   const names = [...received.keys()].filter((name) => name.toLowerCase() !== 'signature').sort()
   const pairs = names.map((name) => `${name}=${[...Buffer.from(received.get(name)!)].map(encodeByte).join('')}`)

@@ -1,6 +1,6 @@
 /**
- * A Kobe whose members are made in memory: an API server, and as many operators as a test wants, each in a process of its own.
- * For tests and measurements that need hundreds of members.
+ * A Kobe with in-memory members, for tests and benchmarks that need hundreds of them. It consists of an API server and any number of
+ * operators, each in its own process.
  */
 import { type ChildProcess, fork } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
@@ -42,13 +42,13 @@ export interface FakeKobe extends AsyncDisposable {
   /** Processor time of the API server since its start. */
   hostCpuMs(): Promise<number>
   makePool(name: string, spec: Partial<ClusterPoolInput['spec']>): Promise<void>
-  /** A principal with a token; the answer is the token. */
+  /** Creates a principal and returns its token. */
   makePrincipal(name: string, rule?: Partial<AccessPolicy['spec']['rules'][number]>): Promise<string>
   untilReady(pool: string, count: number, deadlineMs?: number): Promise<void>
 }
 
 export interface OperatorOptions {
-  /** From the creation of a member until it answers. Milliseconds, default 0. */
+  /** Milliseconds from the creation of a member until it responds. Defaults to 0. */
   readonly provisionMs?: number
   readonly execArgv?: readonly string[]
 }
@@ -123,7 +123,7 @@ export async function createFakeKobe(options: { readonly execArgv?: readonly str
   return kobe
 }
 
-/** Asks for an end first, so that a profile is written. */
+/** Requests a graceful exit first, so that the process can write its profile. */
 async function end(child: ChildProcess): Promise<void> {
   const gone = new Promise((resolve) => child.once('exit', resolve))
   if (child.exitCode !== null || child.signalCode !== null) return

@@ -1,13 +1,13 @@
-/** What the programs of a fake-backed Kobe and their user agree on. */
+/** Definitions shared by the processes of the fake Kobe and the tests that use it. */
 export const NAMESPACE = 'kobe-system'
 
-/** Since they were asked for before. */
+/** An operator's statistics since they were last requested. */
 export interface OperatorFigures {
   /** Requests by verb and kind, such as `patch ClusterLease/status`. */
   readonly written: Readonly<Record<string, number>>
   readonly read: Readonly<Record<string, number>>
-  /** How much later than due the event loop turned. Milliseconds. */
+  /** The event loop delay in milliseconds. */
   readonly loopDelayMs: { readonly p50: number; readonly p99: number; readonly max: number }
-  /** Since the start of the process. */
+  /** CPU time since the start of the process. */
   readonly cpuMs: number
 }

@@ -1,6 +1,6 @@
 /**
- * Program: an API server in memory, in a process of its own so that it outlives the operators. Argument: where to write the
- * kubeconfig. Any message is answered with the processor time that it has used.
+ * Runs an in-memory API server in its own process, so that it outlives the operators. The argument is the path to write the kubeconfig to.
+ * It replies to any message with the CPU time it has used.
  */
 import { writeFileSync } from 'node:fs'
 import { createPki, renderKubeconfig, startControlPlane } from '../../../src/control-plane/index.ts'

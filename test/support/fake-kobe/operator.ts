@@ -1,7 +1,7 @@
 /**
- * Program: the whole operator, controllers and HTTP, with a backend in memory. Arguments: kubeconfig, state folder, milliseconds
- * until a member answers. Members that a process before it made are taken over, as real ones would be. Asked with `figures` it
- * tells what it has written and how long its event loop was blocked since it was asked before.
+ * Runs the whole operator (controllers and HTTP) with an in-memory backend. The arguments are the kubeconfig, the state folder, and the
+ * milliseconds until a member responds. It adopts the members of an earlier process, as a real backend would. On the message `figures`, it
+ * reports its writes and its event loop delay since the previous such message.
  */
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { CLUSTER_INSTANCES } from '../../../src/api/v1alpha1/resources.ts'

@@ -1,4 +1,4 @@
-/** Lives of leases before anything is measured: an operator is not asked in its first seconds, when no code of it has run yet. */
+/** Runs some leases through their lifecycle before a measurement, so that the operator's code is warmed up. */
 import type { FakeKobe, FakeOperator } from './fake-kobe.ts'
 
 const MEMBERS = 20

@@ -1,4 +1,4 @@
-/** A simulated world with one pool of embedded clusters, for tests: what it is asked for, and what it shows. */
+/** A simulated world with one pool of embedded clusters, and helpers to drive and inspect it. */
 import type { ClusterInstance } from '../../../src/api/v1alpha1/cluster-instance.ts'
 import type { ClusterLease } from '../../../src/api/v1alpha1/cluster-lease.ts'
 import type { PoolSpec, PoolStatus } from '../../../src/api/v1alpha1/cluster-pool.ts'

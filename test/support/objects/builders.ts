@@ -62,7 +62,7 @@ export const scaling = (over: Partial<NonNullable<PoolSpec['scaling']>> = {}): N
 })
 
 export interface InstanceOptions extends Partial<InstanceStatus> {
-  /** The n of its name. Default 1. */
+  /** The number in the instance's name. Defaults to 1. */
   readonly n?: number
   /** Default: T0 - 1 h. */
   readonly createdAt?: number
@@ -72,7 +72,7 @@ export interface InstanceOptions extends Partial<InstanceStatus> {
   readonly finalizers?: string[]
 }
 
-/** A member that is Creating unless told otherwise, stamped with HASH_A. */
+/** Builds a member that is stamped with HASH_A and is Creating by default. */
 export function anInstance(options: InstanceOptions = {}): ClusterInstance {
   const { n = 1, createdAt = T0 - 60 * MINUTE, since = createdAt, deleting, finalizers, ...status } = options
   const rendered = renderInstance(aPool(), instanceName(POOL_NAME, n))

@@ -1,4 +1,4 @@
-/** Standing clusters for tests of the planners of nodes. Every node serves and is out of date unless told otherwise. */
+/** Managed clusters for tests of the node planners. By default, every node is serving and out of date. */
 
 import { formatTimestamp } from '../../../src/api/timestamp.ts'
 import { withManagedClusterDefaults, withNodeOperationDefaults } from '../../../src/api/v1alpha1/defaults.ts'
@@ -124,7 +124,7 @@ export const healthyEtcd = (members: readonly Member[]): EtcdFacts => {
   }
 }
 
-/** Not held by any operation. */
+/** Builds the observation of a cluster that no operation holds. */
 export function observedNodes(members: readonly Member[], over: Partial<NodesObserved> = {}): NodesObserved {
   return {
     cluster: aManagedCluster(),
@@ -143,7 +143,7 @@ export function observedNodes(members: readonly Member[], over: Partial<NodesObs
 }
 
 export interface HeldOptions {
-  /** Names or entries of the batch; absent: no batch. */
+  /** The names or entries of the batch. Omit it for no batch. */
   readonly batch?: readonly (string | BatchNode)[]
   readonly batchAt?: number
   readonly holder?: Partial<OperationHolder>
@@ -152,7 +152,7 @@ export interface HeldOptions {
   readonly over?: Partial<NodesObserved>
 }
 
-/** Held by the operation, and, when a batch is given, in the middle of it. */
+/** Builds the observation of a cluster that the operation holds, in the middle of a batch if one is given. */
 export function heldNodes(members: readonly Member[], options: HeldOptions = {}): NodesObserved {
   const { batch, batchAt = T0, holder, spec, operation, over } = options
   const cluster = aManagedCluster(spec)

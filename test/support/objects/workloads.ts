@@ -9,7 +9,7 @@ import { ownerReferenceTo } from '../../../src/simulated-world/objects/pods.ts'
 
 export const NOW = Date.UTC(2026, 0, 1, 12)
 
-/** `ms` from now, as objects tell time. */
+/** Returns the timestamp `ms` from now, in the format that API objects use. */
 export function at(ms: number): string {
   return formatTimestamp(NOW + ms)
 }
@@ -36,7 +36,7 @@ export interface PodInput {
   readonly status?: Pod['status']
 }
 
-/** Running and Ready on a node, unless told otherwise. */
+/** Builds a pod that by default is Running and Ready on a node. */
 export function pod(name: string, input: PodInput = {}): Pod {
   const { node = 'n1', phase = 'Running', ready = phase === 'Running', labels = { app: 'x' }, owner } = input
   return {

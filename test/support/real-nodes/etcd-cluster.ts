@@ -11,7 +11,7 @@ interface Host {
   readonly client: string
   readonly peer: string
   process?: Running
-  /** Has quorum reads, as far as the test knows: used only to choose whom to ask. */
+  /** Whether the member serves quorum reads, as far as the test knows. It is only used to choose which member to query. */
   serving: boolean
 }
 

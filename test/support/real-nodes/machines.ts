@@ -26,7 +26,7 @@ export async function requireRestartGuard(client: KubeClient): Promise<void> {
   )
 }
 
-/** Calls `step` over and over; the answer stops it, and throws what a step threw. */
+/** Calls `step` repeatedly. The returned function stops the loop and rethrows any error from a step. */
 export function repeat(pauseMs: number, step: () => Promise<void>): () => Promise<void> {
   const stopping = new AbortController()
   const loop = async () => {
@@ -40,7 +40,7 @@ export function repeat(pauseMs: number, step: () => Promise<void>): () => Promis
   }
 }
 
-/** Plays the firmware: boots a node that has ended itself, unless it has a file `dead`. */
+/** Stands in for the firmware: boots a node that has shut itself down, unless it has a file named `dead`. */
 export function superviseMachines(cluster: RealCluster, names: readonly string[]) {
   const dir = dirname(cluster.kubeconfigPath)
   const read = (node: string, file: string) => readFileSync(join(dir, node, file), 'utf8').trim()
@@ -53,7 +53,7 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
       if (has(node, 'var/lib/restarting') && !has(node, 'dead') && cgroupFile(node, 'cgroup.procs') === '')
         await cluster.startNode(node)
   })
-  /** In the node's own tmpfs. */
+  /** The path of a file in the node's own tmpfs. */
   const runFile = (node: string, name: string) => `/proc/${read(node, 'pid')}/root/run/${name}`
   return {
     dir,
@@ -62,7 +62,7 @@ export function superviseMachines(cluster: RealCluster, names: readonly string[]
     runFile,
     /** Every boot ID so far, as the machine itself recorded them. */
     boots: (node: string) => read(node, 'var/log/boots').split('\n'),
-    /** Of a machine that the webhook created. */
+    /** The image of a machine that the webhook created. */
     image: (node: string) => read(node, 'created').split(' ')[1],
     memoryLimit: (node: string) => Number(cgroupFile(node, 'memory.limit_in_bytes')),
     flag: (node: string, flag: 'dead' | 'deleted') => writeFileSync(join(dir, node, flag), ''),

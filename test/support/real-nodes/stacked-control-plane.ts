@@ -1,6 +1,6 @@
 /**
- * Makes control nodes of the nodes of a test cluster: each runs etcd and an API server from the static pods that kubeadm writes.
- * They form a control plane of their own; the kubelets go on reporting to that of the test cluster.
+ * Turns the nodes of a test cluster into control nodes: each runs etcd and an API server from the static pods that kubeadm writes. They
+ * form a separate control plane, and the kubelets keep reporting to the test cluster's control plane.
  */
 import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,7 +9,7 @@ import { kubernetesDir } from '../../../scripts/assets/kubernetes.ts'
 import { ok, run } from '../run.ts'
 import type { RealNodes } from './world.ts'
 
-/** kubeadm is confined to this folder of the node: /etc is that of the outer machine. */
+/** kubeadm is confined to this folder of the node, because /etc is shared with the outer machine. */
 const ROOTFS = '/var/lib/kubeadm'
 const PKI = 'etc/kubernetes/pki'
 

@@ -1,4 +1,4 @@
-/** A Service with a PodDisruptionBudget, and the witnesses of what a rollout does to it. */
+/** A Service with a PodDisruptionBudget, and observers that record how a rollout affects it. */
 import { get } from 'node:http'
 import type { Node } from '../../../src/api/builtin/node.ts'
 import { PODS } from '../../../src/api/builtin/pod.ts'
@@ -41,7 +41,7 @@ spec: {minAvailable: ${MIN_AVAILABLE}, selector: {matchLabels: {app: web}}}
 const bootOf = (node: Node | undefined) => node?.status?.nodeInfo?.bootID
 const inService = (node: Node | undefined) => hasReadyCondition(node) && node?.spec?.unschedulable !== true
 
-/** Answers `200`, or what went wrong. Each request takes a new connection. */
+/** Returns `200`, or a description of the failure. Each request uses a new connection. */
 const ask = ({ status }: Node) =>
   new Promise<string>((resolve) => {
     const host = status!.addresses!.find(({ type }) => type === 'InternalIP')!.address
@@ -62,7 +62,7 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
   await pods.start(signal)
   const readyPods = () => pods.list().filter((pod) => !pod.metadata.deletionTimestamp && hasReadyCondition(pod)).length
 
-  /** Waits until all is well, then looks at every change of a pod or node until the answer is called. */
+  /** Waits until the workload is healthy, then checks every change of a pod or node until the returned function is called. */
   return async function witness() {
     await eventually('the Service answers on all four nodes', 180_000, async () => {
       const answers = await Promise.all(
@@ -78,8 +78,8 @@ export async function deployWorkload({ cluster, client, nodes, node, signal }: R
       seen.fewestPods = Math.min(seen.fewestPods, readyPods())
       seen.mostNodesOut = Math.max(seen.mostNodesOut, nodes.list().filter((one) => !inService(one)).length)
     }
-    // Like a load balancer: a booted node gets traffic from its first good answer on. The health port of kube-proxy cannot tell
-    // that moment, as it answers 200 before the first rules are written. A request is never retried.
+    // As with a load balancer, a booted node gets traffic after its first successful response. The health port of kube-proxy cannot signal
+    // that moment, because it returns 200 before the first rules are written. A request is never retried.
     const serving = new Set(nodes.list().map(bootOf))
     const request = async (one: Node) => {
       const answer = await ask(one)

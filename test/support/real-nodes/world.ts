@@ -46,7 +46,7 @@ async function restrictedKubeconfig(cluster: RealCluster): Promise<string> {
   return stringify(config)
 }
 
-/** Whatever was started is ended by `cleanup`, also when this fails. */
+/** `cleanup` stops everything that was started, even if this function fails. */
 export async function startRealNodes(cleanup: AsyncDisposableStack, names: readonly string[]) {
   const cluster = cleanup.adopt(await startRealCluster({ nodes: names.length }), (it) => it.dispose())
   const client = cleanup.adopt(createKubeClient({ kubeconfigPath: cluster.kubeconfigPath }), (it) => it.close())
@@ -121,7 +121,7 @@ export async function startRealNodes(cleanup: AsyncDisposableStack, names: reado
     cli,
     node: (name: string) => nodes.get(undefined, name),
     cordoned: () => names.filter((name) => nodes.get(undefined, name)?.spec?.unschedulable),
-    /** Answers how often each machine has booted since this call. */
+    /** Returns a function that reports how often each machine has booted since this call. */
     countBoots() {
       const before = names.map((name) => machines.boots(name).length)
       return () => names.map((name, index) => machines.boots(name).length - before[index]!)

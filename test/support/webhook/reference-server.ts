@@ -12,7 +12,7 @@ export interface ReferenceServer extends AsyncDisposable {
 }
 
 interface Options {
-  /** For the secret. */
+  /** The folder for the secret. */
   readonly dir: string
   readonly cluster: string
   readonly driver: 'file-driver.sh' | 'cluster-driver.sh'
